@@ -28,13 +28,13 @@ export type Render = (
   patches: readonly PatchFile[],
 ) => Promise<ReadonlyMap<StaticPod, string>>;
 
-/** A cluster.yaml and its patches, from which kubeadm makes the running manifests. */
+/** A cluster.yaml and its patches that describe an existing cluster. From them, kubeadm generates the same static pod manifests as the cluster runs now. */
 export interface Description {
   text: string;
   config: ClusterConfig;
   /** The content of the patches, by their paths relative to cluster.yaml. */
   patches: ReadonlyMap<string, string>;
-  /** The fields that the patches set, by the same paths. */
+  /** The fields that each patch sets. The key is the patch's path, as in `patches`. */
   patched: ReadonlyMap<string, readonly string[]>;
   /** The number of manifests that were compared. */
   proven: number;
@@ -55,8 +55,11 @@ const OWNERS = { ...componentFields, etcd: 'etcd' } as const;
 const COMMON = 'patches/all-control-planes';
 
 /**
- * Describes a cluster in three dry runs. The first shows which flags and volumes are not kubeadm's, and they become fields. The second shows the remaining
- * differences, which become patches. The third must give the running manifests.
+ * Derives cluster.yaml from a running cluster. To do so, it generates the static pod manifests three times in dry runs, and compares them with the running
+ * ones.
+ * 1. Flags and volumes that kubeadm would not write become fields of cluster.yaml.
+ * 2. The remaining differences become kubeadm patches.
+ * 3. The manifests must now match.
  */
 export async function describeCluster(
   surveyed: Survey,
@@ -85,7 +88,8 @@ export async function describeCluster(
   if (unsayable.length > 0) return { refusals: unsayable };
 
   const flagged = withFields(plain, first.pairs);
-  // A flag may name a file in a volume that only a patch adds. The validation accepts that only if the file names a directory of patches.
+  // A flag may name a file in a volume that only a patch adds. The validation of cluster.yaml refuses such a flag unless a directory of patches is configured.
+  // So this attempt sets `kubeadm.patches`.
   const second = await attempt(withSpec(flagged, { kubeadm: { patches: COMMON } }), []);
   if (!second.ok) return second;
   const patches = second.pairs.flatMap(({ machine, pod, made, running }): Patch[] => {
@@ -118,7 +122,10 @@ const CHANGE_BY_HAND = 'Change the manifest by hand first, on one machine at a t
 const CHANGE_SERVICE =
   'Change the setting of etcd.service first, often in /etc/etcd.env, and restart one member at a time.';
 
-/** Refuses a login through the endpoint. A virtual IP leads to another control plane as soon as this one restarts. */
+/**
+ * Refuses a control plane whose SSH address is the cluster's endpoint. The endpoint may be a virtual IP, which moves to another machine as soon as that control
+ * plane restarts.
+ */
 function movingLogins({ spec }: ClusterConfig): readonly Finding[] {
   const { host } = parseEndpoint(spec.controlPlane?.endpoint ?? '') ?? {};
   const servers = spec.hosts.filter(({ roles }) => roles.includes('control-plane'));
@@ -146,7 +153,10 @@ function refusedFlags({ machine: { id, seen }, pod, made, running }: Pair): read
   });
 }
 
-/** Refuses an image that only a patch could keep, because the patch would keep its version through every upgrade. */
+/**
+ * Refuses to adopt a static pod if cluster.yaml cannot specify its current image. A kubeadm patch could set the image, but would pin its version through every
+ * upgrade.
+ */
 function otherImage({ machine: { id }, pod, made, running }: Pair): readonly Finding[] {
   if (manifestImage(made) === manifestImage(running)) return [];
   return [
@@ -186,7 +196,10 @@ function remaining({ machine: { id }, pod, made, running }: Pair): readonly Find
       ];
 }
 
-/** Refuses an encryption configuration that only a host's flag or a patch leads to. No backup and no new control plane would get its keys. */
+/**
+ * Refuses to adopt a machine if the common API server settings in cluster.yaml do not name its encryption configuration, and only a per-host flag or a patch
+ * does. Backups and new control planes would lack the encryption keys.
+ */
 function lostKeys({ id, seen }: Seen, config: ClusterConfig): readonly Finding[] {
   const path = encryptionFileOn(seen);
   if (path === undefined || path === secretKeysFile(config)) return [];
@@ -195,7 +208,10 @@ function lostKeys({ id, seen }: Seen, config: ClusterConfig): readonly Finding[]
   return [notAdopted(message, action, id)];
 }
 
-/** Adds the flags, volumes and etcd's image. A setting goes to the common section if all machines have it, and otherwise to the host. */
+/**
+ * Adds the flags and volumes of the static pods, and etcd's image, to the draft. A setting that all machines share goes into `spec.etcd` or
+ * `spec.controlPlane`. Other flags go into the machine's entry in `spec.hosts`.
+ */
 function withFields(draft: Draft, pairs: readonly Pair[]): Draft {
   const entries = (flags: readonly OwnFlag[]) =>
     flags.flatMap(({ name, values }): Fields[] =>
@@ -212,7 +228,7 @@ function withFields(draft: Draft, pairs: readonly Pair[]): Draft {
             controlPlane: {
               [OWNERS[pod]]: {
                 ...section,
-                // A patch restores the name or the type that a volume has on a single machine.
+                // Volumes are compared only by their paths. If a volume has another name or type on one machine, a kubeadm patch keeps that difference.
                 extraVolumes: shared(
                   all.map(({ made, running }) => ownVolumes(made, running)),
                   ({ hostPath, mountPath }) => [hostPath, mountPath],

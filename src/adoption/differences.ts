@@ -4,13 +4,16 @@ import { at, parsedFields } from '../render/fields.ts';
 import { flagsIn, manifestCommand } from '../render/manifest.ts';
 import { sameCommand, sameManifest } from '../render/manifest-difference.ts';
 
-/** A flag with which a running pod differs from kubeadm's manifest. It has no values if the running pod lacks it. */
+/** A flag that differs between a running pod and kubeadm's manifest. `values` are the running pod's values; the list is empty if the pod lacks the flag. */
 export interface OwnFlag {
   name: string;
   values: readonly string[];
 }
 
-/** Returns the flags that differ, except etcd's bootstrap flags. The first apply sets those, so that a member without data cannot begin a second cluster. */
+/**
+ * Returns the flags that differ between kubeadm's manifest (`made`) and the running pod's manifest. etcd's `--initial-cluster*` flags are ignored. The first
+ * apply sets them anyway, so that a member without data cannot start a second cluster.
+ */
 export function ownFlags(made: string, running: string): readonly OwnFlag[] {
   const [given, has] = [flagsIn(manifestCommand(made)), flagsIn(manifestCommand(running))];
   const words = (flags: typeof has, name: string) => (flags.get(name) ?? []).map((value) => `--${name}=${value}`);
@@ -19,7 +22,10 @@ export function ownFlags(made: string, running: string): readonly OwnFlag[] {
     .map((name) => ({ name, values: has.get(name) ?? [] }));
 }
 
-/** Returns the hostPath volumes that only the running pod mounts, as entries of `extraVolumes`. Those with further settings are left to a patch. */
+/**
+ * Returns the hostPath volumes that the running pod mounts but kubeadm's manifest (`made`) lacks, as `extraVolumes` entries. A mount with a setting such as
+ * `subPath` is left out, because only a patch can express it.
+ */
 export function ownVolumes(made: string, running: string): readonly Fields[] {
   const [given, has] = [podOf(made), podOf(running)];
   const usual = itemsAt(given, ['spec', 'volumes']).map(({ name }) => name);
@@ -34,8 +40,11 @@ export function ownVolumes(made: string, running: string): readonly Fields[] {
 }
 
 /**
- * Returns a strategic merge patch of only the leaves in which the running pod differs, apart from its flags; null if there are none. A patch never has the
- * command, because it would replace the whole list, and never a list's index, because kubeadm changes the order between versions.
+ * Returns a strategic merge patch that turns kubeadm's manifest `made` into the manifest `running`, apart from the flags; null if nothing else differs. The
+ * patch has only the fields that differ.
+ *
+ * It leaves out `command`, because a patch would replace that whole list. It never refers to a list item by its index, because kubeadm changes the order of
+ * items between versions.
  */
 export function patchBetween(made: string, running: string): Fields | null {
   const [given, has] = [withoutCommand(made), withoutCommand(running)];
@@ -44,7 +53,10 @@ export function patchBetween(made: string, running: string): Fields | null {
   return isMap(patch) ? patch : {};
 }
 
-/** Returns the fields that a patch sets, for people: `resources.requests.cpu`, `env[GOGC]`. It leaves out their values, which may be passwords. */
+/**
+ * Returns readable names of the fields that a patch sets, such as `resources.requests.cpu` or `env[GOGC]`. The values are left out, because they may be
+ * passwords.
+ */
 export function fieldsOfPatch(patch: unknown, path = '', key = ''): readonly string[] {
   const id = MERGE_KEYS[key];
   if (Array.isArray(patch) && id !== undefined)
@@ -80,7 +92,7 @@ function difference(from: unknown, to: unknown, key: string): unknown {
   const id = MERGE_KEYS[key];
   if (id !== undefined && Array.isArray(from)) {
     const [before, after] = [from.filter(isMap), Array.isArray(to) ? to.filter(isMap) : []];
-    // kubeadm puts the items of a patch first, so the patch names every item of a list whose order has changed.
+    // When kubeadm patches a list, the items named in the patch move to the front. So to change the order, the patch must name every item.
     const isReordered = !ANY_ORDER.includes(key) && after.some((item, n) => item[id] !== before[n]?.[id]);
     const changed = after.flatMap((item) => {
       const patch = difference(

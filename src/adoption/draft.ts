@@ -26,7 +26,7 @@ export interface Draft {
 
 export interface DraftOptions {
   name: string;
-  /** The fields of `spec.ssh`, and those of single hosts by their names. */
+  /** `ssh` becomes `spec.ssh`. `sshOf` returns the `ssh` fields for one entry of `spec.hosts`. */
   ssh?: Fields;
   sshOf?: (host: Seen) => Fields | undefined;
 }
@@ -35,8 +35,9 @@ const ETCD_CA_KEY = `${paths.etcdPkiDirectory}/ca.key`;
 const KUBEADM_REPOSITORY = 'registry.k8s.io';
 
 /**
- * Returns the machines that cluster.yaml will list. A worker that has not answered is left out, and so is one that a controller creates and deletes. The
- * holder of an external etcd's CA key is its first member, because `caKeyPlacement: first-host` leaves the key only there.
+ * Returns the machines that cluster.yaml will list. Two kinds of workers are left out: those that have not answered, and those that a controller creates and
+ * deletes. Among the members of an external etcd, the one with the CA key is listed first, because `caKeyPlacement: first-host` keeps the key only on the first
+ * member.
  */
 export function listedIn(survey: Survey): readonly Seen[] {
   const members = seenIn(survey, 'etcd').toSorted((a, b) => Number(hasEtcdCaKey(b)) - Number(hasEtcdCaKey(a)));
@@ -76,8 +77,8 @@ export function kubeadmConfigIn({ api }: Survey): Fields {
 }
 
 /**
- * Describes the running cluster as a cluster.yaml, without the flags, volumes and patches of its static pods. The manifests and certificates decide, and
- * kubeadm's ConfigMap only adds what they do not show.
+ * Describes the running cluster as a cluster.yaml, without the flags, volumes and patches of its static pods. The values come from the manifests and
+ * certificates. kubeadm's ConfigMap is used only for values that are missing there.
  */
 export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Draft {
   const listed = listedIn(survey);
@@ -93,7 +94,7 @@ export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Dra
   const endpoint = endpointOf(survey, first);
   const versions = listed.flatMap((one) => serverVersion(one) ?? []).toSorted(compareVersions);
   const spec = {
-    // The first apply finishes an upgrade that has stopped halfway.
+    // If an upgrade has stopped halfway, the API servers have different versions. The newest is chosen, so that the first apply finishes the upgrade.
     kubernetesVersion: versions.at(-1),
     allowUntestedVersion: minorOf(versions.at(-1) ?? '') < OLDEST_MINOR ? 'the adopted cluster runs it' : undefined,
     ssh,
@@ -162,7 +163,10 @@ function isUntainted({ node }: Seen): boolean {
   return node !== undefined && !has;
 }
 
-/** Returns kubeadm's `controlPlaneEndpoint`. Without the API it is the server of admin.conf, unless that is the machine's own API server. */
+/**
+ * Returns kubeadm's `controlPlaneEndpoint`. If kubeadm's configuration could not be read from the API, returns the server in admin.conf. Returns undefined if
+ * that server is the only control plane's own address.
+ */
 function endpointOf(survey: Survey, { address, seen }: Seen): string | undefined {
   const config = kubeadmConfigIn(survey);
   if (config.kind !== undefined)

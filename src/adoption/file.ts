@@ -10,12 +10,15 @@ const HEAD = `# keelson adopt has written this file from the running cluster.
 # keelson installs no software here. To let it upgrade the machines, set software.source to packages or bundle.
 `;
 
-/** Matches the place of a kubelet's field. */
+/** Matches the path of a kubelet setting, such as `spec.hosts[0].kubelet.maxPods`. */
 const OF_A_KUBELET = /^spec\.(?:hosts\[(\d+)\]\.)?kubelet\.(\w+)/;
 
 export type Validated = { ok: true; text: string; config: ClusterConfig } | { ok: false; refusals: readonly Finding[] };
 
-/** Returns the draft as a valid cluster.yaml. A kubelet's field that the validation refuses is left out, and stays in the node's own file. */
+/**
+ * Returns the draft as a valid cluster.yaml. If a kubelet setting fails validation, it is left out of cluster.yaml. The setting stays in the kubelet's
+ * configuration file on the node.
+ */
 export function validated(draft: Draft): Validated {
   const file = pruned(draft) as Draft;
   for (;;) {
@@ -40,7 +43,7 @@ export function validated(draft: Draft): Validated {
   }
 }
 
-/** Returns a copy without undefined values and empty sections. An empty list of taints has a meaning, and stays. */
+/** Returns a copy without undefined values and empty sections. `taints: []` is kept, because it removes a control plane's default taint. */
 function pruned(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(pruned);
   if (!isMap(value)) return value;

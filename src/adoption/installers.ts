@@ -11,14 +11,18 @@ import { flagValue } from '../render/flags.ts';
 import { flagsIn, manifestCommand, manifestImage, manifestVersion } from '../render/manifest.ts';
 import { itemsAt, ownContainer } from './differences.ts';
 
-// cluster.yaml describes a cluster of Kubespray or KubeKey as the first apply leaves it. These functions give the manifests that it will have then.
+// When keelson adopts a cluster made by Kubespray or KubeKey, the first `apply` converts it to kubeadm's layout. cluster.yaml must describe the converted
+// cluster, so these functions predict the static pod manifests after the conversion.
 
-/** Returns the machines whose etcd member is a service that keelson can convert. */
+/** Returns the machines that run etcd as a systemd service which keelson can convert to a static pod. */
 export function servicesIn(survey: Survey): readonly Seen[] {
   return seenIn(survey).filter(({ seen }) => seen.etcd?.unit === ETCD_SERVICE);
 }
 
-/** Returns the survey with kubeadm's directory of certificates in the manifests, on machines where that is a link to Kubespray's. */
+/**
+ * Returns the survey with /etc/kubernetes/ssl (Kubespray's certificate directory) replaced by /etc/kubernetes/pki (kubeadm's) in the manifests. This applies
+ * only to machines on which the latter is a symbolic link.
+ */
 export function withPkiPaths(survey: Survey): Survey {
   const machines = survey.machines.map((machine) => {
     const { seen } = machine;
@@ -29,18 +33,27 @@ export function withPkiPaths(survey: Survey): Survey {
   return { ...survey, machines };
 }
 
-/** Returns the path of the CA that a service trusts, and that of its key if the machine has it. */
+/**
+ * For an etcd that runs as a systemd service, returns the path of its trusted CA certificate. Also returns the path of the CA's key, if the machine has that
+ * key.
+ */
 export function serviceCaOn({ seen }: Seen): { path: string; key: string | undefined } {
   const path = flagValue(flagsOn(seen, 'etcd'), 'trusted-ca-file') ?? '';
   return { path, key: keysBeside(path).find((file) => seen.files.has(file)) };
 }
 
-/** Matches the service's settings that the conversion replaces by kubeadm's, or that no supported etcd needs. */
+/**
+ * Matches the flags that are dropped when an etcd systemd service is converted to a static pod. Either kubeadm sets its own value for them, or no supported
+ * etcd version needs them.
+ */
 const REPLACED =
   /^(?:name=|(?:peer-)?(?:cert-file|key-file|trusted-ca-file|client-cert-auth)=|proxy=off$|enable-v2=|enable-systemd-notify=|unsupported-arch=|experimental-initial-corrupt-check=|[\w-]*watch-progress-notify-interval=5s$|[^=]*=$)/;
 const CLIENT_FLAGS = ['etcd-servers', 'etcd-cafile', 'etcd-certfile', 'etcd-keyfile'];
 
-/** Returns a static pod as it runs after etcd's conversion. `running` is its manifest now, and `made` is kubeadm's. */
+/**
+ * Returns the manifest that a static pod will have once etcd is converted from a systemd service to a static pod. `running` is the current manifest, and `made`
+ * is the manifest that kubeadm generates.
+ */
 export function converted(survey: Survey, machine: Seen, pod: StaticPod, running: string, made: string): string {
   if (servicesIn(survey).length === 0) return running;
   if (pod === 'etcd') return serviceAsPod(survey, machine, made);
@@ -63,7 +76,7 @@ function serviceAsPod({ members }: Survey, { id, seen }: Seen, made: string): st
   const flags = flagsOn(seen, 'etcd')
     .filter(({ name, value }) => !REPLACED.test(`${name}=${value}`))
     .filter(({ name, value }) => name !== 'listen-client-urls' || outside(value) !== listens)
-    // etcd 3.6 refuses this flag's old name beside the new one, which kubeadm writes.
+    // Removes the prefix from `--experimental-watch-progress-…` for etcd 3.6 and later. kubeadm writes the new name, and etcd refuses both names together.
     .map(
       ({ name, value }) =>
         [minorOf(version) > 5 ? name.replace(/^experimental-(?=watch-progress)/, '') : name, [value]] as const,
@@ -75,7 +88,10 @@ function serviceAsPod({ members }: Survey, { id, seen }: Seen, made: string): st
 
 type Writable = Record<string, unknown>;
 
-/** Returns a manifest in which these flags replace those of the same name, after `change` has edited its container and its spec. */
+/**
+ * Returns an edited copy of the static pod manifest `text`. Each entry of `flags` sets a flag of the container, and replaces its old values. The callback
+ * `change` can then edit the container and the pod's spec.
+ */
 function edited(
   text: string,
   flags: readonly (readonly [name: string, values: readonly string[]])[],

@@ -8,9 +8,10 @@ import { parsedFields, sameValue } from '../render/fields.ts';
 const OF_THE_MACHINE = ['resolvConf'];
 
 /**
- * Returns the kubelets' settings that somebody has chosen: those that all nodes share, and the rest for each node. A value of the ConfigMap
- * kubelet-config (`shared`) stays common although single nodes have replaced it, because new nodes must get it. Fields that cluster.yaml cannot set stay in
- * the nodes' files, which keelson changes only field by field.
+ * Returns the kubelet settings that the cluster's owner has chosen. `common` has the settings for all nodes, and `own` has the rest for each node.
+ * `shared` is the text of the ConfigMap kubelet-config. A value from there goes into `common` even if some nodes override it, because new nodes must get that
+ * value.
+ * Fields that cluster.yaml cannot set are left out. They stay in the nodes' files, because keelson changes those files only field by field.
  */
 export function kubeletSettingsOf(
   machines: readonly Seen[],
@@ -22,7 +23,7 @@ export function kubeletSettingsOf(
   const has = (fields: readonly [string, unknown][], [name, value]: [string, unknown]): boolean =>
     fields.some((field) => field[0] === name && sameValue(field[1], value));
   const everywhere = (chosen[0]?.[1] ?? []).filter((field) => chosen.every(([, fields]) => has(fields, field)));
-  // A node's own map would be merged with the common one, and so could gain entries.
+  // Fields whose value is a map are left out. A node's own map is merged with the common map, so the node could gain entries that it does not have now.
   const replaced = Object.entries(chosenIn(shared)).filter(
     ([name, value]) =>
       !isMap(value) &&
@@ -43,7 +44,8 @@ function chosenIn(text: string): Fields {
     ([name, value]) =>
       !reservedKubeletFields.has(name) && !OF_THE_MACHINE.includes(name) && KUBEADM_GIVES[name] !== value,
   );
-  // kubeadm derives the tenth address of the Services' network. A node-local DNS cache has a link-local address, which often ends the same way.
+  // `clusterDNS` is left out if it looks like kubeadm's default, the tenth address of the Service subnet (ending in `.10` or `:a`). An address in
+  // 169.254.0.0/16 is kept: it belongs to a node-local DNS cache, and often ends in `.10` too.
   return Object.fromEntries(
     fields.filter(([name, value]) => name !== 'clusterDNS' || !/^(?!169\.254\.)[^,]*(?:\.10|:a)$/.test(String(value))),
   );

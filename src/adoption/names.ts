@@ -5,8 +5,8 @@ import { parsedFields, textAt } from '../render/fields.ts';
 import { flagValue } from '../render/flags.ts';
 
 /**
- * Returns the SANs of a certificate, on any of the machines, that kubeadm would not put there by itself. A renewal by kubeadm copies them from the old
- * certificate, so they often stand nowhere else. `endpoints` are further names that need no entry.
+ * Returns the extra SANs of the certificate `file`, collected from all machines. A SAN is extra if kubeadm would not add it by itself. Such SANs are often
+ * recorded only in the certificate, because kubeadm copies them from the old certificate at each renewal. The hosts of `endpoints` do not count as extra.
  */
 export function extraNames(
   machines: readonly Seen[],
@@ -16,7 +16,8 @@ export function extraNames(
   const known = endpoints.flatMap((endpoint) => placesIn(`https://${endpoint ?? ''}`)).map(({ address }) => address);
   const names = machines.flatMap((machine) => {
     const isServer = file === 'apiserver.crt';
-    // An etcd service has one certificate for clients and peers, and its installer has put the names of all members into it.
+    // An etcd that runs as a systemd service uses one certificate (`--cert-file`) for clients and peers. Its installer has put the names of all members into
+    // that certificate.
     const ofService =
       !isServer && machine.seen.etcd?.unit ? flagValue(flagsOn(machine.seen, 'etcd'), 'cert-file') : undefined;
     const { dns = [], ips = [] } =
@@ -28,7 +29,10 @@ export function extraNames(
   return [...new Set(names)];
 }
 
-/** Returns the names of the Service `kubernetes`, and its address. kubeadm writes that address first. */
+/**
+ * Returns the DNS names and the ClusterIP of the Service `kubernetes`. The ClusterIP is the first match in `ips`, because kubeadm lists it first in the API
+ * server's certificate.
+ */
 function serviceNames({ seen }: Seen, ips: readonly string[]): string[] {
   const domain = textAt(parsedFields(seen.kubeletConfig?.text ?? ''), ['clusterDomain']) ?? 'cluster.local';
   const [network = ''] = flagValue(flagsOn(seen, 'kube-apiserver'), 'service-cluster-ip-range')?.split('/') ?? [];

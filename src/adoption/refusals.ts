@@ -31,7 +31,7 @@ export function notAdopted(message: string, action: string, host?: HostId): Find
 
 /** Returns why keelson cannot adopt the cluster, as far as a survey shows it. kubeadm's dry run may find further reasons. */
 export function adoptionRefusals(survey: Survey): readonly Finding[] {
-  // Each of these makes the other reasons pointless.
+  // If one of these checks refuses the adoption, all other reasons no longer matter and are not reported.
   const final = [recorded, controlled, unsupported, laidOutOtherwise, unconvertible, movedData]
     .map((reason) => reason(survey))
     .find((found) => found.length > 0);
@@ -52,7 +52,7 @@ export function installerOf(survey: Survey): string | null {
   return marked?.[0] ?? (hasController ? 'KubeOne' : null);
 }
 
-/** Whether a certificate has expired without which neither the API nor etcd can answer. */
+/** Whether one of the essential certificates has expired. The Kubernetes API or etcd cannot answer without them. */
 export function hasExpired(survey: Survey): boolean {
   const needed = /\/(?:apiserver(?:-etcd-client)?\.crt|etcd\/(?:server|peer)\.crt|admin\.conf)$/;
   return seenIn(survey).some(({ seen }) =>
@@ -124,7 +124,10 @@ const laidOutOtherwise: Reason = (survey) =>
 const unconvertible: Reason = (survey) =>
   conversionObstacles(survey, hasExpired(survey)).map(({ message, action, host }) => notAdopted(message, action, host));
 
-/** The guide for a restore on kubernetes.io changes only the hostPath of etcd's volume. The old data then stays at the path that `--data-dir` names. */
+/**
+ * Refuses the adoption if etcd's data is not at the path on the machine that `--data-dir` names. The restore guide on kubernetes.io causes this: it changes
+ * only the hostPath of etcd's volume, so the path in `--data-dir` still has the old data.
+ */
 const movedData: Reason = (survey) =>
   ofControlPlane(survey).flatMap(({ id, seen }) => {
     const named = flagValue(flagsOn(seen, 'etcd'), 'data-dir');
@@ -164,7 +167,10 @@ const sameMachineIds: Reason = (survey) =>
       ),
     );
 
-/** Returns the files of a machine that describe the same static pod, by the pod's name. The kubelet runs any one of them. */
+/**
+ * Returns each static pod that has more than one manifest on the machine, with the paths of those manifests. It is unpredictable which of them the kubelet
+ * uses.
+ */
 export function manifestCopies({ seen }: Seen): readonly [pod: string, files: readonly string[]][] {
   const byPod = Map.groupBy(
     seen.manifests.keys(),

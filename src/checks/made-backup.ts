@@ -64,10 +64,13 @@ export function madeBackup({
 interface Due {
   schedule: Schedule;
   last: MadeBackup | null;
-  /** The time at which backups were first scheduled, in milliseconds since 1970; null when unknown. No backup is late before the first one is due. */
+  /**
+   * The time at which backups were first scheduled, in milliseconds since 1970; null when unknown. If no backup was ever made, only a backup that was due after
+   * this time counts as late.
+   */
   since: number | null;
   now: number;
-  /** The advice, when it differs from the advice of the error code. */
+  /** The advice to show for a late backup, instead of the default advice of `backup.late`. */
   action?: string;
 }
 
@@ -100,8 +103,8 @@ export function fromFuture(made: readonly MadeBackup[], last: MadeBackup | null,
 }
 
 /**
- * Reports that the last backup has an earlier time than an older backup, `other`. The finding blames neither backup, because either machine's clock may have
- * been wrong.
+ * Reports that the machines' clocks differ: the last backup was made after the backup `other`, but has an earlier timestamp. The finding blames neither backup,
+ * because either machine's clock may have been wrong.
  */
 function clocksDiffer({ name, member }: MadeBackup, other: string): Finding {
   const message = `the clocks of machines differ: ${said(member)} made ${said(name)} after ${said(other)}, but the older backup has the later timestamp`;

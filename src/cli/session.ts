@@ -25,7 +25,10 @@ export interface GlobalOptions {
   color: boolean;
   yes: boolean;
   timeout?: { ms: number; text: string };
-  /** The local time, such as `05:00`, after which work starts on no further node. Only the commands that disrupt nodes have this flag. */
+  /**
+   * The value of `--until`: a local time, such as `05:00`. After that time, keelson does not begin work on another node. Only the commands that disrupt nodes
+   * have this flag.
+   */
   until?: string;
 }
 

@@ -12,7 +12,9 @@ interface Typed {
   notes: readonly string[];
 }
 
-/** For these options, a path with `~` may refer to a directory that is literally named `~`. Earlier versions of keelson created such folders. */
+/**
+ * In these options, `~` is not expanded if the path exists in a directory that is literally named `~`. Earlier versions of keelson created such directories.
+ */
 const KEPT = ['file', 'vault', 'identity'];
 /** The path in `--bundle` is not expanded, because it is written to cluster.yaml, where `~` is allowed. */
 const AS_TYPED = 'bundle';

@@ -7,13 +7,16 @@ import type { Path } from './yaml/path.ts';
 export const argumentOwners = [...controlPlaneComponents, 'etcd'] as const;
 export type ArgumentOwner = (typeof argumentOwners)[number];
 
-/** An entry of `extraArgs`. An entry without a value omits the flag. */
+/** An entry of `extraArgs`. An entry without a value means that the component runs without this flag. */
 interface Entry {
   name: string;
   value?: string | undefined;
 }
 
-/** Returns a component's entries on one machine, or only the common ones. A host's entry replaces all common entries of its name. */
+/**
+ * Returns a component's `extraArgs` on `host`. Without `host`, returns only the cluster-wide entries. A host's own entry replaces all cluster-wide entries for
+ * the same flag.
+ */
 export function entriesOf({ spec }: ClusterConfig, of: ArgumentOwner, host?: string): readonly Entry[] {
   const common = of === 'etcd' ? spec.etcd.extraArgs : (spec.controlPlane?.[of].extraArgs ?? []);
   const own = spec.hosts.find(({ name }) => name === host)?.extraArgs?.[of] ?? [];

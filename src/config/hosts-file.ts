@@ -41,8 +41,8 @@ export function referenceIn(value: unknown): Fields | null {
 }
 
 /**
- * Returns the document with the machines of `hostsText` as its `spec.hosts`. `base` is added to all offsets into `hostsText`. If `hostsText` is unusable, the
- * result's `value` is undefined.
+ * Returns the document with `spec.hosts` replaced by the machines from the hosts file, `hostsText`. Offsets into that file are shifted by `base`, so that they
+ * cannot be confused with offsets into cluster.yaml. If `hostsText` is unusable, the result's `value` is undefined.
  */
 export function withHosts(document: ConfigDocument, hostsText: string, base: number): ConfigDocument {
   const hosts = readHosts(hostsText, referenceIn(document.value)?.output);
@@ -55,7 +55,7 @@ export function withHosts(document: ConfigDocument, hostsText: string, base: num
 
 /**
  * Returns a valid cluster.yaml with the machines of the hosts file written into it. Backups contain this text, so a restore needs no second file. The hosts
- * file stays on this computer, because other Terraform outputs in it may be secrets.
+ * file itself never leaves this computer: it may be Terraform's output, with secrets next to the list of machines.
  */
 export function withHostsInline(text: string, hostsText: string): string {
   const { file, output } = HostsReference.parse(referenceIn(readDocument(withLines(text)).value));
@@ -85,7 +85,7 @@ function readHosts(given: string, output: unknown): ConfigDocument {
   if (unreadable !== undefined)
     return { value: undefined, place: { value: 0 }, problems: [{ ...unreadable, path: HOSTS }] };
   const { value, place, problems } = readDocument(text);
-  // The parser's own message is left out, because it may quote a secret of another output.
+  // The parser's own message is left out, because it may quote a secret: the file may also contain other Terraform outputs.
   if (value === undefined) {
     const { code, offset } = problems[0] ?? { code: 'config.syntax', offset: 0 };
     if (code !== 'config.syntax') return { value, place, problems: problems.map((one) => ({ ...one, path: HOSTS })) };
@@ -110,7 +110,8 @@ function readHosts(given: string, output: unknown): ConfigDocument {
   }
   const hosts = entries.map(named);
   const own = problems.flatMap((problem): DocumentProblem[] => {
-    // Problems of other outputs do not matter. Terraform writes null for an optional attribute that is not set.
+    // Two kinds of problem are ignored. The first lies outside the list of machines, such as in another Terraform output. The second is a wrong type in JSON:
+    // Terraform writes null for an unset optional attribute.
     if (!part.path.every((key, n) => problem.path[n] === key) && problem.path.length > 0) return [];
     if (isJson && problem.code === 'config.wrong-type') return [];
     const [key, ...inside] = problem.path.slice(part.path.length);
@@ -123,13 +124,16 @@ function readHosts(given: string, output: unknown): ConfigDocument {
   };
 }
 
-/** Finds the machines in the file: below the named key, below `hosts`, in Terraform's only output, or at the top. */
+/**
+ * Returns the part of the file that lists the machines. This is the key named in `spec.hosts.output`, the key `hosts`, Terraform's only output, or the whole
+ * file.
+ */
 function chosen(root: Part, output: unknown): Part | ConfigDocument {
   const top = isOutput(root.value) ? child(root, 'value') : root;
   const fields = isMap(top.value) ? top.value : {};
   const names = Object.keys(fields);
   const areOutputs = names.length > 0 && Object.values(fields).every(isOutput);
-  // A machine may be named hosts.
+  // If `hosts` has a field `roles`, it is one machine named "hosts", not the list.
   const hasHosts = 'hosts' in fields && !(isMap(fields.hosts) && 'roles' in fields.hosts);
   if (output === undefined && !areOutputs && !hasHosts) return top;
   const name = typeof output === 'string' ? output : names.length === 1 ? String(names[0]) : 'hosts';
@@ -151,7 +155,7 @@ function child({ value, place, path }: Part, key: string | number): Part {
   return { value: (value as Fields)[key], place: place.children?.get(key) ?? place, path: [...path, key] };
 }
 
-/** Gives an entry of a map its key as its name, unless it has a name of its own. */
+/** If the machines are given as a map, uses a machine's key as its name. A machine with a `name` field keeps that name. */
 function named(entry: Part): Part {
   const [name, host] = [entry.path.at(-1), entry.value as Fields];
   if (typeof name !== 'string' || (host.name ?? null) !== null) return entry;

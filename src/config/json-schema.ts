@@ -55,8 +55,8 @@ function complete({
 }
 
 /**
- * Lets `spec.hosts` name a file in the JSON Schema. zod's schema lacks this form, because the parser first replaces the reference with a list. The keyword
- * `items` is kept, and applies only to a list.
+ * Extends the JSON Schema, so that `spec.hosts` may be a file reference (`{ file: ./hosts.json }`) as well as a list. The zod schema knows only the list,
+ * because the parser replaces the reference with a list before validation. The keyword `items` is kept, and applies only to a list.
  */
 function orFromFile(hosts: z.core.JSONSchema.BaseSchema): void {
   const { $schema: _dialect, ...reference } = hostsReferenceJsonSchema() as z.core.JSONSchema.BaseSchema;
@@ -75,7 +75,7 @@ export function schemaAt(root: JsonSchema, path: Path): JsonSchema | undefined {
   );
 }
 
-/** Returns the schema of the entries of a map whose keys are free, if they have fields of their own. */
+/** For a map with user-chosen keys, such as `spec.groups`, returns the schema of its values. Returns undefined unless the values have named fields. */
 function entriesOf({ additionalProperties: entry }: JsonSchema = {}): JsonSchema | undefined {
   return typeof entry === 'object' && entry.properties !== undefined ? entry : undefined;
 }

@@ -198,8 +198,8 @@ class FirstOfEachPath {
   }
 
   /**
-   * Returns the paths of the values that the cross-field rules must not use. A value with a duplicate key stays usable, because the value that takes effect may
-   * be correct.
+   * Returns the paths of the values that the cross-field rules must not use. A key that appears twice in the YAML is not listed for that reason alone, because
+   * the value that takes effect may be correct.
    */
   wrongValues(): Path[] {
     return this.#wrong.flatMap(({ path, meant }) => (meant === undefined ? [path] : [path, meant]));

@@ -8,7 +8,7 @@ import type { ClusterConfig } from './schema.ts';
 export interface Patience {
   /** The multiplier for the timeouts of a login shell, and of one request to etcd or to an API server. */
   answers: number;
-  /** The multiplier for the time that a program may take to start, and that a plan's step may wait. */
+  /** The multiplier for the start-up timeouts of programs, and for the timeouts of waits in a plan's steps. */
   starts: number;
   /** The multiplier for the timeouts of commands on machines, some of which themselves wait for programs. */
   commands: number;

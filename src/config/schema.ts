@@ -568,7 +568,7 @@ function complete(spec: z.output<typeof Spec>) {
     },
     hosts: spec.hosts.map((host) => ({
       ...host,
-      // The first role decides what keelson sets up on the machine.
+      // The roles are sorted into a fixed order, because the first role decides what keelson sets up on the machine.
       roles: roles.filter((role) => host.roles.includes(role)),
       ssh: completeSsh(spec.ssh, host.ssh),
     })),

@@ -127,7 +127,10 @@ function hasOwnBalancers(hosts: ClusterAnswers['hosts']): boolean {
   return hosts.some(({ role }) => role === 'load-balancer');
 }
 
-/** The template of an etcd without Kubernetes leaves these sections out. The example of `monitoring` names a ServiceAccount, which such an etcd refuses. */
+/**
+ * The sections that the template leaves out for an etcd without Kubernetes. `monitoring` is among them because its example names a ServiceAccount, and that
+ * setting is invalid without Kubernetes.
+ */
 const OF_CONTROL_PLANES: readonly string[] = [...ofControlPlanes, 'monitoring'];
 
 /**

@@ -49,7 +49,10 @@ export function podsAskCache({ spec }: ClusterConfig): boolean {
   return places.some(({ kubelet }) => Array.isArray(kubelet?.clusterDNS) && kubelet.clusterDNS.includes(LOCAL_DNS));
 }
 
-/** Returns the object without the label that keelson uses to find and delete a built-in add-on. A copy of an add-on must not have that label. */
+/**
+ * Returns the object without the `ADDON` label. keelson finds and deletes the objects of a built-in add-on by that label, so a user's own copy of the add-on's
+ * manifests must not have it.
+ */
 export function asCopy(object: KubeObject): KubeObject {
   const { [ADDON]: mark, ...labels } = object.metadata.labels ?? {};
   return mark === undefined ? object : { ...object, metadata: { ...object.metadata, labels } };

@@ -18,7 +18,9 @@ export function authorityOf(
   return isSameCertificate(configuredCa, held) ? held : asHeld(configuredCa);
 }
 
-/** Whether the CA can sign these certificates. The CA is checked as of its first valid day, so that the result does not change when the CA expires. */
+/**
+ * Whether the CA can sign these certificates. The check uses the CA's `notBefore` as the current time, so that the result does not change when the CA expires.
+ */
 function isOfUse(ca: string, leaves: readonly LeafNames[]): boolean {
   const begin = tryParseCertificate(ca)?.notBefore;
   return begin === undefined || authorityProblems(ca, leaves, new Date(begin)).length === 0;

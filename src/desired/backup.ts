@@ -73,7 +73,10 @@ function targetOf(target: Target): BackupTarget {
   };
 }
 
-/** Returns the files with keys and credentials that a machine needs for its targets, with their names in the vault. */
+/**
+ * Returns the key and credential files that a machine needs to reach the backup targets. `path` is the file on the machine, and `name` is its name in the
+ * vault.
+ */
 export function accessFilesOf(config: BackupConfig): readonly { path: string; name: string }[] {
   const targets = backupTargets(config);
   const files = [

@@ -19,9 +19,9 @@ export interface Chart {
   path: string;
   sha256: string;
   values: Secret;
-  /** The digest of each value, by its key: `ipam.mode`. */
+  /** Maps each key in the chart's values, such as `ipam.mode`, to a digest of its value. */
   settings: ReadonlyMap<string, string>;
-  /** Identifies the chart and its values. The rendered objects cannot, because many charts generate keys. */
+  /** A digest of the chart and its values. A digest of the rendered objects would not be stable, because many charts generate new keys each time. */
   digest: string;
   /** The objects that helm installs and keeps. */
   manifests: readonly KubeManifest[];
@@ -38,7 +38,7 @@ export interface Release {
   /** The entry's place in cluster.yaml. */
   field: Path;
   isPodNetwork: boolean;
-  /** Absent for commands that change no settings. They need no helm, and leave the release as it is. */
+  /** The rendered chart. Commands that change no settings do not load it: they need no helm, and leave the release as it is. */
   chart?: Chart;
 }
 
@@ -46,7 +46,7 @@ export function releaseId({ namespace, name }: ChartEntry): string {
   return `${namespace}/${name}`;
 }
 
-/** Returns the release of the pod network, and then those of the add-ons. `charts` has their charts by release id. */
+/** Returns the Helm releases: first the pod network's, then those of the add-ons. `charts` maps each release id to its chart. */
 export function releasesOf({ spec }: ClusterConfig, charts: Readonly<Record<string, Chart>> = {}): readonly Release[] {
   const releaseOf = (entry: ChartEntry, field: Path, isPodNetwork = false): Release => {
     const chart = charts[releaseId(entry)];
@@ -63,7 +63,7 @@ export function releasesOf({ spec }: ClusterConfig, charts: Readonly<Record<stri
   ];
 }
 
-/** Returns the mistakes in a pod network's objects with which a new network would not start. */
+/** Returns the mistakes in the manifests that would keep a new pod network from starting: a wrong pod subnet, or a wrong API server address. */
 export function networkMistakes(config: ClusterConfig, manifests: readonly KubeManifest[]): readonly string[] {
   const { network, hosts } = config.spec;
   const servers = hosts.filter(({ roles }) => roles.includes('control-plane')).map(({ address }) => address);

@@ -1,7 +1,7 @@
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 
-/** Kubernetes' own API groups that have namespaced kinds, each with its cluster-scoped kinds. */
+/** Lists the built-in API groups that have namespaced kinds. Each value lists the group's exceptions: the kinds that are cluster-scoped. */
 const MIXED_GROUPS: Readonly<Record<string, readonly string[]>> = {
   '': ['Namespace', 'Node', 'PersistentVolume'],
   apps: [],

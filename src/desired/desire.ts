@@ -75,7 +75,7 @@ export function desire(
       // Stacked etcd members are bootstrapped in the same way as external ones.
       const founding = kubeadmConfigOf(config, member, members, token, 'founding', criSocket, patches.length > 0);
       const kubeadmConfig = { founding, running: stackedConfigOf(config, member, nodes, criSocket, files) };
-      // A control plane that joins later gets its etcd certificates from kubeadm, with the same fields as these.
+      // These are the member's etcd certificates. If a control plane joins later, kubeadm issues them instead of keelson, and fills in the same fields.
       const certificates = leavesOf(config, member);
       hosts.set(member.host, { id: member.host, member, certificates, holdsCaKey: true, kubeadmConfig, patches });
       continue;
@@ -248,7 +248,10 @@ function kubeadmConfigOf(
   return withOmissions(text, 'etcd', omitted(config, 'etcd', member.name));
 }
 
-/** Returns the flags that a machine's component must lack. `set` are the flags that other fields of cluster.yaml, such as `spec.audit`, give it. They stay. */
+/**
+ * Returns the flags to remove from a component on this machine: those that `extraArgs` lists without a value. Flags in `set` are never removed, because other
+ * fields of cluster.yaml, such as `spec.audit`, set them.
+ */
 function omitted(config: ClusterConfig, of: ArgumentOwner, host: string, set: readonly NameValue[] = []): string[] {
   const names = entriesOf(config, of, host).flatMap(({ name, value }) => (value === undefined ? name : []));
   return names.filter((name) => !set.some((flag) => flag.name === name));

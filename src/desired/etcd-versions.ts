@@ -18,12 +18,18 @@ export function stopBeforeNext(version: string): string | null {
   return stop === null || compareVersions(version, stop) >= 0 ? null : stop;
 }
 
-/** Returns the version of etcd that kubeadm installs. Other patch versions of Kubernetes may come with another patch version of etcd. */
+/**
+ * Returns the version of etcd that kubeadm installs. keelson knows only one release of each Kubernetes minor version. The kubeadm of another patch release may
+ * install another patch version of etcd.
+ */
 export function ownEtcd(kubernetesVersion: string): string {
   return nearestMinor(kubernetesVersion).etcd;
 }
 
-/** Returns the intermediate etcd version needed to upgrade from the previous Kubernetes minor version, or null. A bundle contains its image. */
+/**
+ * Returns the etcd patch version that members must run first, when the cluster upgrades from the previous Kubernetes minor version. Returns null if there is
+ * none. Software bundles include the image of this etcd version.
+ */
 export function stopOnTheWayTo(kubernetesVersion: string): string | null {
   const before = minors[minors.indexOf(nearestMinor(kubernetesVersion)) - 1];
   return before === undefined || minorOf(before.etcd) === minorOf(ownEtcd(kubernetesVersion))

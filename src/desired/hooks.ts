@@ -10,7 +10,10 @@ const NOT_AT_INSTALL: Readonly<Record<string, RegExp>> = {
   'argocd.argoproj.io/hook': /^(?:PreDelete|PostDelete|SyncFail)$/,
 };
 
-/** Returns the events of a hook that runs only at a deletion, a rollback or a test. Returns null for any other object. */
+/**
+ * If the object is a Helm or Argo CD hook that runs only on deletion, rollback or test, returns the events in its annotation, such as `pre-delete`. Returns
+ * null for any other object.
+ */
 export function skippedHook({ metadata }: KubeObject): string | null {
   for (const [annotation, pattern] of Object.entries(NOT_AT_INSTALL)) {
     const events = metadata.annotations?.[annotation]?.split(',').map((event) => event.trim());
@@ -23,7 +26,7 @@ export function withoutHooks(manifests: readonly KubeManifest[]): readonly KubeM
   return manifests.filter(({ object }) => skippedHook(object) === null);
 }
 
-/** Returns the skipped hooks that run a container. */
+/** Returns the Jobs and Pods among the Helm and Argo CD hooks that keelson skips. */
 export function hooksThatRun(manifests: readonly KubeManifest[]): readonly KubeManifest[] {
   return manifests.filter(({ object }) => ['Job', 'Pod'].includes(object.kind) && skippedHook(object) !== null);
 }

@@ -5,7 +5,7 @@ import { paths } from './paths.ts';
 type Configured = { spec: Pick<ClusterConfig['spec'], 'controlPlane'> };
 type Volume = { mountPath: string; hostPath: string };
 
-/** Returns where a path in a component's container is on the machine; null if no volume has it. */
+/** Translates a path in a component's container to the path on the machine. Returns null if the path is in no mounted volume. */
 export function hostPathOf(inside: string, extraVolumes: readonly Volume[]): string | null {
   // kubeadm mounts this directory into the pods.
   const [mount] = [{ mountPath: paths.pkiDirectory, hostPath: paths.pkiDirectory }, ...extraVolumes]
@@ -14,7 +14,9 @@ export function hostPathOf(inside: string, extraVolumes: readonly Volume[]): str
   return mount === undefined ? null : `${mount.hostPath}${inside.slice(mount.mountPath.length)}`;
 }
 
-/** Matches the flags that name no input file, and the encryption configuration, which keelson copies. */
+/**
+ * Matches the flags for which the user need not provide a file: flags for logs and directories, and `encryption-provider-config`, whose file keelson copies.
+ */
 const NOT_NEEDED = /log-(?:path|file)$|-dir$|^encryption-provider-config$/;
 /** Matches the files that every control plane gets from kubeadm or keelson. */
 const MADE =

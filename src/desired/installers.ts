@@ -1,22 +1,26 @@
 import { paths } from './paths.ts';
 
-// These are the places in which Kubespray and KubeKey differ from kubeadm. The first apply after an adoption converts them.
+// Kubespray and KubeKey use some other paths and services than kubeadm does. They are listed here. The first apply after an adoption converts them to kubeadm's
+// layout.
 
 export const ETCD_SERVICE = 'etcd.service';
 
 export const installerPaths = {
-  /** Kubespray's directory of certificates. kubeadm's directory is a link to it. */
+  /** The directory where Kubespray keeps certificates. Kubespray makes /etc/kubernetes/pki a symbolic link to it. */
   ssl: '/etc/kubernetes/ssl',
-  /** The copy of etcd's unit file that stays after the conversion. */
+  /** A copy of etcd's unit file. It stays after keelson has converted etcd from a systemd service to a static pod. */
   formerUnit: `${paths.unitDirectory}/${ETCD_SERVICE}.converted`,
-  /** An empty file that exists from just before the service stops until the static pod is healthy. */
+  /** An empty file that marks an unfinished conversion of etcd. It exists from just before `etcd.service` stops until etcd's static pod is healthy. */
   converting: '/etc/keelson/etcd-conversion',
 } as const;
 
-/** The directories that keelson writes to, and that installers give to other users than root. Each one comes before those inside it. */
+/**
+ * Directories that keelson writes to, and that must belong to root. Kubespray and KubeKey make another user their owner. A parent directory is listed before
+ * its subdirectories.
+ */
 export const rootDirectories = ['/etc/kubernetes', paths.manifestDirectory, paths.pkiDirectory, paths.etcdPkiDirectory];
 
-/** Replaces Kubespray's directory of certificates by kubeadm's in a text. */
+/** Returns the text with Kubespray's certificate directory, /etc/kubernetes/ssl, changed to kubeadm's, /etc/kubernetes/pki. */
 export function inPki(text: string): string {
   return text.replaceAll(/\/etc\/kubernetes\/ssl(?![\w.-])/g, paths.pkiDirectory);
 }

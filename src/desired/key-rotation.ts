@@ -13,7 +13,7 @@ export const keyWords = {
   'service-account': 'service-account-key',
 } as const satisfies Record<ClusterKeyName, string>;
 
-/** The names of Kubernetes' keys in sentences. */
+/** What messages call each of Kubernetes' keys. */
 export const keyTitles: Readonly<Record<ClusterKeyName, string>> = {
   'kubernetes-ca': 'the Kubernetes CA',
   'front-proxy-ca': 'the front proxy’s CA',
@@ -48,9 +48,10 @@ export function hasTwoCas(desired: Rotating): boolean {
 }
 
 /**
- * Returns the controller manager's arguments while two Kubernetes CAs are trusted. By default it signs with ca.crt, and refuses a file with two certificates
- * (https://github.com/kubernetes/kubeadm/issues/1350). So it gets a separate file for signing. Another file has the CAs that pods trust, so that the
- * controller manager can restart before ca.crt changes.
+ * Returns the controller manager's arguments while two Kubernetes CAs are trusted. They replace ca.crt with two separate files:
+ * - One file has only the signing CA, because the controller manager refuses to sign with a file of two certificates
+ *   (https://github.com/kubernetes/kubeadm/issues/1350).
+ * - The other file has both CAs, for pods to trust. With it, the controller manager can restart before ca.crt gets the second CA.
  */
 export function rotationArguments(desired: Rotating): readonly { name: string; value: string }[] {
   return hasTwoCas(desired) ? TWO_CA_ARGUMENTS : [];

@@ -104,7 +104,10 @@ function withDelay<T extends { extraArgs: readonly NameValue[] }>(server: T, del
 
 const OWN_KEY = { name: 'service-account-key-file', value: '/etc/kubernetes/pki/sa.pub' };
 
-/** Adds the cluster's own service account key to further ones, because a flag in `extraArgs` replaces kubeadm's flag of that name. */
+/**
+ * Adds the cluster's own key if `args` sets `--service-account-key-file` only to other keys. A flag in `extraArgs` replaces kubeadm's flag of that name, so the
+ * cluster's key would otherwise be dropped.
+ */
 function withOwnKey(args: readonly NameValue[]): readonly NameValue[] {
   const files = args.filter(({ name }) => name === OWN_KEY.name);
   return files.length === 0 || files.some(({ value }) => value === OWN_KEY.value) ? args : [OWN_KEY, ...args];
@@ -180,7 +183,10 @@ export function kubeadmNodeOf(
   };
 }
 
-/** Returns the machine's settings for `kubeadm init` and `kubeadm join`, which also write kubelet flags. For `hostname-override` see state/kubelet-flags.ts. */
+/**
+ * Returns the machine's settings for `kubeadm init` and `kubeadm join`. They include the kubelet's flags, because both commands write those flags.
+ * state/kubelet-flags.ts explains why `hostname-override` is set.
+ */
 export function registrationOf({ config, criSocket, files }: Desired, node: Node): KubeadmNode {
   const settings = kubeadmNodeOf(config, node, criSocket, files);
   const flags = new Map([

@@ -55,7 +55,10 @@ export const lockedIn = remembered((version): readonly LockedGate[] =>
  */
 export const FIRST_WITH_GATE_DEPENDENCIES = 35;
 
-/** The first minor version whose `kubeadm upgrade apply` has phases. keelson skips those for static pods and kube-proxy, so it cannot upgrade to an older one. */
+/**
+ * The first minor version in which `kubeadm upgrade apply` has phases. keelson cannot upgrade to an older version, because it must be able to skip the phases
+ * for static pods and kube-proxy.
+ */
 export const FIRST_WITH_UPGRADE_PHASES = 32;
 
 /** The first minor version whose kubeadm lets a control plane's kubelet use the API server of its own machine. */

@@ -42,8 +42,8 @@ export function allStamped(all: readonly KubeManifest[]): readonly KubeManifest[
 }
 
 /**
- * Whether the object is a Job that the cluster deletes when it has finished, such as the Job that creates Cilium's certificates. keelson records that these
- * Jobs were applied by including them in the digest of the object that is applied last.
+ * Whether the object is a Job that the cluster deletes when it has finished, such as the Job that creates Cilium's certificates. A deleted Job cannot show that
+ * it was applied. So keelson applies another object last, and includes these Jobs in that object's digest annotation.
  */
 export function vanishes(object: KubeObject): boolean {
   const { spec } = object as KubeObject & { spec?: { ttlSecondsAfterFinished?: unknown } };
@@ -51,8 +51,8 @@ export function vanishes(object: KubeObject): boolean {
 }
 
 /**
- * Whether the object can be applied last, and so carry the digest of self-deleting Jobs. Namespaces and CustomResourceDefinitions cannot, because they are
- * applied first.
+ * Whether the object's digest annotation can record that self-deleting Jobs were applied (see `vanishes`). Such an object must be applied last. This rules out
+ * Namespaces and CustomResourceDefinitions, which are applied first.
  */
 function maySay(object: KubeObject): boolean {
   return !vanishes(object) && object.kind !== 'Namespace' && object.kind !== 'CustomResourceDefinition';

@@ -26,11 +26,11 @@ export function ownSysctls({ config }: Configured, on: HostId): readonly Sysctl[
 }
 
 /**
- * Returns all sysctls of a node: the configured ones, and then those that pods need. The `net.bridge` sysctls exist only when br_netfilter is loaded. Source:
- * "Container Runtimes", section on forwarding; flannel's notes on br_netfilter.
+ * Returns all sysctls of a node: the configured ones, and then those that pods need. The latter include `net.bridge` sysctls, which can be set only after the
+ * kernel module br_netfilter is loaded. Source: "Container Runtimes", section on forwarding; flannel's notes on br_netfilter.
  */
 export function nodeSysctls(desired: Configured, on: HostId): readonly Sysctl[] {
-  // Services have the same address families as pods, and a cluster may lack a pod subnet.
+  // The pods' address families are read from the Service subnet, because the pod subnet may be unset. Services and pods have the same families.
   const forPods = desired.config.spec.network.serviceSubnet
     .split(',')
     .flatMap((subnet) =>

@@ -19,7 +19,7 @@ export interface OperatorFiles {
   manifests: readonly KubeManifest[];
   /** The patches for kubeadm. The key is the machine's name. Each machine has only its own patches, sorted by name. */
   patches: Readonly<Record<string, readonly PatchFile[]>>;
-  /** The CA certificates of registries and of the OIDC issuer (PEM). The keys are their paths in cluster.yaml. */
+  /** The CA certificates of registries and of the OIDC issuer (PEM). Each is listed under its file's path, as written in cluster.yaml. */
   certificates?: Readonly<Record<string, string>>;
   /** The files of `controlPlane.files` and `audit.policy`. */
   forComponents?: readonly ComponentFile[];
@@ -31,11 +31,11 @@ export interface OperatorFiles {
   containerd?: Readonly<Record<string, string>>;
   /** The text of cluster.yaml, for backups. */
   configuration?: string;
-  /** Returns `FILE:LINE:COLUMN` of a field, for errors that only a machine's facts reveal. */
+  /** Returns `FILE:LINE:COLUMN` of a field. Used for mistakes that show only on a machine, such as a sysctl that its kernel does not have. */
   placeOf?: (path: Path) => string;
   /** The texts of the files that cluster.yaml names, for backups. The keys are their paths in cluster.yaml. */
   named?: Readonly<Record<string, string>>;
-  /** Set during `keelson release`. Files then belong at kubeadm's places on the machines, and not in /etc/keelson. */
+  /** Set during `keelson release`. The control plane components' files and the kubelet's configuration then move from /etc/keelson to kubeadm's paths. */
   released?: boolean;
 }
 

@@ -6,9 +6,9 @@ export const paths = {
   kubeadmConfig: '/etc/keelson/kubeadmcfg.yaml',
   /** The directory that keelson passes to kubeadm as `patches.directory`. */
   patchDirectory: '/etc/keelson/patches',
-  /** A node's own kubelet settings: a patch for kubeadm, which keelson also reads as its record. */
+  /** The kubelet settings that apply only to this node, as a patch for kubeadm. keelson also reads the file to learn which settings it applied earlier. */
   ownKubelet: '/etc/keelson/patches/kubeletconfiguration-keelson+merge.yaml',
-  /** Contains a directory with the files of each control plane component that has any. */
+  /** Holds the extra files for control plane components, in a separate subdirectory for each component. */
   componentFiles: '/etc/keelson/files',
   /** The path where etcd's new manifest is stored until it replaces the old one. */
   preparedManifest: '/etc/keelson/etcd.yaml',
@@ -24,7 +24,7 @@ export const paths = {
   memoryCheckpoint: '/var/lib/kubelet/memory_manager_state',
   /** The kubelet's flags on a node, which kubeadm creates. */
   kubeletFlags: '/var/lib/kubelet/kubeadm-flags.env',
-  /** The kubeconfig with a node's join token. kubeadm creates it, and removes it after the join. */
+  /** The kubelet's permanent kubeconfig. `bootstrapKubeconfig` below holds a node's join token: kubeadm creates that file, and removes it after the join. */
   kubeletKubeconfig: '/etc/kubernetes/kubelet.conf',
   bootstrapKubeconfig: '/etc/kubernetes/bootstrap-kubelet.conf',
   kubeletDropInDirectory: '/etc/systemd/system/kubelet.service.d',
@@ -33,7 +33,7 @@ export const paths = {
   kubeletUnit: '/etc/systemd/system/kubelet.service',
   containerdUnit: '/etc/systemd/system/containerd.service',
   containerdConfig: '/etc/containerd/config.toml',
-  /** keelson's record of the values in `containerdConfig` that drop-ins have replaced. */
+  /** keelson's record of the original values in `containerdConfig`, from before it merged the user's drop-in files into that file. */
   containerdReplaced: '/etc/keelson/containerd-replaced.yaml',
   /** containerd's directory for registry settings, with a subfolder for each registry. */
   registryFolder: '/etc/containerd/certs.d',
@@ -41,7 +41,7 @@ export const paths = {
   registries: '/etc/keelson/registries',
   proxyVariables: PROXY_VARIABLES,
   containerdDropIns: '/etc/systemd/system/containerd.service.d',
-  // The name sorts after http-proxy.conf, a name that many people use for their own drop-in.
+  // Many people have their own drop-in named http-proxy.conf. This name sorts after it, so keelson's settings take precedence.
   proxyDropIn: '/etc/systemd/system/containerd.service.d/keelson-proxy.conf',
   /** Starts the containerd of `spec.software.containerdFrom` instead of the package's. */
   runtimeDropIn: '/etc/systemd/system/containerd.service.d/keelson-runtime.conf',
@@ -59,7 +59,7 @@ export const paths = {
   trustedCas: '/etc/kubernetes/pki/trusted-cas.crt',
   /** The file in which a control plane records the last key rotation pass that was applied to it. */
   keyRotation: '/etc/keelson/key-rotation.json',
-  /** The file in which a node records the keys that were in use when a rotation last restarted its kubelet. */
+  /** The file that records which keys a node's kubelet has loaded. A key rotation writes it after restarting the kubelet. */
   kubeletKeys: '/etc/keelson/kubelet-keys.json',
   /** The machine's copy of the vault's history of key rotations and stolen keys. */
   history: '/etc/keelson/history.json',
@@ -87,9 +87,9 @@ export const paths = {
   backupRecipients: '/etc/keelson/backup/recipients',
   /** The copy of cluster.yaml that each backup includes. */
   backupConfiguration: '/etc/keelson/backup/cluster.yaml',
-  /** The content of the files that cluster.yaml names, which each backup includes. */
+  /** A JSON file with the contents of all files that cluster.yaml refers to. Each backup includes this JSON file. */
   backupFiles: '/etc/keelson/backup/files.json',
-  /** The encrypted copy of the vault that each backup includes, and the record of which keys are in use. */
+  /** Each backup includes these two files. vault.age is an encrypted copy of the vault. keys.json records which of the cluster's keys are in use. */
   backupVault: '/etc/keelson/backup/vault.age',
   backupKeys: '/etc/keelson/backup/keys.json',
   /** The directory with the keys and credentials for the backup targets. */

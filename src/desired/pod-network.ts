@@ -2,15 +2,18 @@ import type { ClusterConfig } from '../config/schema.ts';
 
 /** The properties of a pod network that keelson's steps and checks depend on. */
 export interface PodNetwork {
-  /** Whether keelson installs the network. It tests, and removes from a machine, only such a network. */
+  /** Whether keelson installs the pod network. If not, keelson neither tests the network nor removes it from a machine. */
   isInstalled: boolean;
   /** Whether it is keelson's own flannel, whose pods, interfaces and faults keelson knows. It enforces no NetworkPolicy, and needs kube-proxy. */
   isFlannel: boolean;
-  /** The name of its CNI file, if keelson knows it. */
+  /** The name of the network's configuration file in /etc/cni/net.d, if keelson knows it. */
   cniFile?: string;
-  /** The CNI plug-in that a bundle must bring, because the network's pods do not install it. Other networks may overwrite the bundle's plug-ins. */
+  /**
+   * The CNI plug-in that the software bundle must contain, because the network's pods do not install it. If this field is absent, the network's pods may
+   * overwrite the plug-ins that came from the bundle.
+   */
   plugin?: string;
-  /** The kernel modules without which it does not start. */
+  /** The kernel modules that the pod network needs in order to start. */
   modules: readonly string[];
   /** The UDP port of its tunnels between nodes, if keelson knows it. */
   tunnelPort?: number;

@@ -5,15 +5,15 @@ import { paths } from './paths.ts';
 export const plainPaths = {
   componentFiles: '/etc/kubernetes/files',
   patchDirectory: '/etc/kubernetes/patches',
-  /** The kubeadm configuration and the kubelet configuration of an external etcd member. */
+  /** This path and the next are for an external etcd member: its kubeadm configuration and its kubelet configuration. */
   kubeadmConfig: '/etc/kubernetes/kubeadmcfg.yaml',
   kubeletConfig: '/etc/kubernetes/etcd-kubelet.yaml',
   proxyVariables: '/etc/containerd/proxy.env',
-  /** An EncryptionConfiguration that also has the retired keys, with which an API server can read older backups. */
+  /** An EncryptionConfiguration that also contains the retired keys. An API server needs those keys to read the data of older backups. */
   retiredKeys: '/etc/kubernetes/pki/encryption-with-retired-keys.yaml',
 } as const;
 
-/** Returns the path of a file or directory that a release moves. */
+/** Returns the path of a file or directory on the machines. During `keelson release`, this is its new path in `plainPaths`. */
 export function placeOf({ released }: OperatorFiles, name: 'componentFiles' | 'kubeletConfig'): string {
   return (released === true ? plainPaths : paths)[name];
 }

@@ -8,9 +8,9 @@ import { stamped } from './network.ts';
 import type { OperatorFiles } from './operator-files.ts';
 
 /**
- * Returns the namespaces, role bindings and quotas of cluster.yaml. Only one step may apply a Namespace, because all steps have the same field manager, and
- * would remove each other's labels. So a Namespace that the pod network creates is left out. A Namespace in an add-on's file is merged with its entry in
- * `spec.namespaces`.
+ * Returns the namespaces, role bindings and quotas of cluster.yaml. Two steps must not apply the same Namespace: all steps use the same field manager, so they
+ * would remove each other's labels. A Namespace is therefore left out here if the pod network creates it. A Namespace in an add-on's file is merged with its
+ * entry in `spec.namespaces`.
  */
 export function rightsOf(
   config: ClusterConfig,
@@ -31,7 +31,10 @@ function namespacesIn(manifests: readonly KubeManifest[]): readonly KubeObject[]
   return manifests.map(({ object }) => object).filter(({ kind }) => kind === 'Namespace');
 }
 
-/** Adds the labels and annotations of the first file that has the namespace. The entry's labels take precedence. */
+/**
+ * Merges a Namespace from `spec.namespaces` (`entry`) with the labels and annotations of the first Namespace of that name in the add-ons' files. The labels of
+ * `entry` take precedence.
+ */
 function merged(entry: KubeObject, ofFiles: readonly KubeObject[]): KubeObject {
   const { labels, annotations } = ofFiles.find(({ metadata }) => metadata.name === entry.metadata.name)?.metadata ?? {};
   const metadata = { ...entry.metadata, labels: { ...labels, ...entry.metadata.labels } };
@@ -39,8 +42,9 @@ function merged(entry: KubeObject, ofFiles: readonly KubeObject[]): KubeObject {
 }
 
 /**
- * Removes a default CPU or memory request from keelson's LimitRanges if another LimitRange has a default for that resource. `given` lists those resources by
- * namespace. LimitRanges apply in any order, so a pod could otherwise get keelson's request with a lower limit from the other one.
+ * Removes a default CPU or memory request from keelson's LimitRanges if another LimitRange in the namespace has a default for that resource. `given` lists
+ * those resources by namespace. LimitRanges apply in any order, so a pod could otherwise get its request from keelson's LimitRange and its limit from the
+ * other. That request might exceed the limit.
  */
 export function besideDefaults(
   rights: readonly KubeManifest[],

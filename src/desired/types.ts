@@ -116,7 +116,10 @@ export interface Desired {
   rotation?: Rotation;
   /** The rotation of Kubernetes' keys; absent when none is in progress. */
   keyRotation?: KeyRotation;
-  /** How API servers encrypt objects; absent if they have never encrypted any. A change in cluster.yaml is rolled out in several passes. */
+  /**
+   * How API servers encrypt objects; absent if they have never encrypted any. This value comes from the vault and may lag behind cluster.yaml, because a change
+   * is rolled out in several passes.
+   */
   encryption?: Encryption;
   /** The CA that the configuration names, as PEM; null when keelson creates the CA. */
   configuredCa: string | null;

@@ -37,7 +37,10 @@ export function certificatesOfVault(desired: Desired, on: HostId): readonly Cert
   return node === undefined ? [] : [etcdClientCertificateOf(node)];
 }
 
-/** Returns the certificate's specification with the paths at which its replacement, issued in advance, is stored until the renewal. */
+/**
+ * Returns `spec` with its paths moved to `paths.nextCertificates`. The certificate's successor is issued in advance, and is stored in that directory until the
+ * renewal.
+ */
 export function successorOf<T extends Pick<CertificateSpec, 'certPath' | 'keyPath'>>(spec: T): T {
   const waiting = (path: string): string => path.replace(paths.pkiDirectory, paths.nextCertificates);
   return { ...spec, certPath: waiting(spec.certPath), keyPath: waiting(spec.keyPath) };

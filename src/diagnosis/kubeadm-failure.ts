@@ -17,7 +17,8 @@ export interface FailedKubeadm {
 /** Known kubeadm messages that explain a failure without further logs. `cause` receives the text that the pattern's group has captured. */
 const KNOWN: readonly { form: RegExp; cause: (host: HostId, found: string) => Cause }[] = [
   {
-    // `Unauthorized` means that the token has expired, although its signature is still in the cluster-info ConfigMap.
+    // The pattern also matches `Unauthorized`. kubeadm gets that error when the bootstrap token has expired, but the cluster-info ConfigMap still has the
+    // token's signature.
     form: /could not find a JWS signature in the cluster-info ConfigMap for token ID "(\w+)"|token id "\w+" is invalid for this cluster or it has expired|^(?:error: )?error execution phase .*: Unauthorized$/m,
     cause: (host) => ({
       message: `the cluster does not know the bootstrap token of ${host}, or has already removed it`,
@@ -83,7 +84,10 @@ const KNOWN: readonly { form: RegExp; cause: (host: HostId, found: string) => Ca
 /** Matches the message that keelson's own script writes when it has stopped kubeadm. */
 const WAITED_IN_VAIN = /^keelson: /m;
 
-/** Whether the container and kubelet logs may explain the failure better than kubeadm's output does. These logs never explain why kubeadm was killed. */
+/**
+ * Whether the container and kubelet logs may explain the failure better than kubeadm's output does. False if a signal killed kubeadm (exit code above 128),
+ * because the logs never show why. The exception is a kubeadm that keelson's own script has stopped.
+ */
 export function mayBeExplained({ output, exitCode }: FailedKubeadm): boolean {
   if (exitCode > 128 && !WAITED_IN_VAIN.test(output)) return false;
   return preflightFailure(output) === null && knownCause(output) === null;

@@ -16,7 +16,7 @@ export function lastWords(lines: readonly string[]): string {
     const reason = fatal(line) ?? REASONS.map((form) => form.exec(line)?.[1]).find((found) => found !== undefined);
     if (reason !== undefined) return bounded(reason.replace(/\\+"/g, '"'));
   }
-  // After their last error, many programs log a few more lines while they shut down.
+  // The last error line is preferred to the very last line, because many programs log a few more lines while they shut down.
   const last = said.findLast((line) => /^E\d{4} /.test(line)) ?? said.at(-1) ?? '';
   return bounded(fieldsOf(last) ?? last.replace(/^[IWEF]\d{4} \S+ +\d+ \S+\] /, ''));
 }

@@ -2,7 +2,7 @@ import type { Cause } from './component-cause.ts';
 
 export type PackageManager = 'apt' | 'dnf';
 
-/** The names that error messages use for a repository's machine and settings. */
+/** Where a package repository is used and configured. Error messages quote these names. */
 interface Place {
   manager: PackageManager;
   /** The machine that uses the repository. */

@@ -27,7 +27,10 @@ export function suspects(view: View, refs: readonly FactRef[] | 'all'): Readonly
   return found;
 }
 
-/** Returns the machines in `ids` that do not answer now. An unknown fact alone does not prove that a machine is unreachable: the cause may be unreadable output. */
+/**
+ * Contacts each machine in `ids`, and returns those that do not answer. An earlier failure to read a fact does not prove that a machine is unreachable: the
+ * machine may have answered with output that keelson could not parse.
+ */
 export async function goneOf(
   ids: Iterable<HostId>,
   machines: ReadonlyMap<HostId, Machine>,

@@ -33,7 +33,7 @@ export function eventLog({ run, clock, journal, emit, onFailure }: EventLogOptio
     if (closed) throw new KeelsonError('interrupted', 'the run has ended');
     seq += 1;
     const event = { seq, at: clock.now().toISOString(), run, ...body } as RunEvent;
-    // The event is written before anything else happens, so that the journal has the order of the events.
+    // The write starts before any `await`, so that events reach the journal in the order in which they occurred.
     const written = append(event);
     const before = told;
     told = Promise.allSettled([before, written]).then(() => tell(event));

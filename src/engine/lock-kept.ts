@@ -10,12 +10,13 @@ type Deps = Pick<EngineDeps, 'locks' | 'holder' | 'clock' | 'limits'>;
 const LEAST_TRIES = 5;
 
 /**
- * Returns a function that checks whether this run still holds the lock. The function queries the machines that count for the lock, and resolves when a majority
- * confirms the lock. It rejects with `lock.lost` when a majority is no longer possible. If the result depends on machines that did not answer, it rejects with
- * the error of one of them. It prefers a machine in `fenced`, because the run has reached those machines before.
- *
- * Machines refuse the writes of a run that has lost its lock, but etcd, the API servers and the vault cannot. So a run calls the function right before each
- * write to these three. Calls that arrive during a check share the next check.
+ * Returns a function that checks whether this run still holds the lock. The function asks the machines, except workers (see `countingOf`):
+ * - It resolves when a majority confirms the lock.
+ * - It rejects with `lock.lost` when a majority is no longer possible.
+ * - If too few machines answer to decide, it rejects with the error of a machine that did not answer. If possible, the error comes from a machine in `fenced`,
+ *   because the run has reached those machines before.
+ * A machine refuses the writes of a run that has lost its lock. etcd, the API servers and the vault have no such protection, so a run calls the function right
+ * before each write to them. Calls that arrive during a check share the next check.
  */
 export function lockKept(deps: Deps, fenced: ReadonlySet<HostId>, signal: AbortSignal): () => Promise<void> {
   let running: Promise<unknown> = Promise.resolve();

@@ -76,8 +76,9 @@ export function countingOf(hosts: readonly LockHost[]): readonly LockHost[] {
 }
 
 /**
- * Takes the lock, in parallel, on all hosts that do not count for the majority. If any of them has a higher fencing number than this lock, returns the highest
- * number instead of the lock. This happens when the hosts that count were replaced, or were unreachable when an earlier lock was released.
+ * Takes the lock, in parallel, on all hosts that do not count for the majority (the workers). If any of them has a higher fencing number than `lock`, returns
+ * the highest number instead of the lock. A worker can have a higher number if the other hosts were replaced, or were unreachable when an earlier lock was
+ * released.
  */
 async function takeOthers(
   others: readonly LockHost[],
@@ -216,8 +217,8 @@ function mayBeTakenOver(
 }
 
 /**
- * Whether a majority has a higher fencing number than this holder. If so, the holder can no longer change the cluster, even if its lock file still exists on
- * some machines.
+ * Whether a majority of the machines have a higher fencing number than this lock holder. If so, the holder can no longer change the cluster, even if its lock
+ * file still exists on some machines.
  */
 function superseded(holder: LockHolder, states: ReadonlyMap<HostId, LockState>, all: number): boolean {
   let beyond = 0;
@@ -239,8 +240,8 @@ async function bringNumber(host: LockHost, holder: LockHolder, signal: AbortSign
   let insteadOf: RunId | null = null;
   for (let round = 1; ; round++) {
     const answer = await host.take(holder, insteadOf, signal);
-    // The same fencing number without a holder is harmless: it was left by a run that failed to get the lock. The same number with a holder is a conflict: the
-    // holder may be a run that locks a different set of machines.
+    // The machine may already have this run's fencing number. If nobody holds the lock there, that is harmless: another run left the number when it failed to
+    // get the lock. If another run holds the lock with this number, that is a conflict: that run may have locked a different set of machines.
     if (answer === 'taken' || (answer.fence === holder.fence && answer.holder === null)) return 'taken';
     if (answer.fence >= holder.fence || round === 3) return answer;
     // This machine still has the lock of an older run: it was unreachable when a later run took over the lock on the other machines. The current run holds
@@ -264,7 +265,7 @@ export async function releaseLock(hosts: readonly LockHost[], run: RunId, signal
 }
 
 export interface LeftoverReport {
-  /** The machines on which commands of earlier runs were left, with the results of these commands. */
+  /** The machines that still had commands from earlier runs. `units` says how each of these commands has ended. */
   ended: readonly { host: HostId; units: readonly RunningUnit[] }[];
   unreachable: readonly UnreachableHost[];
 }

@@ -44,8 +44,8 @@ export async function prepare<V>(step: StepRun<V>, ctx: RunContext<V>): Promise<
 }
 
 /**
- * Decides on a step without reading facts again. It is applied as planned, unless a step that it depends on has changed something. Then it is checked again
- * with the stored facts.
+ * Decides whether to apply a step, without reading facts again. If the step's dependencies have changed nothing, the step is applied as planned. Otherwise it
+ * is checked again against the stored facts.
  */
 function fromKnown<V>(step: StepRun<V>, ctx: RunContext<V>): Prepared<V> {
   const view = ctx.store.current();
@@ -147,8 +147,8 @@ function isBlind<V>({ planned, bound }: StepRun<V>, { deps: { views, view: first
 }
 
 /**
- * Whether the step applies manifests, and the cluster had no API server when the plan was made. If so, the planner could not see objects that a restored
- * backup contains.
+ * Whether the step applies manifests, and was planned while the cluster had no API server. Such a step may be riskier than planned: a restored backup may
+ * already contain objects, and the planner could not see them.
  */
 function precedesCluster<V>({ planned }: StepRun<V>, { deps: { views, view: first } }: RunContext<V>): boolean {
   return traitsOf(planned).appliesManifests === true && !views.seesCluster(first);

@@ -37,7 +37,10 @@ export interface Absence {
   needless?: () => Promise<boolean>;
 }
 
-/** Waits for machines that became unreachable. Returns 'back', 'needless', or an error that names the machine that is still unreachable. */
+/**
+ * Waits for machines that became unreachable. Returns 'back' when all have returned, or 'needless' when the step has succeeded without them. Otherwise returns
+ * an error that names the machine that is still unreachable.
+ */
 export async function awaitReturn<V>(
   ctx: RunContext<V>,
   absence: Absence,

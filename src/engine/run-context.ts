@@ -47,8 +47,8 @@ export function machineOf<V>(ctx: RunContext<V>, id: HostId): Machine {
 }
 
 /**
- * Returns the interfaces that a step uses. All refuse writes after the run has lost its lock. The step's machine checks the fencing number itself. For etcd,
- * the API servers and the vault, `kept` checks the lock before each write.
+ * Returns the interfaces that a step uses. All of them refuse writes after the run has lost the cluster's lock. The step's machine rejects a write with an
+ * outdated fencing number. Before each write to etcd, an API server or the vault, keelson calls `ctx.kept` to check that it still holds the lock.
  */
 export function worldFor<V>(ctx: RunContext<V>, step: StepId, on: HostId): World {
   const { pki, clock, random, holder, runLocally = noShell } = ctx.deps;

@@ -98,7 +98,7 @@ async function applyOnce<V>(step: StepRun<V>, ctx: RunContext<V>, view: V): Prom
   }
 }
 
-/** Decides whether to try the step again. `prepare` reads the facts before each new attempt. */
+/** Decides whether to try a failed step again. The facts are not refreshed here, because each new attempt begins with `prepare`, which reads them. */
 async function afterError<V>(step: StepRun<V>, ctx: RunContext<V>, thrown: unknown): Promise<StepEnd | 'again'> {
   ctx.hard.throwIfAborted();
   // The first Ctrl-C has interrupted the step while it was only waiting (on the `idle` signal), so the step is not retried.

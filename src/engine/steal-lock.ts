@@ -45,15 +45,16 @@ export async function stealLock(
   for (const [host, { holder }] of seen.results) {
     if (holder !== null && holder.run !== lockId) others.set(host, holder);
   }
-  // If another run also holds locks, it may be active. In that case only the locks of `lockId` are removed, and the fencing number is raised no further than
-  // necessary.
+  // If another run also holds locks, that run may be active. In that case only the locks of `lockId` are removed. The new fencing number only has to exceed the
+  // number of `lockId`. So if `top` is already higher, `top` is used, because `top + 1` would shut out the other run too.
   const top = highest(seen.results);
   const fence = others.size > 0 && from.fence < top ? top : top + 1;
   const targets = ordered.filter((host) => {
     const state = seen.results.get(host.id);
     return state !== undefined && (others.size === 0 || state.holder?.run === lockId);
   });
-  // The run `lockId` may finish before the fencing number is raised, and another run may take the lock. `raise` does not remove the lock of that other run.
+  // Since the locks were read above, their holder (`lockId`) may have finished, and another run may have taken a lock. In that case `raise` changes neither
+  // that lock nor the host's fencing number.
   const raised = await reach(targets, (host) => {
     const { fence: number } = seen.results.get(host.id) ?? from;
     return host.raise(fence, { run: lockId, seen: number }, signal);

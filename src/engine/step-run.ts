@@ -10,8 +10,8 @@ export interface StepRun<V> {
   planned: PlannedStep;
   bound: BoundStep<V>;
   /**
-   * For each machine, and for the vault: when it was last changed by a step that this step depends on, directly or indirectly. The values are logical times
-   * from `ViewStore.mark`.
+   * The time of the last change to each machine, and to the vault. Only changes by this step's direct or indirect dependencies count. The values are logical
+   * times from `ViewStore.mark`.
    */
   horizon: ReadonlyMap<HostId, number>;
   /** The logical time (`ViewStore.mark`) at which this step last changed something; 0 before its first change. */

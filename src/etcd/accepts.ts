@@ -45,7 +45,8 @@ function firstAnswer(socket: TLSSocket): Promise<'answered' | readonly Error[]> 
     const errors: Error[] = [];
     socket.on('error', (error) => {
       errors.push(error);
-      // After a TLS alert, Node does not report a delayed close of the connection. kubectl's port forwarding causes such a delay.
+      // A TLS alert resolves the promise at once, because the `close` event may never come. Node does not emit it if the connection closes some time after the
+      // alert, as happens with kubectl's port forwarding.
       if (lostFailure('', errors).reason === 'tls') resolve(errors);
     });
     socket.once('data', () => resolve('answered'));
@@ -54,8 +55,9 @@ function firstAnswer(socket: TLSSocket): Promise<'answered' | readonly Error[]> 
       clearTimeout(late);
       if (!socket.destroyed) socket.write(socket.alpnProtocol === 'h2' ? HTTP2 : HTTP1);
     };
-    // With TLS 1.3 the request waits for a session ticket, which a server sends only to a client that it has accepted. A server that refuses the certificate
-    // sends an alert and closes the connection. If an unread request were pending at that moment, the kernel could drop the alert.
+    // With TLS 1.3, keelson waits for a session ticket before it sends the request. A server sends a ticket only after it has accepted the client's
+    // certificate. Otherwise it sends an alert and closes the connection. If the server closed the connection with keelson's request still unread, the kernel
+    // could drop the alert.
     const late = setTimeout(ask, socket.getProtocol() === 'TLSv1.3' ? PATIENCE_MS : 0);
     // The write is deferred, because Node never sends data that is written during the `session` event.
     socket.once('session', () => setImmediate(ask));

@@ -22,7 +22,10 @@ export interface EtcdCredentials {
 
 /** Returns the credentials, or null for members that serve without TLS. Called for each connection, so that short-lived certificates can be renewed in between. */
 export type CredentialsSource = () => Promise<EtcdCredentials | null>;
-/** Returns client credentials from the non-signing CA of a rotation. Returns `expired` if that CA has expired, and null if no such CA exists. */
+/**
+ * A CA rotation has two CAs, and only one signs the members' certificates. Returns client credentials from the other CA, `expired` if that CA has expired, or
+ * null if there is no other CA.
+ */
 export type OtherCredentialsSource = () => Promise<EtcdCredentials | null | 'expired'>;
 
 /** Which server certificates are accepted. `any` skips the verification, for callers that only inspect the server's certificate. */
@@ -58,7 +61,7 @@ export async function openMember(
   }
 }
 
-/** Opens a TLS connection to a member. Rejects with the signal's reason, or with the original error when the credentials cannot be obtained. */
+/** Opens a TLS connection to a member. If `signal` is aborted, rejects with the abort reason. If `credentials()` fails, rejects with that error. */
 export async function openTls(
   endpoint: EtcdEndpoint,
   { dial, credentials }: Way,
@@ -90,10 +93,11 @@ function tlsOptions(endpoint: EtcdEndpoint, credentials: EtcdCredentials, trust:
   return {
     ...own,
     ca: credentials.ca,
-    // The CA may be an intermediate CA whose root certificate is not known here. Members accept this too.
+    // The CA may be an intermediate CA, and keelson may not have its root certificate. etcd's members also trust such a CA without its root.
     allowPartialTrustChain: true,
     ALPNProtocols: ['h2'],
-    // TLS never sends an IP address as the server name (RFC 6066), so the address to verify is set only here.
+    // Verifies the certificate against the member's address. The option `servername` cannot do this, because TLS allows no IP address as a server name (RFC
+    // 6066).
     checkServerIdentity: (_, certificate) => checkServerIdentity(endpoint.address, certificate),
   };
 }

@@ -145,7 +145,8 @@ function exchange(
     const unsent = stream.id === undefined || stream.rstCode === constants.NGHTTP2_REFUSED_STREAM;
     resolve(judge({ ...headers, ...trailers }, Buffer.concat(chunks), !unsent));
   });
-  // The whole request is sent in one step. A server that answers before the request is complete would also reset the stream.
+  // Sends the whole request and ends it in one call. If the request were still incomplete when the server answered, the server would reset the stream after its
+  // answer.
   stream.end(body);
   return promise;
 }

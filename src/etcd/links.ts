@@ -104,7 +104,7 @@ export function createLinks(from: { dial: Dial; credentials: CredentialsSource }
       release(place, entry);
       return result;
     } catch (error) {
-      // The next caller must not wait for an attempt that has already taken too long.
+      // If the connection is still being opened, it has taken too long. It is retired, so that the next caller opens a new one instead of waiting.
       if (entry.state === 'opening') retire(place, entry);
       release(place, entry);
       throw error;

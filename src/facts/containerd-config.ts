@@ -17,7 +17,10 @@ export interface ContainerdConfig {
   cniPlugins: readonly string[];
   /** Directories with settings of registries; empty when the text has no such setting. */
   registryFolders: readonly string[];
-  /** Whether containerd pulls pods' images through its transfer service, which misreads a list of registry directories as one path. Known only from a dump. */
+  /**
+   * Whether containerd pulls pods' images through its transfer service. That service misreads a list of registry directories as one path. The value is reliable
+   * only if the parsed text has every setting, as the output of `containerd config dump` does.
+   */
   pullsByTransfer: boolean;
   /** Whether the file itself configures registry mirrors, in the deprecated form. containerd then ignores the registry folders. */
   namesMirrors: boolean;

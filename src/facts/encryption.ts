@@ -5,13 +5,13 @@ export interface EncryptionNote {
   /** `serial` and `wanted` are copied from the vault's `EncryptionState` when this marker is written to etcd. */
   serial: number;
   wanted: string | null;
-  /** The keys with which objects may be encrypted, by name. Each is encrypted in the same way as the vault. */
+  /** The encryption keys that objects in etcd may use, by name. Each key is itself encrypted, in the same way as the vault. */
   keys: Readonly<Record<string, string>>;
   /** A digest that changes when the vault's encryption state or its recipients change. */
   digest: string;
-  /** Identifies the encryption setting for which keelson last verified that all objects in etcd are stored with it. */
+  /** Identifies the encryption at rest (see `proofOf`) that all objects in etcd had when keelson last verified them. */
   proved: string | null;
-  /** The etcd members whose database may still contain copies of objects from before the verification in `proved`. */
+  /** The etcd members whose database may still contain old copies of objects, from before keelson rewrote the objects with the encryption in `proved`. */
   uncleared: readonly string[];
 }
 

@@ -57,7 +57,8 @@ async function readEndpoint(
     return { status, members: failed, linearizableRead: failed, alarms: [] };
   }
   const leaderless = status.value.leaderId === null;
-  // The linearizable read tests the quorum even if its key does not exist, so it also fetches the encryption state.
+  // A linearizable read of any key tests the quorum, even if that key does not exist. So keelson picks the key that holds its encryption state, and one read
+  // serves both purposes.
   const key = secretKeysFile(desired.config) === null ? ENCRYPTION_KEY : SECRET_KEYS;
   const [members, read, acceptsOther] = await Promise.all([
     etcd.members(endpoint, signal, { linearizable: false }),

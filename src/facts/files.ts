@@ -28,7 +28,7 @@ export const filesProbe = defineProbe<FilesFact>({
     const { text, plain, keys, folders } = managedPaths(desired, on);
     const isAdopted = desired.cluster.adoptedAt !== undefined;
     const ofInstallers = isAdopted ? [installerPaths.ssl, installerPaths.converting, ...rootDirectories] : [];
-    // Kubespray's pki is a link, which is followed only with a slash after it.
+    // With Kubespray, /etc/kubernetes/pki is a symbolic link. `find` follows the link only if the path ends with a slash.
     const own = ownFolders.map((path) => (isAdopted && path === paths.pkiDirectory ? `${path}/` : path));
     return [
       inspectFiles([...text, ...plain, ...keys, ...folders, ...ofInstallers]),
@@ -86,8 +86,8 @@ export const artefactsProbe = defineProbe<ReadonlyMap<string, string>>({
     ),
   ],
   parse: (results, { podNetwork }) => {
-    // Pod networks other than keelson's flannel overwrite the CNI plug-ins at each start. With such a network, the bundle's plug-in files only have to exist,
-    // and may have changed.
+    // A file from the bundle normally counts as installed only if it is unchanged. But pod networks other than keelson's flannel overwrite the CNI plug-ins at
+    // each start. With such a network, a plug-in only has to exist.
     const others = podNetwork.plugin !== undefined ? null : `${paths.cniPlugins}/`;
     const now = new Map<string, string>();
     const stamped: [path: string, sha256: string, numbers: string][] = [];

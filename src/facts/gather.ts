@@ -58,8 +58,9 @@ export function viewReader(given: FactSources): ReadView {
 const NOT_READ = { is: 'unknown', because: 'it was not read' } as const;
 
 /**
- * Returns a function that computes the desired state, and keeps the last one: most steps read the vault, and the computation grows with the cluster. If the
- * vault cannot be read, the cluster token is unknown, and files that need the token get a placeholder.
+ * Returns a function that computes the desired state from the vault. The result is cached until the vault's content changes, because most steps read the vault
+ * again, and the computation is slow for a large cluster. If the vault cannot be read, the cluster token is unknown, and files that need the token get a
+ * placeholder.
  */
 function desiring({
   desire,

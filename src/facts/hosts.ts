@@ -148,7 +148,10 @@ async function readHost(
   return withBundleKubeadm(sources, desired, id, facts as Partial<HostFacts>, signal);
 }
 
-/** Generates the manifests for a machine that has no kubeadm yet. Uses the bundle's kubeadm on the user's computer, and does nothing if it cannot run there. */
+/**
+ * Generates the manifests for a machine that has no kubeadm yet, by running the bundle's kubeadm on the user's computer. Returns `facts` unchanged if that
+ * computer cannot run the bundle's kubeadm.
+ */
 async function withBundleKubeadm(
   sources: HostSources,
   desired: Desired,

@@ -10,7 +10,7 @@ import { placesIn, seenIn } from './survey/cluster.ts';
 import type { Survey } from './survey/types.ts';
 import type { Fact, KubeServerFact } from './types.ts';
 
-/** The facts that `keelson inspect` needs besides a survey, and that a cluster of any version and layout can give. */
+/** The facts that `keelson inspect` needs in addition to the {@link Survey} of a cluster. They can be read from a cluster of any version and layout. */
 export interface InspectionFacts {
   /** The API servers of the control planes that were seen. Empty if keelson has no certificate to ask them. */
   servers: ReadonlyMap<HostId, KubeServerFact>;

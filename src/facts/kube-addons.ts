@@ -22,7 +22,10 @@ export interface KubeAddonsFact {
   unread: ReadonlyMap<string, string>;
   /** The leftover objects of built-in add-ons that were removed from cluster.yaml, in the order of deletion. */
   left: readonly KubeObject[];
-  /** The built-in add-ons that were removed from cluster.yaml but are not deleted, because somebody has also applied their `object` with kubectl. */
+  /**
+   * The built-in add-ons that stay in the cluster, although cluster.yaml no longer lists them. An add-on stays if somebody has also applied one of its objects
+   * with kubectl. `object` is that object.
+   */
   kept: readonly { name: string; object: KubeObject; manager: string }[];
 }
 
@@ -67,7 +70,7 @@ export async function readAddons(desired: Desired, kube: KubeApi, call: KubeCall
   };
 }
 
-/** Finds add-ons by their ServiceAccounts, which are created first and deleted last. */
+/** Finds installed add-ons that cluster.yaml no longer lists. An add-on is recognised by its ServiceAccount, which is created first and deleted last. */
 async function readLeft(desired: Desired, kube: KubeApi, call: KubeCall): Promise<Unlisted> {
   const kind = { apiVersion: 'v1', kind: 'ServiceAccount' };
   const accounts = await listAll(kube, call, kind, { namespace: NAMESPACE, labels: ADDON });

@@ -31,7 +31,7 @@ export function askFor(manifests: readonly KubeManifest[], kube: KubeApi, call: 
     try {
       return { sent, got: silent.get(kind) ?? (await kube.get(call, refOf(sent))) };
     } catch (error) {
-      // Only a timeout for a custom resource is tolerated. Its API group always has a dot.
+      // Rethrows every error except a timeout for a custom resource. The API group of a custom resource always contains a dot, as in `cert-manager.io`.
       if (!(error instanceof KeelsonError) || error.code !== 'kube.timeout' || !sent.apiVersion.includes('.'))
         throw error;
       const got = unanswered(error);

@@ -28,7 +28,10 @@ export function changesIn(answers: readonly Asked[]): readonly (readonly [string
     .map(({ sent, got }) => [keyOf(sent), { sent, live: got.is === 'ok' ? got.object : null }]);
 }
 
-/** Returns the namespaces and quotas of cluster.yaml that are missing from the cluster or differ there. Only these can conflict with running pods. */
+/**
+ * Returns the changed Namespaces and the new or changed ResourceQuotas of cluster.yaml. Other objects in `wanted` are left out, because applying them cannot
+ * conflict with pods that already run.
+ */
 export function changedLimits(
   wanted: readonly KubeManifest[],
   rights: ReadonlyMap<string, KubeRightFact>,

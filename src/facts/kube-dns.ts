@@ -7,9 +7,12 @@ import type { KubeDnsFact } from './types.ts';
 
 /** The Deployment of CoreDNS that kubeadm creates. */
 export const DNS: KubeRef = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: 'kube-system', name: 'coredns' };
-/** Annotation of the CoreDNS Deployment. It lists the uids of pods that the scheduler placed on the same node again, although other nodes could run them. */
+/**
+ * Annotation of the CoreDNS Deployment. It lists the uids of CoreDNS pods that still share one node after keelson has tried to spread them by an eviction.
+ * Later runs do not try again for these pods.
+ */
 export const DNS_PLACED = 'keelson.dev/placed-together';
-/** One page is enough: the largest cluster that Kubernetes supports needs 313 pods of CoreDNS. */
+/** One page of 500 is enough for all CoreDNS pods. At one pod for every 16 nodes, Kubernetes' maximum of 5,000 nodes needs 313 pods. */
 const PAGE = { namespace: 'kube-system', limit: 500 };
 
 interface PodShape {

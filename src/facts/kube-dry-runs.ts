@@ -25,7 +25,8 @@ export async function withDryRuns(
   const changes = await pLimit(AT_A_TIME).map(cluster.changes, async ([key, change]) => {
     const earlier = before?.cluster?.changes?.get(key);
     if (earlier !== undefined && versionOf(earlier) === versionOf(change)) return [key, earlier] as const;
-    // A missing object gets a dry run only during planning. A Job that is deleted after it finishes gets none, because such a Job is normally missing.
+    // The dry run of a missing object is skipped in two cases. Either planning is over (`before` is set), or the object is a Job with
+    // `ttlSecondsAfterFinished`. Such a Job is deleted after it finishes, so it is normally missing.
     if (change.live === null && (before !== null || vanishes(change.sent))) return [key, change] as const;
     try {
       // After one request without an answer the others are not sent, because each could take the whole timeout.

@@ -6,16 +6,22 @@ import type { Applied } from './kube-applied.ts';
 
 // These functions determine who owns an existing object, from its `managedFields`.
 
-/** The field managers of GitOps tools and Helm. The pattern also matches their controllers, which add finalizers and write results to their own kinds. */
+/**
+ * Matches the field managers of GitOps tools and Helm. A match does not prove that the tool has applied the object: the controllers of these tools also add
+ * finalizers and write results to their own custom resources.
+ */
 const GITOPS = /^(?:argocd-|helm|kustomize-controller$|kapp|fleetagent$|configsync\.)/;
 
-/** The labels and annotations that tools put on objects they apply. After a client-side apply that changes no value, a tool owns only these fields. */
+/**
+ * Matches the field managers of GitOps tools and Helm. A match does not always mean that the tool has applied the object: the tools' controllers also add
+ * finalizers and write results to their own custom resources.
+ */
 const MARKS =
   /^f:(?:kubectl\.kubernetes\.io\/last-applied-configuration|app\.kubernetes\.io\/(?:instance|managed-by)|argocd\.argoproj\.io\/tracking-id|kustomize\.toolkit\.fluxcd\.io\/name|config\.k8s\.io\/owning-inventory|(?:meta\.helm\.sh|kapp\.k14s\.io|objectset\.rio\.cattle\.io)\/.*)$/;
 
 /**
- * The field managers of tools that people run. All other managers are programs of the cluster, such as kubeadm or an operator. A user's manifest may change
- * the defaults that those programs have set.
+ * Matches the field managers of tools that people run. keelson does not take over an object if such a tool owns fields of its manifest. All other managers are
+ * programs of the cluster, such as kubeadm or an operator. They set only defaults, which a user's manifest may override.
  */
 const TOOLS = /^(?:kubectl|terraform|hashicorp|pulumi|openapi-generator|before-first-apply)/i;
 
@@ -49,14 +55,14 @@ export function gitOpsManager(one: Applied): string | undefined {
   return owners.find(({ manager }) => GITOPS.test(manager))?.manager;
 }
 
-/** Returns a tool with which somebody has applied the object too, before or after keelson. */
+/** Returns the field manager of another tool that has also applied this object. Whether that tool or keelson came first does not matter. */
 export function otherApplier(one: Applied): string | undefined {
   return claimants(one).find(isApplier)?.manager;
 }
 
 /**
- * Returns the field managers of an object that keelson did not create and must not adopt; null if keelson may apply it. Namespaces are shared, so keelson may
- * always apply them. An object of an add-on that has a name is never adopted, because keelson would delete it with the add-on.
+ * Returns the field managers of an object that keelson did not create and must not adopt; null if keelson may apply the object. Namespaces are shared, so
+ * keelson may always apply them. keelson never adopts an object for a built-in add-on, because it would delete the object when the add-on is removed.
  */
 export function foreignManagers(one: Applied): readonly string[] | null {
   const { sent, found } = one;

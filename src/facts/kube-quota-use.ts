@@ -4,7 +4,7 @@ import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listFacts } from '../ports/kube-list.ts';
 import { DEFAULT_REQUESTS } from '../render/rights.ts';
 
-/** Amounts under the keys of a ResourceQuota, such as `requests.cpu`. */
+/** The amount of each resource in use. The keys are those of a ResourceQuota, such as `requests.cpu`. */
 export type QuotaUse = Readonly<Record<string, number>>;
 
 interface Requester {

@@ -6,11 +6,11 @@ import type { ChartRequest, KubeApi, KubeCall, KubeSelection } from '../ports/ku
 import { listAll } from '../ports/kube-list.ts';
 import type { ReleasePreview } from './release-preview.ts';
 
-/** The label of a revision with the digest of its chart and values. */
+/** The label in which keelson records the digest of a Helm revision's chart and values. */
 const DIGEST = 'keelson.dev/digest';
 /**
- * The label with the number of the revision that keelson has made. helm copies all labels to later revisions, so the digest label alone does not show whether
- * keelson made a revision.
+ * keelson writes a Helm revision's own number into this label when it creates the revision. helm copies all labels to later revisions. So the digest label
+ * counts only if this label matches the revision's number.
  */
 const REVISION = 'keelson.dev/revision';
 
@@ -89,7 +89,7 @@ async function mustList(kube: KubeApi, call: KubeCall, apiVersion: string, kind:
   throw new KeelsonError('kube.refused', message, { host: call.on });
 }
 
-/** Whether the release has this chart and these values, or keelson leaves it to somebody else. */
+/** Whether keelson has nothing to do for a Helm release: it is already deployed with the wanted chart and values, or somebody else manages it. */
 export function isSettled(chart: Chart, revisions: readonly Revision[]): boolean {
   const last = revisions.at(-1);
   return (last?.status === 'deployed' && last.digest === chart.digest) || otherManager(revisions) !== null;
@@ -104,8 +104,9 @@ export function otherManager(revisions: readonly Revision[]): string | null {
 }
 
 /**
- * Returns keelson's own revisions whose records must be deleted before helm runs again. After an interrupted revision, helm would refuse to run. After a
- * failed installation, helm would upgrade, and so skip the chart's install hooks. The release's objects stay, and helm recognises them by their annotations.
+ * Returns the Helm revisions that keelson has left unfinished. Their records (Secrets) must be deleted before helm runs again. Otherwise helm would refuse to
+ * run after an interrupted revision. After a failed installation it would upgrade, and so skip the chart's install hooks. The release's objects stay, and helm
+ * recognises them by their annotations.
  */
 export function unfinished(revisions: readonly Revision[]): readonly Revision[] {
   const isPending = ({ status }: Revision): boolean => status.startsWith('pending-');
@@ -113,7 +114,10 @@ export function unfinished(revisions: readonly Revision[]): readonly Revision[] 
   return neverRan ? revisions : revisions.slice(-1).filter((one) => one.digest !== undefined && isPending(one));
 }
 
-/** Returns the revision that helm upgrades; undefined if helm installs the release. A release's pods may be running even if all its revisions have failed. */
+/**
+ * Returns the revision from which helm will upgrade the release; undefined if helm will install the release instead. If no revision is `deployed`, a failed one
+ * counts too, because its pods may be running.
+ */
 export function upgradedRevision(revisions: readonly Revision[]): Revision | undefined {
   const last = revisions.findLast((revision) => !unfinished(revisions).includes(revision));
   if (last?.status === 'uninstalled') return undefined;
@@ -123,7 +127,7 @@ export function upgradedRevision(revisions: readonly Revision[]): Revision | und
 /** How long helm waits for each hook of a chart. This is helm's own default. */
 const HOOK_MS = 300_000;
 
-/** Returns the request for the revision after `revisions`. */
+/** Returns the request with which helm installs the release's next revision. `revisions` are the existing ones. */
 export function chartRequest(
   { entry }: Release,
   chart: Chart,

@@ -40,7 +40,8 @@ type Rights = Pick<KubeClusterFact, 'rights' | 'otherDefaults'>;
 
 /** Reads the role bindings, namespaces, quotas and limit ranges that keelson manages. Returns null when the API server does not list them. */
 export async function readRights({ rights, addons }: Desired, kube: KubeApi, call: KubeCall): Promise<Rights | null> {
-  // LimitRanges that are not keelson's are listed only if keelson sets default requests itself, because only then can they conflict.
+  // If keelson creates LimitRanges for default requests, it reads all LimitRanges, because other people's defaults may conflict with its own. Otherwise it
+  // reads only those with its label.
   const hasDefaults = rights.some(({ object }) => object.kind === LIMIT_RANGE.kind);
   const ranges = { kind: LIMIT_RANGE, select: hasDefaults ? {} : { labels: RIGHTS } };
   const lists = await pLimit(AT_A_TIME).map([ranges, ...queries], async ({ kind, select }) => ({
@@ -72,7 +73,10 @@ export async function readRights({ rights, addons }: Desired, kube: KubeApi, cal
   return { rights: found, ...(otherDefaults.size === 0 ? {} : { otherDefaults }) };
 }
 
-/** Returns, by namespace, the resources for which these LimitRanges set a default request. The API server also derives one from `min` or `max`. */
+/**
+ * Returns, by namespace, the resources (such as `cpu`) for which these LimitRanges give containers a default request. `min` and `max` count too, because the
+ * API server derives a default request from them.
+ */
 function defaultsIn(ranges: readonly KubeObject[]): ReadonlyMap<string, readonly string[]> {
   const given = new Map<string, readonly string[]>();
   for (const {

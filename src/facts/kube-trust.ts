@@ -12,7 +12,10 @@ export interface KubeTrustFact {
   ofPods: readonly string[];
   /** The CAs that extension API servers trust, for clients and for the front proxy; null when they are not published. */
   ofExtensions: string | null;
-  /** The workloads of kubeadm and of the pod network, each with the CA rotation for which its pods were last restarted. */
+  /**
+   * The DaemonSets and Deployments of kubeadm and of the pod network. `restartedFor` identifies the last rotation that restarted the workload's pods; empty if
+   * there was none.
+   */
   workloads: readonly { ref: KubeRef; restartedFor: string }[];
   /** The Secrets whose token was not signed by the current signing key. */
   oldTokens: readonly KubeRef[];
@@ -44,8 +47,10 @@ export const RESTARTED_FOR = 'keelson.dev/rotation';
 /** The annotation on the cluster-info ConfigMap that records since when new pods trust both the old and the new CA of a rotation. */
 export const TRUSTED_SINCE = 'keelson.dev/trusted-since';
 /**
- * The annotation with the start time of the last completed rotation. An older backup does not have it. It is set on cluster-info, because earlier versions of
- * keelson read it only there. It is also set on kubeadm-config, because `kubeadm init` replaces cluster-info in a restore on new machines.
+ * The annotation that records when the last completed rotation began. A backup from before that rotation lacks this value. The annotation is set on two
+ * ConfigMaps:
+ * - cluster-info, because earlier versions of keelson read it only there.
+ * - kubeadm-config, because `kubeadm init` replaces cluster-info in a restore on new machines.
  */
 export const LAST_ROTATION = 'keelson.dev/last-rotation';
 /** The annotation on cluster-info while clients move to a new endpoint. Its value is the URL that they leave. */
@@ -64,7 +69,10 @@ export function joinAuthorities(clusterInfo: KubeObject | null): string | null {
   return data === undefined ? null : Buffer.from(data, 'base64').toString();
 }
 
-/** Returns the distinct contents of the ca.crt that pods get; null when the API server does not list them. */
+/**
+ * Returns the distinct values of ca.crt in the ConfigMaps `kube-root-ca.crt`, from which pods get their trusted CAs. Returns null if the ConfigMaps cannot be
+ * listed.
+ */
 export async function readPodTrust(kube: KubeApi, call: KubeCall): Promise<readonly string[] | null> {
   const fields = 'metadata.name=kube-root-ca.crt';
   const listed = await listAll(kube, call, { apiVersion: 'v1', kind: 'ConfigMap' }, { fields });
@@ -83,7 +91,10 @@ export async function readOldTokens(kube: KubeApi, call: KubeCall, signer: strin
   return listed.objects.filter(isOld).map(refOf);
 }
 
-/** Reads the cluster's copies of CAs and tokens. `own` has the objects of kubeadm, the pod network and add-ons. Returns null if any read fails. */
+/**
+ * Reads which CAs the cluster's ConfigMaps contain, and which Secrets have old ServiceAccount tokens. `own` holds the objects of kubeadm, the pod network and
+ * add-ons, for the result's `workloads`. Returns null if any read fails.
+ */
 export async function readTrust(
   desired: Desired,
   kube: KubeApi,
@@ -122,7 +133,10 @@ export interface RunningPod {
   /** When the pod's oldest container started, in milliseconds. Containers report their start time in whole seconds. */
   startedAt: number;
   hasCa: boolean;
-  /** Whether the pod mounts a token that it might read only at startup. kube-proxy and CoreDNS reload their tokens. */
+  /**
+   * Whether the pod mounts a ServiceAccount token, which it might read only at startup. Always false for kube-proxy and CoreDNS, because they reload their
+   * tokens.
+   */
   hasToken: boolean;
 }
 

@@ -65,8 +65,8 @@ const MADE_BY_INIT: readonly KubeRef[] = [
 export const LEADERS = ['kube-controller-manager', 'kube-scheduler'] as const;
 
 /**
- * Reads the state of each API server from that server itself. Reads the state of the cluster from the first ready server. A leaving control plane is queried
- * only if it is in `among`, the set of reachable machines. Rejects only when the signal is aborted.
+ * Reads the state of each API server from that server itself. Reads the state of the cluster from the first ready server. `among` is the set of reachable
+ * machines. A control plane that is being removed from the cluster is queried only if it is in that set. Rejects only when the signal is aborted.
  */
 export async function readKube(
   desired: Desired,
@@ -149,8 +149,8 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
         isPodNetwork === ofNetwork ? (releases.get(id)?.workloads ?? []) : [],
       );
     const own = [...there, ...network.map(({ found }) => found), ...ofCharts(true)];
-    // A rotation does not restart a chart's Deployment that lacks pods, because the rollout could never finish. In a one-node cluster, Cilium's operator
-    // always lacks a pod.
+    // A key rotation restarts the workloads in `clients`. A Deployment of the pod network's chart is left out if some of its pods are not ready, because its
+    // rollout could never finish. For example, Cilium's operator always lacks a pod in a one-node cluster.
     const isWeak = (one: KubeObject): boolean =>
       one.kind === 'Deployment' && ofCharts(true).includes(one) && !hasAllPods(one);
     const clients = [...own.filter((one) => !isWeak(one)), ...(addons?.clients ?? [])];
@@ -204,7 +204,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
   }
 }
 
-/** The last list of Nodes that began with each Node, and the facts of that list. */
+/** A cache of parsed Node lists. The key is a list's first Node. The value is the latest such list, with the facts parsed from it. */
 const parsed = new WeakMap<KubeObject, { nodes: readonly KubeObject[]; facts: KubeClusterFact['nodes'] }>();
 
 /** Returns the facts of the Nodes by name. Steps that run at the same time share one reading of the Nodes, which is parsed only once. */

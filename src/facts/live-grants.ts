@@ -25,7 +25,10 @@ interface Rule {
 const RBAC = 'rbac.authorization.k8s.io';
 const WRITES = ['create', 'update', 'patch'];
 
-/** The requests that give each power, the greatest first. Source: https://kubernetes.io/docs/concepts/security/rbac-good-practices/ */
+/**
+ * Maps RBAC permissions (API group, resources, verbs) to the `Power` that they give, the most powerful first. Source:
+ * https://kubernetes.io/docs/concepts/security/rbac-good-practices/
+ */
 const requests: readonly (readonly [Power, group: string, resources: readonly string[], verbs: readonly string[]])[] = [
   ['everything', '*', ['*'], ['*']],
   ['escalates', RBAC, ['clusterroles'], ['bind', 'escalate']],
@@ -36,7 +39,9 @@ const requests: readonly (readonly [Power, group: string, resources: readonly st
   ['runs-pods', 'batch', ['cronjobs', 'jobs'], WRITES],
 ];
 
-/** The powers of Kubernetes' default ClusterRoles. They are fixed, because every API server restores these roles when it starts. */
+/**
+ * The level of access (`Power`) that Kubernetes' default ClusterRoles give. It can be hard-coded, because every API server restores these roles when it starts.
+ */
 const BUILT_IN: readonly (readonly [string, Power])[] = [
   ['/cluster-admin', 'everything'],
   ['/admin', 'runs-pods'],

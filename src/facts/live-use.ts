@@ -29,7 +29,10 @@ export interface NodeUse {
 /** The current use of the cluster: resource requests, missing quotas, Pod Security and DNS pods. */
 export interface LiveUse {
   nodes: readonly NodeUse[];
-  /** User namespaces that have pods but no ResourceQuota. `charged` is the most that a quota would count for these pods. */
+  /**
+   * Namespaces outside `kube-*` that have pods but no ResourceQuota. `charged` is an upper bound for the resource requests that a quota would count for these
+   * pods.
+   */
   unlimited: readonly { name: string; charged: Room }[];
   /** The Pod Security level that each namespace enforces. A namespace without the label has no entry. */
   podSecurity: ReadonlyMap<string, string>;
@@ -40,7 +43,7 @@ const ENFORCE = 'pod-security.kubernetes.io/enforce';
 /** The default requests for a container that sets none, in a namespace with keelson's quota. */
 const DEFAULT_REQUESTS = { cpu: '100m', memory: '128Mi' };
 
-/** Reads how the cluster is used. Returns null when any of the list requests fails. */
+/** Reads the cluster's resource requests, missing quotas, Pod Security levels and DNS pods. Returns null when any list request fails. */
 export async function gatherLiveUse(
   kube: KubeApi,
   call: KubeCall,

@@ -45,8 +45,9 @@ export const endpointProbe = defineProbe<EndpointFact | null>({
 });
 
 /**
- * Tests whether leaving load balancer machines still answer. The test runs on the load balancer machines that stay, because these must receive each other's
- * VRRP adverts. A machine may still hold the virtual IP even if the operator cannot log in to it.
+ * Tests whether leaving load balancer machines still answer. Such a machine may still hold the virtual IP, even if the operator cannot log in to it. The test
+ * runs on the load balancer machines that stay. They are the right place to test from, because load balancer machines must reach each other anyway for VRRP
+ * adverts.
  */
 export const formerPeersProbe = defineProbe<ReadonlyMap<HostId, EndpointFact>>({
   commands: (desired, on) =>

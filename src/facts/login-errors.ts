@@ -42,7 +42,10 @@ export async function gatherLoginErrors(
   return new Map(found.flat());
 }
 
-/** Returns the error of the last failed attempt in an API server's log; null when there was none in the minute before `now`. */
+/**
+ * Searches an API server's log for failed attempts to read the OIDC issuer's discovery document. Returns the last error; null when no attempt failed in the
+ * minute before `now`.
+ */
 export function recentLoginError(log: string, now: number): string | null {
   const line = log.split('\n').findLast((one) => FAILED.test(one)) ?? '';
   const [, month, day, time, error = null] = FAILED.exec(line) ?? [];

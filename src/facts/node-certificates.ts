@@ -66,7 +66,10 @@ async function read(
   return [node.host, { files, served }];
 }
 
-/** Whether the node's API server can return its certificate: it has answered, or only the TLS handshake failed because of the certificate. */
+/**
+ * Whether keelson can fetch the serving certificate of the node's API server. It can if the server has answered, or if the only failure was a certificate error
+ * in the TLS handshake.
+ */
 function showsOne({ facts }: View, { host }: Node): boolean {
   const server = facts.kube.is === 'known' ? facts.kube.value.servers.get(host) : undefined;
   return server?.is === 'ok' || (server?.is === 'failed' && server.code === 'kube.tls');

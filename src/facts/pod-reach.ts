@@ -20,11 +20,14 @@ export interface PodReach {
   missingResolver: string | null;
   /** The DNS address that pods get, and the problem with it, if any. Null if DNS was not tested. */
   dns: { address: string; problem: string | null } | null;
-  /** Whether a CoreDNS pod on another node has answered, by the name of that node. */
+  /** For each other node that was tested, whether its CoreDNS pod has answered. The key is the node's name. */
   peers: ReadonlyMap<string, boolean>;
   /** Why the API server cannot reach the kubelet. Absent if it can, or if this was not tested. */
   kubeletProblem?: string;
-  /** Set if kube-system has a NetworkPolicy, which may block a machine's traffic to CoreDNS while allowing that of its pods. */
+  /**
+   * Set if kube-system has a NetworkPolicy. A failed test may then be harmless: the policy may block queries to CoreDNS from the machine itself, but allow
+   * queries from pods.
+   */
   mayBeFiltered?: true;
 }
 

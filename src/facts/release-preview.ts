@@ -25,7 +25,10 @@ export interface ReleasePreview {
   deployed?: Deployed;
   /** The objects of helm's dry run, which sees the cluster. Without a successful dry run, they are those of `helm template`. */
   manifests: readonly KubeManifest[];
-  /** The live objects that the new revision lacks. helm deletes them, unless their live annotation says `keep`. */
+  /**
+   * The release's objects that exist in the cluster but are not in the new revision. helm deletes them, unless the object in the cluster is annotated with
+   * `helm.sh/resource-policy: keep`.
+   */
   dropped: readonly KubeObject[];
   /** The reason why the dry run has failed. */
   failure?: string;
@@ -38,8 +41,8 @@ export interface ChartCrd {
 }
 
 /**
- * Adds a preview to each release that differs from cluster.yaml. A run reads the cluster many times, so it passes the facts that it read `before`, and their
- * previews are kept. Rejects only when the signal is aborted.
+ * Adds a preview of the changes to each Helm release that differs from cluster.yaml. A run reads the cluster many times. `before` holds the facts from an
+ * earlier read, and their previews are reused. Rejects only when the signal is aborted.
  */
 export async function withPreviews(
   facts: KubeFacts,
@@ -55,7 +58,8 @@ export async function withPreviews(
   for (const release of wanted) {
     const [{ id, chart }, fact] = [release, releases.get(release.id)];
     if (chart === undefined || fact === undefined || isSettled(chart, fact.revisions)) continue;
-    // A cluster that this run has just made needs no preview, because its plan was made without one.
+    // Skips a release that is not installed and had no preview earlier in this run. That happens when the run has just created the cluster. The plan was made
+    // without a preview, so none is needed now.
     if (before !== null && fact.revisions.length === 0 && before.cluster?.releases?.get(id)?.preview === undefined)
       continue;
     const preview =

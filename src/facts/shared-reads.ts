@@ -1,18 +1,23 @@
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 
-/** A cluster is large if one of its lists has so many objects. In a smaller one, a caller reads faster than it waits for another caller. */
+/**
+ * A cluster counts as large once a list returns at least this many objects. In a smaller cluster, callers share no requests: sending a separate one is faster
+ * than waiting for another caller's.
+ */
 const LONG = 50;
 
 interface Reading {
   signal: AbortSignal;
   answer: Promise<unknown>;
-  /** The reading that begins when this one has ended. */
+  /** The same request, queued to be sent again when this one has ended. */
   next?: Promise<unknown>;
 }
 
 /**
- * Returns an API whose callers share their readings in a large cluster. Many steps run at once there, and each reads all Nodes and some thirty other objects.
- * Callers that ask during a reading share the next one, so no answer is older than its question.
+ * Wraps `kube` so that identical reads share one request in a large cluster. Many steps run at once there, and each reads all Nodes and some thirty other
+ * objects.
+ * If the same request is already in flight, its response may be outdated for a new caller. New callers therefore wait for it to end, and then share a fresh
+ * request.
  */
 export function sharingReads(kube: KubeApi): KubeApi {
   let isLarge = false;
@@ -40,7 +45,7 @@ export function sharingReads(kube: KubeApi): KubeApi {
     readyz: (call) => share(call, ['readyz'], () => kube.readyz(call)),
     version: (call) => share(call, ['version'], () => kube.version(call)),
     list: async (call, kind, query) => {
-      // A further page belongs to the moment of the first page.
+      // Later pages of a list show the same snapshot as the first page. So a caller may share a read that has already begun.
       const page = await share(call, [kind, query], () => kube.list(call, kind, query), query.continue !== undefined);
       isLarge ||= page.is === 'ok' && page.objects.length >= LONG;
       return page;

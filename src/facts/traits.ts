@@ -14,7 +14,7 @@ import type { TraitsFact } from './types.ts';
 /** The usual configuration files of load balancers in front of API servers. */
 const BALANCERS = [paths.haproxyConfig, '/etc/kubekey/haproxy/haproxy.cfg', '/etc/nginx/nginx.conf'];
 
-/** Reads what the owner of an adopted cluster has set up beside kubeadm. In other clusters no command runs. */
+/** Reads what the owner of an adopted cluster has set up on a machine besides kubeadm. If the cluster was not adopted, the probe runs no command. */
 export const traitsProbe = defineProbe<TraitsFact | null>({
   commands: ({ cluster, config, endpoint, controlPlanes }, on) => {
     if (cluster.adoptedAt === undefined) return [];

@@ -17,7 +17,9 @@ import type { DiskFact } from './preflight/types.ts';
 /** A value that keelson has tried to read. Unknown is not the same as absent: if a machine is unreachable, keelson must never conclude that it has no etcd. */
 export type Fact<T> =
   | { is: 'known'; value: T; at: string }
-  /** `code` is set when the machine or the vault could not be read at all. `action` is set when the advice differs from the code's default. */
+  /**
+   * `code` is set when the machine or the vault could not be read at all. `action` is advice for the user, and replaces the default advice for that error code.
+   */
   | { is: 'unknown'; because: string; code?: ErrorCode; action?: string };
 
 export interface MachineFacts {
@@ -184,8 +186,8 @@ export type EtcdProcessFact =
   /** `damage` is the log line with which the last etcd reported that it cannot read its data, or that the data is wrong. */
   | { is: 'absent'; damage?: string }
   /**
-   * `podsIn` is the parent cgroup of the kubelet's pods, including this etcd. It is absent when etcd was not started by a kubelet. `moved` is set when etcd
-   * listens on an address that the machine no longer has, so that no other member can reach it.
+   * `podsIn` is the cgroup under which the kubelet has put its pods, such as this etcd's pod. `podsIn` is absent if no kubelet started this etcd.
+   * `moved` is set if the machine no longer has the address on which etcd listens. No other member can then reach this etcd.
    */
   | { is: 'running'; pid: number; argv: readonly string[]; podsIn?: string; moved?: true };
 
@@ -270,7 +272,7 @@ export type EndpointFact =
   | { is: 'silent' }
   /** An API server of this cluster answers, but reports that it is not ready. */
   | { is: 'not-ready' }
-  /** An API server of this cluster is ready. With `denied` it refuses anonymous requests, and may not be ready. */
+  /** An API server of this cluster answers. It is ready, unless `denied` is set: in that case it refuses anonymous requests, so its readiness is unknown. */
   | { is: 'answers'; denied?: true }
   /** The connection was neither accepted nor refused. */
   | { is: 'timed-out' }
@@ -279,7 +281,7 @@ export type EndpointFact =
 
 /** The files and services that the owner of an adopted cluster has set up on a machine beside kubeadm. */
 export interface TraitsFact {
-  /** The server URL in kubelet.conf and admin.conf, by `kubelet` and `admin`. */
+  /** The server URLs in kubelet.conf and admin.conf. The map's keys are `kubelet` and `admin`. */
   servers: ReadonlyMap<string, string>;
   /** The file names of the static pods that are not kubeadm's, and whether each one names a kubeconfig in /etc/kubernetes. */
   staticPods: ReadonlyMap<string, boolean>;
@@ -322,13 +324,22 @@ export interface HostFacts {
   components: Fact<ComponentsFact | null>;
   /** The machine's addresses and load balancer programs; null on a machine that does not belong to the load balancer. */
   balancer: Fact<BalancerFact | null>;
-  /** The use of haproxy and keepalived. The key is the program's name. Empty on a machine that cannot belong to a load balancer. */
+  /**
+   * How haproxy and keepalived are configured on the machine, by program name. They may also serve other purposes. Empty on a machine that cannot belong to a
+   * load balancer.
+   */
   balancerUse: Fact<ReadonlyMap<string, BalancerUse>>;
-  /** The endpoint's response to this machine. Null when it is not tested: on machines that are not among `endpointWatchers`, and while the cluster has no CA. */
+  /**
+   * The result of this machine's test connection to the control plane endpoint. Null when there is no test: on machines that are not among `endpointWatchers`,
+   * and while the cluster has no CA.
+   */
   endpoint: Fact<EndpointFact | null>;
-  /** Whether machines that leave the load balancer still answer this machine. Empty unless this machine stays in the load balancer. */
+  /**
+   * The response that this machine gets from each load balancer machine that is being removed. Empty unless this machine is one of the remaining load balancer
+   * machines.
+   */
   formerPeers: Fact<ReadonlyMap<HostId, EndpointFact>>;
-  /** The owner's own files and services; null unless the cluster is adopted. */
+  /** The files and services that somebody has set up on the machine besides kubeadm's; null unless the cluster is adopted. */
   traits: Fact<TraitsFact | null>;
 }
 
@@ -386,11 +397,17 @@ export interface KubePodFact {
   ignoresCordon?: true;
 }
 
-/** The state of kubeadm's CoreDNS. */
+/**
+ * The uids of the CoreDNS pods that keelson has failed to spread across nodes: it tried to evict one, but they still share a node. The value comes from the
+ * Deployment's annotation `keelson.dev/placed-together`.
+ */
 export interface KubeDnsFact {
   /** The pods that run, or will run. `node` is null until the scheduler has chosen a node. */
   pods: readonly { name: string; uid: string; node: string | null; ready: boolean }[];
-  /** The uids of CoreDNS pods that ended up on one node again after keelson had evicted one to spread them. See `keelson.dev/placed-together`. */
+  /**
+   * The uids of the CoreDNS pods that still shared one node after keelson had tried to spread them. keelson does not try again for the same pods. Read from the
+   * annotation `keelson.dev/placed-together`.
+   */
   together: string;
   replicas: number;
   /** The number of replicas that kubeadm or the user has set. It differs from `replicas` after keelson has scaled the Deployment. */
@@ -513,7 +530,10 @@ export interface EtcdEndpointFacts {
   /** A linearizable read through this member. If it succeeds, the member takes part in a quorum. */
   linearizableRead: Reply<true>;
   alarms: readonly string[];
-  /** Whether the member accepts certificates of the CA (old or new) that does not sign at present. Read only during a rotation of etcd's CA. */
+  /**
+   * Whether the member also accepts certificates of the other CA. A rotation of etcd's CA has an old and a new CA: one signs certificates at present, and this
+   * field is about the other. Read only during such a rotation.
+   */
   acceptsOther?: Reply<boolean>;
   /** A digest of the encryption keys for Secrets, read from the copy of these keys that is stored in etcd. */
   secretKeys?: string;

@@ -21,7 +21,7 @@ export interface WaitingNamespace extends Waiting {
   contentFinalizers: string | null;
   /** The namespace controller's message about objects that are left, or that it cannot delete. */
   content: string | null;
-  /** The finalizers of the namespace itself, without the one of Kubernetes. */
+  /** The finalizers of the namespace itself, except the built-in finalizer `kubernetes`. */
   finalizers: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export interface WaitingObjects {
   claims: readonly WaitingClaim[] | null;
   /** Namespaces that are being deleted. */
   namespaces: readonly WaitingNamespace[] | null;
-  /** API services that are not available. They are read only if a namespace waits for discovery. */
+  /** The APIServices that are not available. They are read only if the deletion of a namespace is stuck because API discovery fails. */
   apiServices: readonly DeadApiService[];
 }
 

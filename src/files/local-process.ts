@@ -70,7 +70,7 @@ const isFirst = (namespace: string): boolean => namespace === FIRST_NAMESPACE;
 function isOfThisComputer(other: LocalProcess, own: LocalProcess): boolean {
   const { host, machineId, bootId } = other;
   const hasSameId = machineId === own.machineId;
-  // The host name of a Mac changes with the network, so the hardware's id is decisive.
+  // An empty `bootId` means a Mac. A Mac's host name changes with the network, so a matching hardware id (`machineId`) is enough.
   if (own.bootId === '' && hasSameId && machineId !== '') return true;
   // Computers that were cloned from one template, and containers, may share a machine-id. So the host name is compared too.
   if (host !== undefined && host !== own.host) return false;

@@ -68,8 +68,8 @@ async function makeWithParents(path: string, make: typeof mkdir): Promise<string
 }
 
 /**
- * Returns the owner of the directory if that is the user who called sudo; otherwise null. It is safe to give root's new files to that user, who can access them
- * with sudo anyway.
+ * Returns the directory's owner if that owner is the user who called sudo; otherwise null. Under sudo, keelson creates files as root. It is safe to make that
+ * user their owner, because the user can access them with sudo anyway.
  */
 async function callerIn(folder: string): Promise<Owner | null> {
   const caller = process.getuid?.() === 0 ? Number(process.env.SUDO_UID ?? 0) : 0;

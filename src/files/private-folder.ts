@@ -33,8 +33,10 @@ export async function makePrivateFolder(shared = '/tmp'): Promise<string> {
 }
 
 /**
- * Returns the part of a directory's name that identifies the pid namespace. Containers may share the parent directory but cannot see each other's processes, so the
- * pid alone is not enough. Older versions of keelson assume that every pid is in their own namespace, but they ignore names with this part.
+ * Returns an id of this process's pid namespace, for use in the private directory's name. The pid alone does not identify the directory's owner: containers may
+ * share the parent directory, but cannot see each other's processes.
+ * Older versions of keelson look up every pid in their own namespace. They still do not delete these directories by mistake, because they ignore names with
+ * this id.
  */
 function ownerName(): string {
   const number = /\d+/.exec(pidNamespace())?.[0];

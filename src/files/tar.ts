@@ -112,8 +112,8 @@ export interface TarFile {
 }
 
 /**
- * Yields the regular files in an archive of {@link tarBytes}, GNU tar or git. Throws when the archive is incomplete or has another format. A path of more than
- * 100 bytes may be incomplete.
+ * Yields the regular files in a tar archive written by {@link tarBytes}, GNU tar or git. Throws when the archive is truncated or has another format. A file's
+ * path may be cut short if it is longer than 100 bytes.
  */
 export async function* tarFiles(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<TarFile> {
   const source = byteSource(bytes);
@@ -133,7 +133,10 @@ export async function* tarFiles(bytes: AsyncIterable<Uint8Array>): AsyncGenerato
 /** The type flags of a regular file. In old archives the flag is empty. */
 const regular = new Set(['0', '']);
 
-/** Returns the first part of a long path. In GNU tar's own format, this part of the header has another meaning. */
+/**
+ * Returns the `prefix` field of a ustar header, which holds the leading directories of a long path. Returns an empty string for a header in GNU format, which
+ * uses these bytes for other data.
+ */
 function prefixOf(block: Buffer): string {
   return block[262] === 0 ? textAt(block, 345, 155) : '';
 }

@@ -19,12 +19,15 @@ export const KNOWN_HOSTS = 'known_hosts';
 const PREFIX = 'keelson-backups-';
 /** The timeout of a job, longer than any real one takes. */
 const MOST_MS = 6 * 3_600_000;
-/** Starts the backup job only once the clean-up script (guard-job.sh) knows its process group. If keelson is killed first, the job never starts. */
+/**
+ * Waits for a line on standard input, then starts the backup job. keelson sends that line after it has given the job's process group to the clean-up script
+ * (guard-job.sh). If keelson is killed before that, the job never starts.
+ */
 const WHEN_GUARDED = 'read -r _ && exec sh "$@" </dev/null';
 
 /**
- * Runs the backup job, which normally runs on the machines, on this computer. The job gets a directory that only this user can read. When keelson exits, the job's
- * processes are stopped and the directory is deleted.
+ * Runs the backup job on this computer. (Normally the job runs on the cluster's machines.) The job gets a directory that only this user can read. When keelson
+ * exits, the job's processes are stopped and the directory is deleted.
  */
 export async function runBackupJob(
   /** The content of the files. The keys are paths below the job's directory. */

@@ -73,8 +73,8 @@ type Shell = () => Promise<RemoteShell>;
 const BUSY_PAUSES_MS = [150, 400, 1000, 2000];
 
 /**
- * If a login has failed as unreachable after at least SILENT_AFTER_MS, further logins fail at once with the same error for SILENT_FOR_MS. Otherwise each caller
- * would wait for the whole timeout.
+ * If a login takes at least `SILENT_AFTER_MS` and then fails because the machine is unreachable, its error is remembered for `SILENT_FOR_MS`. During that time,
+ * further logins fail at once with the same error. Otherwise each caller would wait for the whole timeout.
  */
 const SILENT_AFTER_MS = 2_000;
 const SILENT_FOR_MS = 1_000;
@@ -179,7 +179,7 @@ export function createConnection(target: SshTarget, context: ConnectionContext):
       return start(master, given);
     }, isOpen);
     const bulk = reusable(() => start(master), isOpen);
-    // The first shell is set up at once, because it was started together with the connection and may be waiting for sudo's password.
+    // The main shell is set up now, not at its first use. Its command was already started with the SSH login, and sudo may be waiting there for the password.
     main().catch(() => undefined);
     return { master, forwards, shells: { main, bulk } };
   }

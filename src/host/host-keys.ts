@@ -23,7 +23,7 @@ export interface ScannedHost {
   result:
     | {
         is: 'seen';
-        /** The machine's current host keys. If one of them has the expected fingerprint, only that key. */
+        /** The machine's current host keys. If one key matches the fingerprint in cluster.yaml, the list contains only that key. */
         keys: readonly HostKey[];
         /** The result of a comparison with the cluster's known_hosts file. */
         recorded: 'unknown' | 'same' | 'changed';
@@ -76,7 +76,10 @@ export async function scanHostKeys(options: ScanOptions, signal: AbortSignal): P
   }
 }
 
-/** Returns the keys that the user's and the system's known_hosts files have for the name of these scanned keys. `ssh-keygen` also finds hashed names. */
+/**
+ * Looks up a scanned host in the user's and the system's known_hosts files, and returns the keys recorded there. The host's name comes from the first scanned
+ * key. The search uses `ssh-keygen`, which also finds hashed names.
+ */
 export async function keysKnownToUser([scanned]: readonly HostKey[]): Promise<readonly HostKey[]> {
   const [name = ''] = scanned?.knownHostsLine.split(' ') ?? [];
   // ssh takes the home directory from the user database, and not from HOME.

@@ -40,7 +40,10 @@ export async function readKnownHosts(file: string): Promise<string> {
   return vaultText((await readRaw(file)).toString(), file);
 }
 
-/** Returns a function that reads the file anew for each login, but decodes it only when it has changed. With a thousand machines it has almost a megabyte. */
+/**
+ * Returns a function that reads the known_hosts file again for each login. The function decodes the file only if it has changed, because the file has almost a
+ * megabyte in a cluster of a thousand machines.
+ */
 export function knownHostsReader(file: string): () => Promise<string> {
   let last: { bytes: Buffer; text: string } | undefined;
   return async () => {

@@ -4,7 +4,7 @@ import { identityFileProblem } from './identity-file.ts';
 import { runProgram } from './run-program.ts';
 import { expandHome } from './ssh-target.ts';
 
-/** The message when a login has failed because nobody confirmed the use of a key. */
+/** The message for a login that timed out while the SSH agent waited for the user to confirm the use of a key. */
 export const NOT_SIGNED = 'Authentication failed: the agent did not sign in time';
 
 export interface LoginProblem {
@@ -62,7 +62,7 @@ async function usualKeysProblem({ program, args }: { program: string; args: read
   };
 }
 
-/** Checks the SSH certificate that ssh offers with a key. ssh-keygen prints its validity in local time. */
+/** Returns a problem if the SSH certificate beside this key has expired. ssh-keygen prints the expiry in local time, and `Date` parses it as such. */
 async function expiredCertificate(key: string): Promise<LoginProblem | null> {
   const path = `${key.replace(/\.pub$/, '')}-cert.pub`;
   if (!existsSync(path)) return null;

@@ -52,11 +52,14 @@ export interface MasterOptions {
   confirmMs?: number;
 }
 
-/** At this log level ssh reports when it waits for a key's signature. Its other log lines are removed from {@link Master.said}. */
+/** At this log level, ssh's log shows when a login is waiting for an agent or a hardware key to sign. The debug lines are removed from {@link Master.said}. */
 const LOG_LEVEL = 'DEBUG1';
 const CONFIRM_MS = 120_000;
 
-/** Connects to a machine, whose login shell runs `command`. Rejects with ssh's output as an `SshFailed`, or with the signal's reason. */
+/**
+ * Opens an SSH master connection to a machine, and runs `command` in the login shell there. Rejects with an `SshFailed` that holds ssh's output, or with the
+ * signal's reason.
+ */
 export async function startMaster(options: MasterOptions, signal: AbortSignal): Promise<Master> {
   signal.throwIfAborted();
   const { program, socket, address } = options;
@@ -155,7 +158,8 @@ export async function startMaster(options: MasterOptions, signal: AbortSignal): 
     ended,
     takeForwardFailure: log.takeForwardFailure,
     first: { ...channelOf(child, mayHaveEnded), ...output },
-    // ssh requires a host name here, but any name works, because ssh uses the control socket. If the socket is gone, ssh connects to nothing.
+    // `machine` is a dummy: ssh requires a host name, but connects through the control socket. If the socket is gone, `ProxyCommand=false` stops ssh from
+    // connecting to any host.
     openChannel: (command) => spawnChannel(program, [...base, '--', 'machine', command], mayHaveEnded),
     control: (action, forward, abort) =>
       runControl(program, [...base, '-O', action, '-L', forward, '--', 'machine'], abort),
@@ -182,7 +186,7 @@ function textOf(output: Readable): Promise<string> {
 
 const SIGNING = /Server accepts key(?![\s\S]*(?:Authenticat|signing failed))/;
 
-/** Reads ssh's log file, which does not contain the machine's own output. */
+/** Reads ssh's log file. It has only ssh's own messages, and no output of the remote command. */
 function readLog(file: string) {
   const failures: { code: string; text: string }[] = [];
   let read = 0;

@@ -6,16 +6,17 @@ export interface MarkedLine {
 
 export interface OutputSplitter {
   readonly push: (chunk: Buffer) => void;
-  /** Returns the last output after the last marked line, at most `limit` bytes. */
+  /** Returns the output that has arrived since the last marked line. Of longer output, only the last `limit` bytes are returned. */
   readonly tail: (limit: number) => Buffer;
 }
 
-// The maximum length of a marked line, without its marker. The format is `\nMARKER WORD VALUE\n`, where WORD and VALUE are short, such as ids and exit codes.
+// The maximum length of a delimiter line (`MarkedLine`), not counting MARKER. The format is `\nMARKER WORD VALUE\n`, where WORD and VALUE are short, such as
+// ids and exit codes.
 const LONGEST_LINE = 64;
 
 /**
- * Splits a stream at the marked lines. `onLine` gets the output before the line. `onExcess` is called once, when more than `limit()` bytes have arrived without
- * a marked line. After that no output is kept.
+ * Splits a shell's output at delimiter lines, which start with `marker`. `onLine` gets each delimiter line, and the output since the previous one. `onExcess`
+ * is called once, when more than `limit()` bytes have arrived without a delimiter line. All later output is discarded.
  */
 export function createSplitter(
   marker: string,
@@ -45,7 +46,7 @@ export function createSplitter(
 
   function push(chunk: Buffer): void {
     if (spoiled) return;
-    // The last chunk may have ended within a marked line, or within its marker.
+    // The search starts a little before the new chunk, because a line `MARKER WORD VALUE` may be split anywhere between two chunks.
     let from = Math.max(0, length - sought.length - LONGEST_LINE);
     append(chunk);
     for (;;) {

@@ -8,13 +8,16 @@ const scripts = {
   send: shellFile(import.meta.url, './peer-send.sh'),
 } as const;
 
-/** The number of machines that keep a file for others. Each of them needs the disk space for an image's archive until the run ends. */
+/**
+ * The maximum number of machines that keep a copy of a file, to send it on to other machines. Each copy, such as an image archive, takes disk space until the
+ * run ends.
+ */
 const MOST_HOLDERS = 8;
 /** The number of machines to which one machine sends a file at the same time. */
 const MOST_SENDS = 4;
-/** A machine gets its files from this computer after so many of its transfers from other machines have failed. */
+/** When this many transfers from other machines to one machine have failed, that machine gets its files from this computer instead. */
 const MOST_MISSES = 2;
-/** All machines get their files from this computer after so many transfers have failed, and none has worked. */
+/** If this many transfers between machines fail before any succeeds, all machines get their files from this computer instead. */
 const MOST_FAILURES = 2 * MOST_SENDS;
 const NOTE_AFTER_MS = 5_000;
 
@@ -23,9 +26,12 @@ export interface Delivery {
   readonly host: HostId;
   readonly address: string;
   readonly artefact: Artefact;
-  /** Runs a quick script on the machine. Other machines' deliveries call it later, each with its own signal. */
+  /**
+   * Runs a quick script on the machine. It is also called later, to make this machine send the file to other machines. So each call passes its own abort
+   * signal.
+   */
   readonly ask: (script: string, args: readonly string[], signal: AbortSignal) => Promise<CommandResult>;
-  /** Listens for the file, and places it. Resolves with false if it has not arrived intact. */
+  /** Makes the machine receive the file from another machine, and puts the file in place. Resolves with false if the file has not arrived intact. */
   readonly receive: () => Promise<boolean>;
   /** Sends the file from this computer, and places it. */
   readonly upload: () => Promise<void>;
@@ -35,7 +41,7 @@ export interface Delivery {
 export type Peers = (delivery: Delivery, signal: AbortSignal) => Promise<void>;
 
 interface Holder extends Pick<Delivery, 'host' | 'ask'> {
-  /** The words by which the machine finds the file. */
+  /** Arguments for the send script: the PID that keeps the file open, and the file's `device:inode:size`. */
   held: readonly string[];
   sends: number;
 }
@@ -71,7 +77,7 @@ export function createPeers(): Peers {
   const files = new Map<string, SharedFile>();
   const record = createRecord();
 
-  /** Returns whether the file has arrived from the holder. */
+  /** Has the machine `holder` send its copy of the file to the machine `to`. Returns whether it arrived. */
   async function pass(file: SharedFile, holder: Holder, to: Delivery, signal: AbortSignal): Promise<boolean> {
     const args = [...holder.held, to.address, String(PEER_PORT), String(peerSeconds(to.artefact))];
     const begun = await holder.ask(scripts.send, args, signal).catch(() => null);
@@ -121,7 +127,7 @@ export function createPeers(): Peers {
   };
 }
 
-/** Makes the machine a holder of the file that it has just received, if more holders are needed. */
+/** Lets the machine pass on the file that it has just received to other machines, unless `MOST_HOLDERS` machines already do so. */
 async function hold(file: SharedFile, { host, ask, artefact }: Delivery, signal: AbortSignal): Promise<void> {
   if (file.holders.size >= MOST_HOLDERS) return;
   const { exitCode, stdout } = await ask(scripts.hold, [artefact.path], signal);

@@ -71,7 +71,7 @@ export async function putArtefact(
   return 'written';
 }
 
-/** Returns the two ways in which a file gets to its place: from this computer, and from another machine. */
+/** Returns two functions that each put the file on the machine. `upload` sends it from this computer, and `receive` takes it from another machine. */
 function transferOf(
   host: HostId,
   artefact: Artefact,
@@ -117,7 +117,8 @@ function transferOf(
       ? calls.uplink(artefact, offset, send)
       : send({ offset, bytes: sizeBytes, coding: 'plain', input }));
     if (await finish(received)) return;
-    // A power cut may have damaged what an earlier transfer has left. That is removed now, so the next transfer begins at the start.
+    // A resumed upload may be corrupt because a power cut has damaged the part that was already there. `finish` has deleted the corrupt file, so this retry
+    // starts at the first byte.
     if (offset > 0) return upload();
     throw notIntact(host, artefact, received);
   }
@@ -151,7 +152,10 @@ function notIntact(host: HostId, { path, source }: Artefact, { stdout, stderr }:
   );
 }
 
-/** Returns the temporary path of a file transfer. Its end is the same in each run that sends this content to this path, so that a run can resume. */
+/**
+ * Returns the temporary path of a file transfer. The file name ends in a hash of the target path and the content. So a later run can recognise the partial file
+ * of an earlier run, and resume the transfer.
+ */
 function temporaryFor({ path, sha256 }: Artefact, run: string): string {
   const slash = path.lastIndexOf('/');
   const name = createHash('sha256').update(`${path} ${sha256}`).digest('hex').slice(0, 16);

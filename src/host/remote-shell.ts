@@ -59,9 +59,9 @@ interface Pending {
   settle: (outcome: CommandResult | KeelsonError) => void;
 }
 
-/** How long keelson waits for a command's result after its timeout. On the machine, `timeout` sends SIGKILL after two seconds. */
+/** How much longer keelson waits for the result of a command that has timed out. On the machine, `timeout` sends SIGKILL two seconds after the time limit. */
 const GRACE_MS = 10_000;
-/** The limit for output that arrives while no request is running. */
+/** How many bytes the shell may print while no request is running. If it prints more, it is closed. */
 const IDLE_LIMIT = 64 * 1024;
 
 export interface ShellOptions {

@@ -21,7 +21,10 @@ export interface Bootstrap {
   greeting: string;
   /** sudo's prompt for the password. Empty without sudo. */
   prompt: string;
-  /** The first bytes to send. Without sudo they are sent at once. With sudo they are sent after `greeting` was printed twice. */
+  /**
+   * The first bytes to send to the remote shell: the script of the command loop. Without sudo they are sent at once. With sudo they are sent after the second
+   * `greeting`, which shows that sudo has started its shell.
+   */
   opening: Buffer;
 }
 
@@ -47,8 +50,9 @@ export interface EncodedRequest {
 }
 
 /**
- * Returns the bytes that make the loop run the requests. The inputs of the requests follow, in the same order. Because of the braces, the shell reads the whole
- * script before it runs any of it. So if the connection breaks in the middle, nothing runs.
+ * Encodes the requests as a script for keelson's command loop on the machine. The caller sends each request's standard input after the script, in the same
+ * order. The script is enclosed in `{ }`, so the shell reads all of it before it runs anything. If the connection breaks in the middle of the script, nothing
+ * runs.
  */
 export function encodeRequests(requests: readonly EncodedRequest[]): Buffer {
   const lines = requests.map(({ id, request: { argv, timeoutMs }, stdinBytes }) => {

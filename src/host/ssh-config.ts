@@ -53,7 +53,7 @@ export function configText(targets: readonly SshTarget[], settings: SshSettings,
     '  Compression no',
     '  VisualHostKey no',
     '  ClearAllForwardings yes',
-    // Machines must not share a connection to a jump host, because closing it would disconnect all of them.
+    // Each machine gets its own connection to the jump host. Closing a shared connection would disconnect all machines.
     '  ControlMaster no',
     'Match all',
     '  Include ~/.ssh/config',

@@ -10,7 +10,9 @@ export const PIECE_BYTES = 4 * 1024 * 1024;
 
 /** Compression saves time below this speed. Above it, gzip is slower than the network. */
 const SLOW_BYTES_PER_MS = 25_000;
-/** The number of uncompressed pieces that measure the speed. The fastest of them counts, because a busy machine delays some. */
+/**
+ * How many pieces of a file are sent uncompressed to measure the network's speed. The fastest transfer counts, because a busy machine delays some transfers.
+ */
 const PROBES = 3;
 /** The number of pieces that are compressed at the same time. Node has four threads for such work. */
 const AHEAD = 4;
@@ -32,7 +34,7 @@ export type Uplink = <T>(artefact: Artefact, offset: number, send: (piece: Piece
 /** Returns an uplink that compresses files once it has found the network to be slow. */
 export function createUplink(clock: Clock): Uplink {
   let probes = 0;
-  // The probes of all machines count together, because they share the link.
+  // The bytes sent to measure the speed. All machines share this counter, because their uploads share one network link.
   let probedBytes = 0;
   let isFast = false;
   const isSlow = (): boolean => !isFast && probes >= PROBES;
@@ -49,7 +51,7 @@ export function createUplink(clock: Clock): Uplink {
       compressed.delete(offset);
       const [sentAt, bytesBefore] = [clock.monotonicMs(), probedBytes];
       const sent = send(piece);
-      // The failure of this piece is reported when its turn comes, unless the piece before it has failed too.
+      // Prevents an unhandled rejection. `sent` is awaited later and throws its error then, unless the previous piece has failed and ended the loop.
       sent.catch(() => undefined);
       await before;
       progress(offset);
@@ -71,7 +73,10 @@ function plainPiece({ source, sizeBytes }: Artefact, offset: number): Piece & { 
   return { offset, bytes, coding: 'plain', input: { bytes, open } };
 }
 
-/** Returns the compressed piece. Returns the plain one if that is no larger, or if the file cannot be read: the attempt to send it then reports why. */
+/**
+ * Compresses a piece of a file with gzip. Returns the piece uncompressed if gzip does not make it smaller, or if the file cannot be read. A read error is
+ * reported later, when the piece is sent.
+ */
 async function compress(plain: Piece & { input: StreamedInput }): Promise<Piece> {
   const gzip = createGzip({ chunkSize: 256 * 1024 });
   const input = await buffer(plain.input.open().compose(gzip)).catch(() => null);

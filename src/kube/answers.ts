@@ -9,7 +9,7 @@ import type { Answer } from './link.ts';
 export interface Said {
   reason: string;
   message: string;
-  /** The object in the request. `name` is empty when the server does not serve the path. */
+  /** The object that the error is about. In a 404 answer, an empty `name` means that the API server does not serve this kind of resource at all. */
   about: { kind: string; name: string };
   causes: readonly { reason: string; message: string }[];
 }

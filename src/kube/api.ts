@@ -70,8 +70,9 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
   }
 
   /**
-   * Adds to `use` the field managers that wrote objects through a deprecated API that will be removed. Reads the first 500 objects. Skips subresources:
-   * listing their parent would count as a new use.
+   * `use` describes requests to a deprecated API. If that API is due for removal, adds the field managers that wrote objects through it. Only the first 500
+   * objects are read.
+   * Subresources are skipped. keelson would have to list the parent resource, and the API server would record that as another use of a deprecated API.
    */
   async function withWritten(call: KubeCall, use: KubeDeprecatedUse): Promise<KubeDeprecatedUse> {
     const { apiVersion, resource: plural, removedIn } = use;
@@ -82,7 +83,7 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
     return answer?.status === 200 ? { ...use, written: writtenIn(answer.text, apiVersion) } : use;
   }
 
-  /** Returns the result for a 404 without an object's name: the server does not serve the kind. */
+  /** Returns the result for a kind that the API server does not serve. The server reports this with a 404 response that names no object. */
   function notServed(kind: KubeKind): KubeUnknownKind {
     kinds.forget(kind);
     return unknownKind(kind);

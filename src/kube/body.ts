@@ -13,7 +13,7 @@ export function bodyOf(type: string, value: object, kind: string): Body {
   const secrets = new Set<string>();
   if (kind === 'Secret') for (const text of secretData(value)) secrets.add(text);
   const text = JSON.stringify(value, function (this: Record<string, unknown>, key, said: unknown) {
-    // `said` is already masked by the Secret's toJSON, so the original value is read from `this`.
+    // `JSON.stringify` calls `toJSON` first, and that masks a `Secret`. So the original value is read from `this[key]`, not from `said`.
     const held = this[key];
     if (!(held instanceof Secret)) return said;
     secrets.add(reveal(held));

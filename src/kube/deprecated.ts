@@ -18,7 +18,10 @@ export function deprecatedIn(metrics: string): readonly KubeDeprecatedUse[] {
   });
 }
 
-/** Parses a list of objects, and returns who has written them with this API version, according to `metadata.managedFields`. */
+/**
+ * Parses a JSON list of objects. Returns each field manager that has written an object through `apiVersion`, with the object's name. The source is
+ * `metadata.managedFields`.
+ */
 export function writtenIn(listed: string, apiVersion: string): readonly KubeWritten[] {
   const maps = (value: unknown) => (Array.isArray(value) ? value.filter(isMap) : []);
   return maps(jsonOf(listed)?.items).flatMap(({ metadata }) => {

@@ -40,7 +40,10 @@ export function dialFault(host: HostId, error: unknown): KeelsonError {
   return unreachable(host, errorText(error), error);
 }
 
-/** Returns the error for a failed TLS handshake. An SSH forward opens even when nothing listens at the remote port, and then closes at once. */
+/**
+ * Returns the error for a failed TLS handshake. The cause may be that nothing listens at the remote port: an SSH forward opens even in that case, and closes at
+ * once during the handshake.
+ */
 export function handshakeFault(host: HostId, error: unknown): KeelsonError {
   const code = errorCode(error);
   if (nobodyThere.has(code)) return notListening(host, error);

@@ -6,7 +6,10 @@ import { type FieldOwner, type Fields, isApplier, isItem, ownersOf } from '../mo
 // `kubectl apply -k`, removed settings would stay in the object. These functions transfer such fields to keelson. client-go's package csaupgrade solves the
 // same problem for the change from client-side to server-side apply.
 
-/** The `managedFields` entry that keelson does not take over. kubectl and GitOps tools keep their labels and annotations, to find their objects. */
+/**
+ * The part of `managedFields` that covers labels and annotations. keelson does not take it over, because kubectl and GitOps tools find their objects by their
+ * own labels and annotations.
+ */
 const METADATA = 'f:metadata';
 
 /** Returns new `managedFields` in which `manager` owns the fields that kubectl or a GitOps tool has applied. Returns null when there are no such fields. */
@@ -63,7 +66,10 @@ function difference(fields: Fields, others: Fields): Fields {
   );
 }
 
-/** Returns `value` without `fields`. A map that becomes empty is removed too, if `fields` has the entry `.` for that map. */
+/**
+ * Returns `value` without `fields`, which are in the format of `managedFields`. In that format, the key `.` stands for a map itself. A map that becomes empty
+ * is removed only if `fields` lists the map in this way.
+ */
 function without(value: unknown, fields: Fields): unknown {
   const names = Object.keys(fields);
   if (names.length === 0) return undefined;

@@ -43,8 +43,8 @@ export async function helmUpgrade(
   try {
     const env = { HELM_KUBEAPISERVER: proxy.url, KUBECACHEDIR: cache };
     const how = { values, env, signal: call.signal };
-    // An installation updates existing custom resources only with --take-ownership. That flag also stops helm from checking who owns the objects, so a dry
-    // run without the flag checks this first.
+    // An interrupted installation may have left custom resources behind. When helm installs the release again, it updates them only with `--take-ownership`.
+    // That flag also turns off helm's check of who owns the objects. So a dry run without the flag makes that check first.
     const adopts = request.isNew && version >= 318;
     const tried =
       dryRun || adopts ? await runHelm([...args, '--dry-run=server'], { ...how, withinMs: DRY_RUN_MS }) : null;

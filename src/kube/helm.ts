@@ -15,10 +15,16 @@ interface HelmOptions {
   withinMs?: number;
 }
 
-/** Matches the variables that would lead helm to another cluster, or to other records of releases. Registry logins and proxies stay in effect. */
+/**
+ * Matches the environment variables that helm does not inherit. They could point helm at another cluster, or change where it stores its releases. The variables
+ * for registry logins and proxies are kept.
+ */
 const OF_ANOTHER_CLUSTER = /^(?:HELM_(?:KUBE|DRIVER|NAMESPACE|DEBUG)|KUBERNETES_SERVICE_)/;
 
-/** Runs the user's helm, without the user's kubeconfig. Rejects with `kube.chart` if there is no helm, and with the reason of an aborted signal. */
+/**
+ * Runs the user's helm, without the user's kubeconfig. Rejects with `kube.chart` if helm is not installed. If `signal` is aborted, rejects with
+ * `signal.reason`.
+ */
 export function runHelm(
   args: readonly string[],
   { values, env, signal, withinMs }: HelmOptions = {},
@@ -52,7 +58,8 @@ export function runHelm(
 function messageIn(stderr: string): string {
   const error = stderr.slice(Math.max(0, stderr.search(/^Error: /m)));
   const text = error.replace(/^Error: (?:\w+ FAILED: )?/, '').replace(/\s*Use --debug flag.*$/s, '');
-  // The API server quotes a patch that it refuses, and a schema quotes the value that fails. Both may hold passwords.
+  // helm's error may quote a patch that the API server has refused, or a value that has failed schema validation. Both are masked, because they may contain
+  // passwords.
   const masked = text
     .replaceAll(/Invalid value: "\{.*\}"/g, 'Invalid value')
     .replaceAll(/(- at '[^']*': )'.*?'(?= does not match| is not valid)/g, '$1the value');

@@ -48,7 +48,7 @@ export function unknownKind({ apiVersion, kind }: KubeKind): KubeUnknownKind {
   return { is: 'unknown-kind', message: `the API server does not serve ${kind} of ${apiVersion}` };
 }
 
-/** Reads an APIResourceList. Leaves out subresources, which are in the same list with other kinds, for example `pods/log`. */
+/** Returns each kind in an APIResourceList with its resource. The list also has subresources, such as `pods/log`, which are left out. */
 function served(answer: Answer): [kind: string, resource: Resource][] {
   const list = jsonOf(answer.text)?.resources;
   if (!Array.isArray(list)) return [];

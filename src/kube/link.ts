@@ -43,7 +43,7 @@ class OneConnection extends Agent {
     const socket = this.#socket;
     this.#socket = null;
     if (socket !== null) return socket;
-    // The connection was lost between two requests. The agent must not open another one.
+    // Node asks for a second connection only if the first was lost between two requests. This agent never opens one, so the request fails.
     (callback as ((error: Error) => void) | undefined)?.(ended);
     return undefined;
   }

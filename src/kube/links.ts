@@ -36,7 +36,7 @@ export interface LinksOptions {
 interface Kept {
   link: Link;
   goodUntil: number;
-  /** The source of the credentials with which the connection was opened. */
+  /** The function that supplied this connection's credentials. After `renew` has replaced the function, the connection is not reused. */
   source: unknown;
 }
 

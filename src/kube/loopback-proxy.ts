@@ -9,7 +9,10 @@ import { type CurrentCredentials, currentCredentials } from './credentials.ts';
 import type { LinksOptions } from './links.ts';
 
 export interface LoopbackProxy {
-  /** The address for the program. Its random path keeps other users of this computer out, so it must not appear in argv or in messages. */
+  /**
+   * The URL at which a local program, such as helm, reaches this proxy. Its random path keeps other users of this computer out, so the URL must not appear in
+   * argv or in messages.
+   */
   readonly url: string;
   /** Throws the error of the last attempt to connect to the API server, if that attempt has failed. */
   readonly throwIfUnreachable: () => void;
@@ -27,7 +30,10 @@ export async function startLoopbackProxy(
   if (credentials === 'none') throw new Error('a proxy needs credentials');
   const current = currentCredentials(credentials, clock);
   const prefix = `/${randomBytes(24).toString('hex')}`;
-  /** Each client certificate has its own connections, because an API server checks the certificate's expiry at every request. */
+  /**
+   * One connection pool for each client certificate. An API server checks the certificate's expiry at every request, so connections with an old certificate
+   * must not be reused after a renewal.
+   */
   const agents = new Map<CurrentCredentials, Agent>();
   let failure: unknown;
 
@@ -48,7 +54,7 @@ export async function startLoopbackProxy(
     const sent = request({ agent, method, path: url.slice(prefix.length), headers: { ...headers, host: SERVER_NAME } });
     sent.on('error', () => answer.destroy());
     sent.on('response', (response) => {
-      // A watch begins with the headers alone.
+      // Sends the headers at once, because a watch may have no event to send yet.
       answer.writeHead(response.statusCode ?? 502, response.headers).flushHeaders();
       pipeline(response, answer, () => undefined);
     });
@@ -56,7 +62,7 @@ export async function startLoopbackProxy(
   }
 
   const server = createServer((asked, answer) => void forward(asked, answer).catch(() => answer.destroy()));
-  // The server never closes an idle connection, because a client does not repeat a write that has met a closed one.
+  // The server never closes an idle connection. A client might send a write request just as the connection closes, and would not retry that request.
   server.keepAliveTimeout = 0;
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {

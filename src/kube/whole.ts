@@ -36,8 +36,8 @@ export async function applyWhole(
 }
 
 /**
- * Returns the same result as `applyWhole`, without changing anything. `patch` must be a dry run. It is sent only so that the server fills in the defaults of
- * removed fields.
+ * Returns the same result as `applyWhole`, without changing anything. `patch` must be a dry run. When a field is removed, the API server may fill in a default
+ * for it. The patch is sent only to learn these defaults.
  */
 export async function previewWhole(
   { get, patch }: Omit<Ports, 'manager'>,

@@ -11,13 +11,13 @@ import { chainsTo, type ParsedCertificate, tryParseCertificate } from './x509.ts
 export interface LeafNames {
   dns: readonly string[];
   ips: readonly string[];
-  /** The extended key usages. Each of them is checked in a separate handshake. */
+  /** The extended key usages, such as `serverAuth`. A TLS handshake checks only the one usage that it needs. */
   ekus: readonly string[];
 }
 
 /**
  * Extracts the signing CA's certificate from a certificate chain, because companies usually provide a CA as a whole chain. The signing CA is the only
- * certificate that has issued no other certificate in the chain. Any other text is returned unchanged.
+ * certificate that has issued no other certificate in the chain. If `text` is not such a chain, it is returned unchanged.
  */
 export function signingCertificate(text: string): string {
   const chain = (readPem(text) ?? []).flatMap(({ label, bytes }) =>
@@ -99,7 +99,7 @@ interface Extension {
 
 const BASIC_CONSTRAINTS = '2.5.29.19';
 const NAME_CONSTRAINTS = '2.5.29.30';
-/** Extensions that Go enforces, or at least parses. */
+/** The OIDs of the X.509 extensions that Go's certificate library enforces, or at least parses. */
 const KNOWN = new Set(
   [14, 15, 17, 19, 30, 31, 32, 33, 35, 36, 37, 54].map((n) => `2.5.29.${n}`).concat('1.3.6.1.5.5.7.1.1'),
 );

@@ -8,7 +8,7 @@ interface Subtrees {
   dns: readonly string[];
   /** IP ranges. Each consists of an address followed by its mask. */
   ips: readonly Uint8Array[];
-  /** Tags of the subtrees with a kind of name that Go does not know. */
+  /** The ASN.1 tags of the constraints that Go does not know, such as those on directory names. */
   others: readonly number[];
 }
 

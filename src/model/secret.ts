@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 const REDACTED = '[redacted]';
 
 /**
- * Text that must never be shown: private keys, passwords, age identities. It prints as `[redacted]` in templates, JSON and `util.inspect`. Only adapters may
- * call {@link reveal}; the import law checks that.
+ * Text that must never be shown: private keys, passwords, age identities. It prints as `[redacted]` in templates, JSON and `util.inspect`. Only adapters, such
+ * as src/host and src/vault, may call {@link reveal} to get the text. `npm run law` checks this rule.
  */
 export class Secret {
   readonly #value: string;

@@ -102,8 +102,8 @@ const signedBy = remembered((caPem) => {
 }, 100);
 
 /**
- * Parses the first `CERTIFICATE` block with Node's crypto module. The surrounding text is removed first, because OpenSSL would also accept a leading `TRUSTED
- * CERTIFICATE` or a whole bundle.
+ * Parses the first `CERTIFICATE` block of the PEM text with Node's crypto module. Only that block is passed on. Given the whole text, OpenSSL would also accept
+ * a bundle, or would read an earlier block of the type `TRUSTED CERTIFICATE`.
  */
 function nodeCertificate(pem: string): X509Certificate {
   const block = readPem(pem)?.find((b) => b.label === 'CERTIFICATE');

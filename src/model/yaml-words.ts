@@ -44,7 +44,7 @@ function wordOf(test: RegExp) {
     default: true as const,
     test,
     resolve: (text: string) => new Word(text),
-    // Numbers, booleans and null that keelson adds to an existing file also get this tag.
+    // The tag defined here also covers any number, boolean or null that keelson adds to an existing file, so that these values are written without quotes.
     identify: (value: unknown) =>
       value === null || value instanceof Word || typeof value === 'number' || typeof value === 'boolean',
     stringify: ({ value }: { value: unknown }) => String(value),

@@ -19,15 +19,15 @@ export interface Asks {
   /** Whether to run this plan. */
   confirm: (plan: Plan) => Promise<boolean>;
   /**
-   * Confirms the permanent removal of one machine. If all removals are confirmed here, `confirm` is not called. Without this callback, `remove` must list the
-   * machines to remove, unless there is only one.
+   * Asks whether one machine may be removed permanently. It is called for each leaving machine that {@link ApplyRequest.remove} does not list. These answers
+   * then replace the call of `confirm`. Without this callback, `remove` must list the leaving machines, unless there is only one.
    */
   name?: (host: HostId) => Promise<boolean>;
   /** Asks, during an upgrade, whether the last control plane may get the newer minor version. Without this callback, the upgrade continues without asking. */
   lastControlPlane?: LastControlPlane;
 }
 
-/** `only` and `except` choose the nodes that are upgraded. All other changes go to all machines. */
+/** `only` and `except` limit which nodes are upgraded. They do not limit other kinds of change, which are applied to all machines. */
 export interface ApplyRequest extends Asks, Tells, MachineChoice {
   /** A plan that was approved earlier. Only its steps run. */
   approved?: Plan;
@@ -59,7 +59,7 @@ async function runPlans(target: Target, request: ApplyRequest): Promise<RunRepor
   const { approved, note, signals = { cancel: never, stop: never } } = request;
   let changes = 0;
   let isSaved = request.skipBackup === true;
-  // The report of the previous run, if another run follows it. This report has not been passed to the caller yet.
+  // One `apply` may run several plans in a row. This variable holds the report of the last finished run until that report is passed to the caller.
   let before: RunReport | null = null;
   try {
     for (;;) {
@@ -117,7 +117,7 @@ export async function preview(
   { reading = (work) => work, signal = never, ...request }: PreviewRequest = {},
 ): Promise<PlanReport> {
   const planned = await reading(target.plan(applying(request), { signal }));
-  // The plan has a warning about an unfinished adoption, during which users are asked to read it.
+  // The refusal `adopt.unfinished` is left out, because users are asked to read the plan before they finish an adoption. The plan shows a warning instead.
   const unfit = (await reading(planned.unfit(signal))).filter(({ code }) => code !== 'adopt.unfinished');
   return { ...planned.report, unfit, ...(planned.saveFirst === undefined ? {} : { savesFirst: true }) };
 }

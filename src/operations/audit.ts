@@ -70,7 +70,8 @@ export async function readAudit(
       action: `${config.spec.audit === undefined ? 'Add audit: { space: 5Gi } below spec, and run' : 'Run'} keelson apply.`,
     });
   const all = answers.flatMap(({ events }) => events).toSorted(byTime);
-  // A machine that has reached the limit may have held back older events. The older events of the other machines are dropped, so that the list has no gap.
+  // A machine with more than `limit` matches returns only its newest events. Anything older than the first of those events is dropped for all machines, so that
+  // the merged list has no gap.
   const starts = answers.flatMap(({ full, events }) => (full === true ? events.toSorted(byTime).slice(0, 1) : []));
   const events = all.filter((event) => starts.every((start) => byTime(start, event) <= 0)).slice(-limit);
   return {

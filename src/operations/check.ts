@@ -41,7 +41,8 @@ export async function unfitFindings(
   if (!result.ok || result.plan.steps.length === 0) return [];
   const founding = view.desired.cluster.phase === 'new';
   const { intent, steps } = result.plan;
-  // A further plan of the same apply may join a machine that has no step yet. Other commands leave such a machine alone.
+  // One `apply` may run several plans in a row. So a machine without a step in this plan may still join in a later one, and is checked too. Other commands
+  // leave such a machine alone.
   const isMeant = (host: HostId): boolean => intent.kind === 'apply' || steps.some(({ on }) => on === host);
   const joining = view.desired.nodes.map(({ host }) => host).filter((host) => isUntouched(view, host) && isMeant(host));
   if (!founding && joining.length === 0) return [];

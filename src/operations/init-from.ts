@@ -14,7 +14,7 @@ import { schemaLine } from './init.ts';
 import { lookedUp } from './open/look-up.ts';
 import { readForeignText } from './open/read-text.ts';
 
-/** The flags of `keelson init` that add to the other tool's file, or take precedence over it. */
+/** The flags of `keelson init` when it imports the file of another installer, such as KubeOne. They add to that file's settings, or override them. */
 export type ImportFlags = Pick<ClusterAnswers, 'hosts' | 'endpoint' | 'virtualIp'> & {
   [Key in 'name' | 'kubernetesVersion' | 'user' | 'source' | 'bundle']?: string | undefined;
 };
@@ -82,7 +82,7 @@ export async function importCluster(file: string, flags: ImportFlags): Promise<I
   return {
     text: `${schemaLine('cluster')}# Made from a file of ${format}, for a new cluster: it does not take over a running one.\n${text}`,
     format,
-    // A variable of a group is left once for each of its machines.
+    // Removes duplicates: `left` repeats a variable of a host group for each machine in that group.
     notCarriedOver: [...new Map(left.map((one) => [JSON.stringify(one), one])).values()].sort(
       (a, b) => a.file.localeCompare(b.file) || a.line - b.line,
     ),
@@ -137,7 +137,7 @@ async function variablesFiles(folder: string): Promise<VariablesFile[]> {
     });
     for (const name of names.toSorted((a, b) => (a < b ? -1 : 1))) {
       const [path, [of = '', ...below]] = [join(folder, kind, name), name.split('/')];
-      // The file of a host may have dots in its name.
+      // Files directly in `host_vars` may have any extension, because they are named after hosts, such as `node1.example.com`.
       const isRead = /(?:^|\/)[^.]+$|\.(?:ya?ml|json)$/.test(name) || (kind === 'host_vars' && below.length === 0);
       if (!isRead || /(?:^|\/)\.|~$/.test(name) || (await stat(path).catch(() => null))?.isDirectory() === true)
         continue;

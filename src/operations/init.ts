@@ -21,8 +21,9 @@ export const DEFAULT_KUBERNETES_VERSION = DEFAULT_VERSION;
 export const DEFAULT_ETCD_VERSION = `v${ownEtcd(DEFAULT_VERSION)}`;
 
 /**
- * Returns the text of a cluster.yaml. Throws `config.*` if the answers do not describe a valid cluster. `tell` rewrites a problem to name the flag or
- * question that caused it, and returns null for a duplicate problem.
+ * Returns the text of a cluster.yaml. Throws `config.*` if the answers do not describe a valid cluster.
+ * The callback `tell` turns each problem into a line of the error message. That line names the flag or question with the wrong answer. `tell` returns null to
+ * leave out a duplicate.
  */
 export function clusterFile(
   answers: ClusterAnswers,
@@ -46,12 +47,12 @@ export function clusterFile(
 }
 
 export interface PodNetworkNotes {
-  /** The file that a new cluster.yaml needs beside it. */
+  /** The Helm values file for Cilium. It must be written beside the new cluster.yaml. */
   values?: { name: string; text: string };
   notes: readonly string[];
 }
 
-/** Returns what belongs to the pod network of a new cluster.yaml. */
+/** Returns the notes for the user about the pod network in a new cluster.yaml. For Cilium, also returns the Helm values file. */
 export function podNetworkNotes(text: string): PodNetworkNotes {
   const parsed = parseConfig(text, 'cluster.yaml');
   if (!parsed.ok || parsed.config.spec.hosts.every(({ roles }) => roles.includes('etcd'))) return { notes: [] };
@@ -76,7 +77,10 @@ export function etcdClusterFile(answers: EtcdClusterAnswers, file: string): stri
   return text;
 }
 
-/** Returns the problems of the answers so far, including problems that only a later answer can solve. */
+/**
+ * Returns the problems in the answers that the user has given to `keelson init` so far. Some may only mean that a later question, such as the endpoint, is
+ * still unanswered.
+ */
 export function answerProblems(answers: ClusterAnswers): readonly ConfigProblem[] {
   const parsed = parseConfig(clusterTemplate(answers), 'cluster.yaml');
   if (!parsed.ok) return parsed.problems;

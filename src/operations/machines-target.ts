@@ -160,7 +160,7 @@ async function planIntent(
       ...planReport(context, intent, withFindings(result, [...before, ...behind])),
       ...(changes && { changes }),
     },
-    // Workers that are unreachable or refuse the SSH login do not take part in the lock.
+    // The run does not take its lock on workers that are unreachable or refuse the SSH login.
     locked: withoutDead(ports, view, intent).machines,
     beforeNext: 'That plan is done. keelson reads the cluster again, and plans what is left.',
     unfit: async (asked) =>

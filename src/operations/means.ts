@@ -8,7 +8,7 @@ import { probedRun } from './run/probed-run.ts';
 
 /**
  * The functions that a simulation replaces, in addition to the engine's ports. The simulation injects faults through `policy`. It keeps backups in memory,
- * because file access takes real time. It also has its own clients, which write to the cluster during a run.
+ * because file access takes real time. It leaves out the test writes of `probedRun`, because its own clients write to the cluster during a run.
  */
 export interface Means {
   readonly policy: Policy;

@@ -23,7 +23,7 @@ export async function prepare(target: Target, request: PrepareRequest): Promise<
   const plan = planOf(planned.report.result);
   let report: RunReport = { ...noRun, command: 'prepare', cluster: target.name, outcome: 'nothing-to-do' };
   if (plan.steps.length === 0) {
-    // The warnings name what would still stop the upgrade.
+    // A plan without steps is still shown if it has warnings, because they list problems that would block the upgrade.
     if (planned.report.result.warnings.length > 0) request.plan?.(planned.report);
     await request.report?.(report);
   } else {

@@ -89,7 +89,7 @@ function wantedBy({ hosts = [], all = false, only = [], except = [] }: WhichMach
   };
 }
 
-/** Returns the report. Rejects if a worker that may need a reboot was unreachable. */
+/** Throws if the run has skipped an unreachable worker that may need a reboot. Otherwise returns `report` unchanged. */
 function whole(report: RunReport, { leftOut }: Planned, { hosts = [] }: WhichMachines): RunReport {
   const away = leftOut().filter(({ host }) => hosts.length === 0 || hosts.some((name) => name === host));
   if (away.length > 0) throw notAll(away);

@@ -62,9 +62,15 @@ export interface StatusReport {
   backup?: MadeBackup | null;
   /** The certificates of etcd machines and of nodes. A certificate within a kubeconfig has the kubeconfig’s path. */
   certificates: readonly CertificateReport[];
-  /** The time (ISO 8601) until which the machines can renew their own certificates; null if unknown. Absent without `spec.pki.autoRenew`. */
+  /**
+   * The properties of an adopted cluster that cluster.yaml cannot express, such as a container runtime other than containerd. They do not make the cluster
+   * unhealthy. Absent unless the cluster is adopted.
+   */
   renewedUntil?: string | null;
-  /** The traits that cluster.yaml cannot express. They do not make a cluster unhealthy. Absent unless the cluster is adopted. */
+  /**
+   * The properties of an adopted cluster that cluster.yaml has no way to describe. They do not make the cluster unhealthy. Absent unless the cluster is
+   * adopted.
+   */
   holds?: readonly Hold[];
   findings: readonly Finding[];
 }

@@ -16,7 +16,7 @@ import { resetHost } from '../steps/machine/reset-host.ts';
 import { type MadePlan, makePlan, type Operator, type Ran, type RunRequest, runPlan, type Subject } from './run/run.ts';
 
 export interface ResetRequest {
-  /** The old members to reset, as `NAME` or `NAME=ADDRESS`. An empty list resets the whole cluster. */
+  /** The machines to reset, as `NAME` or `NAME=ADDRESS`. They must have left the cluster already. An empty list resets the whole cluster. */
   hosts: readonly string[];
   /** Machines that the reset skips. If any machine is skipped, the vault is kept. */
   except: readonly string[];
@@ -103,7 +103,10 @@ function unknownHost(message: string): KeelsonError {
   return new KeelsonError('host.unknown', message);
 }
 
-/** Returns the intent of a reset, which lists the machines to clear. `machines` contains both the configured and the old machines. */
+/**
+ * Turns a reset request into the intent for the planner, which lists the machines to clear. `machines` has both the machines in cluster.yaml and former
+ * machines that it no longer lists.
+ */
 export function resetIntent(machines: Iterable<HostId>, { hosts, except }: ResetRequest): ResetIntent {
   const all = [...machines];
   const known = (names: readonly string[]): HostId[] =>
@@ -194,7 +197,8 @@ export async function runReset(
 ): Promise<Ran | 'nothing-to-do'> {
   const reached = resetPorts(ports, request.intent);
   const listed = lockedBy(subject, reached);
-  // If cluster.yaml lists only new machines, the old machines are locked too, because they store the cluster's lock and its fencing number.
+  // cluster.yaml may list only new machines, while the cluster to reset is still on the previous ones. The previous machines are then locked too, because they
+  // store the cluster's lock and its fencing number.
   const isElsewhere =
     request.intent.scope === 'cluster' && !request.approved.steps.some(({ on }) => listed.includes(on));
   const lockOn = isElsewhere ? [...reached.machines.keys()] : listed;

@@ -44,7 +44,8 @@ export async function withRevocation(
     const error = asKeelsonError(thrown);
     const { findings = [] } = error.details;
     const isRefused = findings.length > 0 && !findings.some(({ code }) => DOUBTS.test(code));
-    // With a saved plan (`approved`), no separate plan revokes the permissions, because only the saved plan's steps may run.
+    // After a refusal, `revokeAlone` makes a second plan that only revokes permissions. It is skipped if the user gave a saved plan (`approved`), because only
+    // that plan's steps may run.
     const left =
       isRefused && request.approved === undefined ? await revokeAlone(target, revocation, request) : revocation.left();
     throw left.length === 0 ? error : withWarning(error, rightsKept(left));
@@ -75,13 +76,16 @@ async function revokeAlone(
 }
 
 function withWarning({ code, message, details }: KeelsonError, warning: Finding): KeelsonError {
-  // If an error has several findings, they are shown instead of its message, so the warning is added to them too.
+  // When an error has several findings, keelson prints the findings instead of the message. The warning must then be added to the findings as well.
   const { findings = [] } = details;
   const more = findings.length > 1 ? { findings: [...findings, warning] } : {};
   return new KeelsonError(code, `${message}; ${warning.message}`, { ...details, ...more });
 }
 
-/** Returns the grants that should have been revoked according to the view `before`, and that this run did not revoke. */
+/**
+ * Returns the grants that the run should have revoked, but did not. If the run's last view lacks the cluster's state, the grants are taken from `before`, the
+ * view before the run.
+ */
 export function leftBy(ran: (RunOutcome<View> & { plan: Plan }) | 'nothing-to-do', before: View): readonly Grant[] {
   if (ran === 'nothing-to-do') return [];
   const step = ran.plan.steps.find(({ kind }) => kind === rightsRevoked.kind);

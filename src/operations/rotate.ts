@@ -118,7 +118,7 @@ async function runPasses(
   }
 }
 
-/** Returns the plan of the next pass. Changes nothing. */
+/** Returns the plan for the next pass (phase) of a key rotation. Changes nothing. */
 export async function previewRotation(
   target: Target,
   request: Pick<RotateRequest, 'names' | 'undo' | 'stolen' | 'reading'> & { signal?: AbortSignal },
@@ -205,7 +205,8 @@ async function signersOf(
     (name) => names.includes(keyWords[name]) || (isAll && target.servesOthers !== true),
   );
   const ofKeys = { ...etcd, keys };
-  // A request for Kubernetes keys in a cluster without control planes is refused before anything is replaced.
+  // A cluster without control planes has no Kubernetes keys to rotate. Only that rotation is returned, so that the planner refuses it before etcd's CA is
+  // replaced.
   if (keys.length > 0 && target.servesOthers === true) return [ofKeys];
   const asked: readonly [Rotate, ...Rotate[]] =
     keys.length === 0 ? [etcd] : isAll || names.includes('etcd-ca') ? [etcd, ofKeys] : [ofKeys];

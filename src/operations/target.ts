@@ -36,7 +36,10 @@ export interface Target extends AsyncDisposable {
   readonly encryption?: () => Promise<Pick<EncryptionState, 'rotation'> | null>;
   /** Returns the intent that continues the rotation in progress; null if there is none. `stolen` says that the rotation began after a theft. */
   readonly rotation?: () => Promise<Omit<IntentOf<'rotate'>, 'kind'> | null>;
-  /** Returns the keys to record as stolen and to rotate after a theft of `names`. Absent for an etcd on Kubernetes, whose vault has no key history. */
+  /**
+   * Returns what to do after the keys in `names` were stolen: which keys to record as stolen, and which to rotate. Absent for an etcd on Kubernetes, whose
+   * vault has no key history.
+   */
   readonly theft?: (names: readonly KeyName[]) => Promise<TheftWork | null>;
   /** Returns the names of machines that have not answered yet. */
   readonly waitsFor: () => readonly string[];
@@ -65,8 +68,8 @@ export interface TargetBackup extends Omit<BackupRequest, 'configuration'> {
 
 export type Wanted =
   /**
-   * Applies cluster.yaml. `held` lists the machines that are not upgraded. `choice` has the options `--only` and `--except`. A saved plan supplies `held`
-   * instead of `choice`.
+   * Applies cluster.yaml. Machines can be excluded from an upgrade in two ways. On the command line, the user gives `--only` and `--except`, which are in
+   * `choice`. A saved plan lists the excluded machines by name, in `held`.
    */
   | { kind: 'apply'; restartFounding?: true; choice?: MachineChoice; held?: readonly HostId[] }
   /** Makes a machine create a backup now, in the same way as a scheduled one. */
@@ -88,12 +91,15 @@ export interface PlanRequest {
   onWait?: (text: string) => void;
 }
 
-/** A plan, and the functions to run it. */
+/** What the user must do once `keelson release` has handed the cluster back to plain kubeadm. Absent in other plans, and if there is nothing to release. */
 export interface Planned {
   readonly report: PlanReport;
-  /** The machines that take part in the run's lock. */
+  /** The machines on which the run takes the cluster's lock. */
   readonly locked: ReadonlyMap<HostId, Machine>;
-  /** The tasks that a release leaves to the user. Absent in other plans, and if there is nothing to release. */
+  /**
+   * The tasks that the user takes over when `keelson release` hands the cluster back to plain kubeadm. Absent in other commands' plans, and if there is nothing
+   * to hand back.
+   */
   readonly handover?: Handover;
   /** A message to show after this plan has run, before the next plan. */
   readonly beforeNext?: string;
@@ -110,12 +116,12 @@ export interface Planned {
   readonly leftOut: () => readonly Finding[];
   /** Set if the cluster has permissions that cluster.yaml no longer grants. */
   readonly revocation?: {
-    /** Returns the grants to revoke that are still in effect: before the run, or after it. */
+    /** Returns the grants that still have to be revoked. After the run, these are the grants that the run did not revoke. */
     readonly left: () => readonly Grant[];
-    /** Makes a plan that only revokes these permissions. */
+    /** Makes a plan that only revokes the permissions that cluster.yaml no longer grants. */
     readonly plan: (signal: AbortSignal) => Promise<Planned>;
   };
-  /** Called after the last run. Rejects for problems that no step can detect. */
+  /** The final check, called after all runs have ended. Rejects for problems that no step can detect, such as several machines holding the virtual IP. */
   readonly verify: (signal: AbortSignal) => Promise<void>;
   /** Starts test pods on the nodes that the reported runs have changed, and rejects if one fails. Absent if the plan concerns no pods. */
   readonly testPods?: (report: RunReport, note: (text: string) => void, signal: AbortSignal) => Promise<void>;

@@ -136,7 +136,7 @@ export function ephemeralClientCertificate(
   );
 }
 
-// Go signs with SHA-256 for P-256 and RSA, with SHA-384 for P-384.
+// keelson chooses the same hash as Go, in which kubeadm is written: SHA-256 for P-256 and RSA keys, and SHA-384 for P-384 keys.
 const ecdsaWithSha256 = { hash: 'sha256', identifier: sequence(oid('1.2.840.10045.4.3.2')) };
 const ecdsaWithSha384 = { hash: 'sha384', identifier: sequence(oid('1.2.840.10045.4.3.3')) };
 const rsaWithSha256 = { hash: 'sha256', identifier: sequence(oid('1.2.840.113549.1.1.11'), derNull) };
@@ -174,7 +174,8 @@ function validity(now: Date, seconds: number, backdateSeconds: number): { notBef
 }
 
 function checkLeaf(spec: LeafSpec): void {
-  // A node's name may have 63 characters. Kubernetes itself then issues a longer common name than X.520 allows.
+  // The prefix `system:node:` does not count towards X.520's limit of 64 characters. A node's name alone may have 63, and Kubernetes itself issues such long
+  // common names.
   for (const name of [spec.commonName.replace(/^system:node:(?=.)/, ''), ...(spec.organizations ?? [])])
     checkName(name);
   for (const name of spec.dns) {

@@ -13,12 +13,12 @@ export function budgetOf(
 ): DisruptionBudget | undefined {
   const { hosts, joins } = view.desired.config.spec.concurrency;
   if (joinsWorker(step)) return { name: 'joins', atOnce: joins };
-  // These machines can stop at the same time, because the whole cluster stops anyway.
+  // A restore or a reset of the whole cluster stops the cluster anyway. So its steps may stop several machines at the same time.
   if (endsCluster(step)) return { name: 'ends', atOnce: hosts };
   const isWorker = view.desired.nodes.some(({ host, role }) => host === step.on && role === 'worker');
   const disturbsWorker = step.kind === workerUpgraded.kind || (step.kind === machineRebooted.kind && isWorker);
-  // A step that only waits for a worker's pods gets no disruption budget. So it never overlaps with budgeted steps, and no other worker is disturbed before
-  // these pods are ready.
+  // The step is `safe` if it only waits for a worker's pods. It then gets no disruption budget, because a shared budget would let steps on other workers start
+  // beside it. So no step begins to disturb another worker until these pods are ready.
   if (!disturbsWorker || step.risk === 'safe') return undefined;
   // Steps with different budgets never run side by side, so one zone is disturbed at a time.
   const zone = zoneOf(view, step.on);

@@ -20,7 +20,7 @@ export function driftIn(result: PlanResult, kubeAsked: boolean, withoutUpgrade =
     (step) =>
       // A member that has lost its data is reported by a separate finding.
       step.kind !== etcdMemberReplace.kind &&
-      // A step that changes nothing only completes earlier steps, so it does not count as drift from cluster.yaml.
+      // A step with no changes of its own is planned only to handle the side effects of earlier steps, so it does not count as drift from cluster.yaml.
       step.changes.length > 0 &&
       !(withoutUpgrade && isOfUpgrade(step)) &&
       traitsOf(step).onlyWaits !== true &&

@@ -22,8 +22,8 @@ export function heldIn({ desired }: View, intent?: Intent): ReadonlySet<HostId> 
 }
 
 /**
- * Returns the control planes in `held` whose upgrade is incomplete, or whose pods are not back yet. The upgrade of the cluster's settings and of the workers
- * waits for these control planes.
+ * Returns the control planes that block the upgrade of the cluster's settings and of the workers. A control plane blocks it if this run excludes it (`held`),
+ * and it is not fully upgraded, or keelson has yet to uncordon it or to see its pods ready.
  */
 export function heldControlPlanes(view: View, held: ReadonlySet<HostId>): readonly HostId[] {
   const { change } = situationOf(view);
@@ -58,12 +58,12 @@ export function heldWarnings(view: View, intent: Intent): readonly Finding[] {
 }
 
 /**
- * Returns the workers that are not Ready, and that the plan leaves out because it upgrades other nodes. Any step on
- * them may fail, and would then block the other nodes. The next plan repairs and upgrades them.
- *
- * A worker that has not come back from its own upgrade is not left out unless it is in `held`, because the next worker
- * would probably not come back either. Nor is a worker that was reset, once the control planes have the new version:
- * it joins first, and provides capacity for the pods of the other workers.
+ * Returns the NotReady workers that the plan skips while it upgrades other nodes. A step on such a worker may fail, and would then block the other nodes. The
+ * next plan repairs and upgrades the skipped workers.
+ * Two kinds of NotReady worker are not skipped:
+ * - A worker that has not recovered from its own upgrade, because the next worker would probably break in the same way. It is still skipped if this run
+ *   excludes it from the upgrade (`held`).
+ * - A worker that was reset, if the control planes already have the new version. It joins first, and provides capacity for the pods of the other workers.
  */
 export function postponedWorkers(view: View, intent: Intent): readonly HostId[] {
   if (intent.kind !== 'apply') return [];
@@ -79,7 +79,7 @@ export function postponedWorkers(view: View, intent: Intent): readonly HostId[] 
   return [...workersBehind(view).keys()].some(isUpgraded) ? ill.filter((on) => !hasToJoinAgain(view, on)) : [];
 }
 
-/** Returns the warning about a worker of {@link postponedWorkers}. */
+/** Returns the warning that the plan leaves out a worker that is not Ready: see {@link postponedWorkers}. */
 export function postponedFinding(view: View, host: HostId): Finding {
   const message = `the node ${host} is not Ready: ${nodeFactOf(view, host)?.why ?? ''}`;
   const action = `This plan leaves ${host} out. keelson apply repairs and upgrades it after the other nodes.`;

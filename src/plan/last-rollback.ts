@@ -6,8 +6,10 @@ import { hopParams } from '../steps/upgrade/hop.ts';
 import type { Plan, PlannedStep } from './types.ts';
 
 /**
- * Returns the step that upgrades the last control plane to a newer minor version. After that step, only a backup allows a rollback. Returns undefined if the
- * plan skips a control plane. Also returns undefined if that step is the plan's first control plane upgrade, because confirming the plan is then enough.
+ * Returns the step that upgrades the last control plane to a newer minor version. keelson asks the user before that step, because afterwards only a backup
+ * allows a rollback.
+ * Returns undefined if the plan leaves a control plane at the old version. Also returns undefined if the last control plane is the only one that the plan
+ * upgrades, because the user's confirmation of the plan makes a second question unnecessary.
  */
 export function endsRollback({ steps }: Plan, view: View): PlannedStep | undefined {
   const exchanges = steps.filter(({ kind, risk }) => kind === controlPlaneUpgraded.kind && risk !== 'safe');

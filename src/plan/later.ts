@@ -42,7 +42,10 @@ import type { Intent, PlannedStep } from './types.ts';
 type Kind = Pick<PlannedStep, 'kind'>;
 
 interface Reason {
-  /** A further plan is announced only if the current plan has one of these step kinds. By default any plan of `apply` may announce it. */
+  /**
+   * This reason for a further plan is checked only if the current plan has a step of one of these kinds. If absent, the reason is checked for every non-empty
+   * plan of `apply`.
+   */
   after?: readonly Kind[];
   /** Returns the work that is left; false when there is none. */
   left: (view: View, intent: Intent) => Later | false;
@@ -113,26 +116,33 @@ export function laterOf(steps: readonly Kind[], view: View, intent: Intent): Lat
   return undefined;
 }
 
-/** Whether a control plane has flags of its own, or omits one. `kubeadm init` and `kubeadm join` know only the common flags, so a further plan applies the rest. */
+/**
+ * Whether cluster.yaml sets a component's flag for only one control plane, or removes a flag (`value: null`). `kubeadm init` and `kubeadm join` can only set
+ * flags that all control planes share. So keelson makes these changes in a later plan.
+ */
 function differsFromKubeadm({ desired }: View): boolean {
   const entries = argumentOwners.flatMap((of) => placedEntries(desired.config, of));
   return entries.some(({ value, host }) => value === null || host !== undefined);
 }
 
 /**
- * Whether a change of the encryption at rest may need another pass. This is always possible after a restore, because the keys that the restored data needs are
- * known only when etcd runs.
+ * Whether a change of the encryption at rest may need another pass. After a restore from a backup, another pass can never be ruled out: keelson learns which
+ * keys the restored data needs only once etcd runs.
  */
 function hasNextPass(view: View): boolean {
   const state = nextPass(view)?.state ?? recordedEncryption(view);
   return state !== undefined && !(isLastState(view.desired, state) && view.desired.cluster.seed === null);
 }
 
-/** Whether a pass of the encryption at rest cannot begin or end because etcd does not answer, for example when its certificates have expired. */
+/**
+ * Whether work on encryption at rest, such as a stage of a key rotation, must wait because etcd does not answer. For example, etcd's certificates may have
+ * expired.
+ */
 function awaitsEtcd(view: View): boolean {
   const { desired } = view;
   if (noteIn(view) !== undefined || desired.controlPlanes.size === 0 || hasOwnKeys(desired)) return false;
-  // Every cluster that uses encryption waits for etcd, because only a record that keelson stores in etcd shows whether the last encryption pass is complete.
+  // etcd does not answer here. If the cluster uses encryption, a pass may be unfinished, and only a record that keelson stores in etcd can show this. So a
+  // further plan is needed once etcd answers.
   return recordedEncryption(view) !== undefined || wantedResources(desired).length > 0;
 }
 
@@ -171,8 +181,8 @@ function isRestored({ desired }: View): boolean {
 }
 
 /**
- * Returns the work that must wait until the bootstrap is complete. The next plan removes machines that an unfinished first apply has set up. It also repairs
- * whatever has changed on control planes since kubeadm first ran on them.
+ * Returns the work that is left to a second plan, after the bootstrap is complete. An interrupted first apply may have set up machines that cluster.yaml no
+ * longer lists; the second plan removes them. It also repairs whatever has changed on control planes since kubeadm first ran on them.
  */
 function whenBootstrapped(view: View): Later | false {
   const hasBegun = (host: HostId): boolean => {

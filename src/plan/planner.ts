@@ -164,18 +164,20 @@ function ruleFindings(steps: readonly PlannedStep[], view: View, policy: Policy)
   const later = behindJoins(steps);
   const careful = steps.filter((s) => s.risk !== 'safe' && !later.has(s.id));
   const found = careful.slice(0, 1).flatMap((step) => policy.rules.flatMap((rule) => rule(step, view)));
-  // Unhealthy etcd members do not refuse the plan if it first replaces damaged certificates, which may be the cause.
+  // Damaged certificates may be the reason why etcd members are unhealthy. So a plan that first replaces these certificates is not refused because of unhealthy
+  // members.
   const isRepair = steps.some(
     (s) => s.kind === etcdCertificates.kind && s.risk === 'safe' && hasRepairableCertificates(view, s.on),
   );
-  // A component on another control plane may be down because of a fault that the plan repairs first, such as a missing kubeconfig.
+  // The refusal `safety.others-down` says that a component on another control plane is down. It is dropped if the plan first repairs a possible cause, such as
+  // a missing kubeconfig.
   const putsBack = steps.some((s) => s.risk === 'safe' && traitsOf(s).putsBack === true);
   return found.filter(({ code }) => !(isRepair && OF_HEALTH.has(code)) && !(putsBack && code === 'safety.others-down'));
 }
 
 /**
- * Whether the first step that is not safe was refused. If so, the rules are not checked for later steps, because they depend on the refused step. For example,
- * a reset depends on a cordon.
+ * Whether the plan's first disruptive or destructive step was refused. If so, the planner does not check the safety rules for the later steps, because these
+ * depend on the refused step. For example, the reset of a node depends on its cordon.
  */
 function beginsRefused(judged: readonly Judged[]): boolean {
   const careful = judged.find((j) => j.is !== 'satisfied' && (j.is === 'refused' ? j.risk : j.step.risk) !== 'safe');

@@ -6,11 +6,11 @@ import { vault } from './refusals/vault/vault.ts';
 import type { Intent } from './types.ts';
 import { workflowOf } from './workflows/index.ts';
 
-/** Returns the reasons to refuse the whole plan for this intent. If the vault cannot be read, only that is reported, because the other checks need it. */
+/** During an unfinished adoption, the user may still see the plan of `apply`. keelson refuses only to run that plan. */
 export function planRefusals(view: View, intent: Intent): readonly Finding[] {
   const sealed = vault(view, intent);
   if (sealed.length > 0) return sealed;
-  // The plan of `apply` may be shown during an adoption. Its run is refused.
+  // `apply` is not refused here, so that the user can see its plan during an adoption. keelson refuses later, before it runs that plan.
   const adopting = intent.kind === 'adopt' || intent.kind === 'apply' ? [] : beingAdopted(view);
   if (adopting.length > 0) return adopting;
   const found = [...workflowOf(intent).refusals, holds].flatMap((ask) => ask(view, intent));

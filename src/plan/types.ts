@@ -10,8 +10,9 @@ export type Intent =
   /** `held` lists the nodes that this run does not upgrade. It is absent when there are none. */
   | { kind: 'apply'; restartFounding?: boolean; held?: readonly HostId[] }
   /**
-   * Restores a backup. `destroyed` lists unreachable machines that the user has declared permanently gone. `word` is a token unique to this restore. Data from
-   * an earlier, interrupted restore has another token and is not used, because clients have seen newer data since.
+   * Restores a backup. `destroyed` lists unreachable machines that the user has declared permanently gone.
+   * `word` is a unique id of this restore, and marks the data that it writes. An earlier, interrupted restore may have left data with another id. That data is
+   * not reused, because etcd's clients have seen newer data since.
    */
   | { kind: 'restore'; backup: BackupToRestore; destroyed: readonly HostId[]; word?: string }
   /** Makes the etcd members' data readable without a quorum (`begin`), or cleans up afterwards (`end`). `destroyed` lists machines declared lost. */
@@ -25,8 +26,9 @@ export type Intent =
   /** Reboots machines one by one. `which` selects them: machines whose distribution requests a reboot (`asked`), all machines, or the machines in `hosts` (`named`). Machines in `held` are left out. */
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly HostId[]; held?: readonly HostId[] }
   /**
-   * Rotates etcd's CA, the keys of Kubernetes in `keys`, or the `encryption` key. Each plan runs one pass of the rotation. `undo` reverses a rotation that is in progress. `stolen` says
-   * that somebody else may have the current keys. `theft` has the keys that the plan first records as stolen.
+   * Rotates etcd's CA, the Kubernetes keys listed in `keys`, or the key for encryption at rest (`encryption`). Each plan runs one pass of the rotation. `undo`
+   * reverses a rotation that is in progress. `stolen` says that somebody else may have the current keys. The plan records the keys in `theft` as stolen before
+   * it replaces any key.
    */
   | {
       kind: 'rotate';

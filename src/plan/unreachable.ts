@@ -18,7 +18,8 @@ const LEAVES_OUT: ReadonlySet<Intent['kind']> = new Set(['apply', 'prepare', 'ad
 export function awayWorkers(view: View, intent: Intent): readonly HostId[] {
   const { desired, facts } = view;
   if (!LEAVES_OUT.has(intent.kind) || !isBootstrapped(desired.cluster.phase)) return [];
-  // An old control plane may still have a vote in etcd, even if cluster.yaml now lists it as a worker. So it is never skipped.
+  // A machine is never skipped if the last apply recorded it in another role, even if cluster.yaml now lists it as a worker. A former control plane may still
+  // be a voting member of etcd.
   const others = inventoryIn(view)?.hosts.filter(({ roles }) => !roles.includes('worker')) ?? [];
   const workers = desired.nodes.filter(
     ({ role, host }) =>

@@ -163,8 +163,8 @@ class Read extends Cmd {
 }
 
 /**
- * A command that changes the machine, and runs in the fencing wrapper. If `mayBeLong` is set, the command runs as a transient systemd unit. Set it for every
- * command that may take over 2 s.
+ * A command that changes the machine. It runs inside the fencing wrapper, which refuses the command if this run has lost the cluster's lock. If `mayBeLong` is
+ * set, the command runs as a transient systemd unit. Set `mayBeLong` for every command that may take over 2 s.
  */
 class Write extends Cmd {
   readonly #write = true;
@@ -183,8 +183,8 @@ class Write extends Cmd {
   }
 }
 
-// Only the types are exported, because only the builders in ./commands create commands. The import law prevents all other modules from using `readCommand` and
-// `writeCommand`.
+// Only the types are exported, not the classes, because only the builders in ./commands may create commands. The check in tools/import-law.ts forbids all other
+// modules to import `readCommand` and `writeCommand`.
 export type ReadCommand = Read;
 export type WriteCommand = Write;
 

@@ -15,8 +15,8 @@ export interface EncryptionState {
   wanted: string | null;
   resources: readonly Encryptable[];
   /**
-   * The `serial` of the state in which API servers began to encrypt objects as they do now. A check of the objects in etcd is valid only if it was made since
-   * then.
+   * The value that `serial` had when API servers last changed how they encrypt objects. keelson checks how objects are stored in etcd, and a check from before
+   * that change is no longer valid.
    */
   since: number;
   /** Present from the first pass of `keelson rotate encryption-key` to the end of its last one. */
@@ -56,7 +56,7 @@ export const ENCRYPTION_MARK = `${MARK} `;
 
 /**
  * Returns the EncryptionConfiguration. The first key of the first provider encrypts, and all keys decrypt. Every resource can be read with every key, and as
- * plain text. So the list of resources can change in one pass, and a backup from before the encryption can be restored.
+ * plain text. So one update of the API servers is enough to change which resources are encrypted. A backup with unencrypted objects can also still be restored.
  */
 export function encryptionText({ state, keys }: EncryptionRecord): Secret {
   const names = state.reads.toSorted((a, b) => Number(b === state.writes) - Number(a === state.writes));

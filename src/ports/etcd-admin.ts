@@ -149,8 +149,8 @@ export interface EtcdAdmin {
     consistency: ReadConsistency,
   ) => Promise<Reply<EtcdValue>>;
   /**
-   * Returns the encryption prefixes of up to `limit` keys, by a linearizable read. The keys follow the key `after` and begin with `prefix`, which ends with a
-   * slash. The values themselves are not returned.
+   * Returns the encryption header (such as `k8s:enc:secretbox:v1:NAME:`) of the values of up to `limit` keys, but not the values themselves. Only keys that
+   * begin with `prefix` and sort after the key `after` are read. `prefix` ends with a slash. The read is linearizable.
    */
   readonly envelopes: (
     endpoint: EtcdEndpoint,
@@ -202,7 +202,7 @@ export interface EtcdAdmin {
   readonly disarm: (endpoint: EtcdEndpoint, alarm: EtcdAlarm, signal: AbortSignal) => Promise<Reply<true>>;
   /** Returns the hash of all keys up to a revision in this member's data. Revision `0` is the latest. The member reads its whole database. */
   readonly hashKv: (endpoint: EtcdEndpoint, revision: string, signal: AbortSignal) => Promise<Reply<EtcdHash>>;
-  /** Makes the voter with that id the leader. `endpoint` must be the current leader: any other member fails with `other`. */
+  /** Makes the voter with that id the leader. `endpoint` must be the current leader. On any other member, the call fails with the reason `'other'`. */
   readonly moveLeader: (endpoint: EtcdEndpoint, memberId: string, signal: AbortSignal) => Promise<Reply<true>>;
   /** Starts a copy of the member's database. The member continues to serve in the meantime. */
   readonly snapshot: (endpoint: EtcdEndpoint, signal: AbortSignal) => Promise<Reply<EtcdSnapshot>>;
@@ -211,8 +211,8 @@ export interface EtcdAdmin {
   /** Returns the certificate of the peer port. The endpoint's `port` must be the peer port. */
   readonly servedPeerCertificate: (endpoint: EtcdEndpoint, signal: AbortSignal) => Promise<Reply<ServedCertificate>>;
   /**
-   * Whether a port accepts a client certificate from the non-signing CA during a CA rotation. Only a connection can prove which CAs a member trusts, because
-   * the member reads its CA file only when it starts.
+   * During a CA rotation there are two CAs, and only one of them signs the members' certificates. Returns whether a port accepts a client certificate from the
+   * other CA. Only a connection can prove which CAs a member trusts, because the member reads its CA file only when it starts.
    */
   readonly acceptsOther: (endpoint: EtcdEndpoint, signal: AbortSignal) => Promise<Reply<boolean>>;
 }

@@ -32,8 +32,9 @@ export interface Reconciled extends Omit<RotatedFiles, 'halves'> {
 }
 
 /**
- * Returns the rotations that are in progress, and the history updated with these rotations. A record whose rotation has ended is ignored. Throws
- * `vault.unreadable` if the files come from different points in time. `folder` is used only in the error.
+ * Compares the vault's rotation files with the vault's stored history of rotations. Returns the rotations in progress, and a history that includes them. A
+ * leftover file of a finished rotation is ignored. Throws `vault.unreadable` if the files come from older and newer copies of the vault. `folder` is used only
+ * in that error.
  */
 export function reconcile(stored: History | undefined, files: RotatedFiles, folder: string): Reconciled {
   const entryOf = (record: AnyRecord) => stored?.rotations.find((one) => isSameRotation(one, entryFor(record)));
@@ -77,8 +78,8 @@ function recordProblem({ rotations }: History, entries: readonly PastRotation[])
 }
 
 /**
- * Describes the problem if a key's files contradict the vault's rotation records or history. The files may be older than a record, because they are written
- * last.
+ * Describes the problem if the vault's files of a key contradict its rotation records or its history. Key files that lag behind a rotation record are valid,
+ * because keelson writes the record first and the key files last.
  */
 function keyProblem(
   history: History,

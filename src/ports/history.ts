@@ -71,7 +71,7 @@ export function isSameRotation(one: PastRotation, other: PastRotation): boolean 
   return one.begunAt === other.begunAt && one.to.join() === other.to.join();
 }
 
-/** Returns the history with the current state of a rotation. A rotation after a theft also records the theft. */
+/** Returns the history with this rotation added, or with its entry updated. If the rotation replaces stolen keys, the theft is added too. */
 export function withRotation(history: History = NO_HISTORY, record: AnyRecord, ended = false): History {
   const entry: PastRotation = { ...entryFor(record), ...(ended ? { ended } : {}) };
   const known = history.rotations.find((one) => isSameRotation(one, entry));

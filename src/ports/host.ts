@@ -15,7 +15,10 @@ export interface ReadResult {
   stderr?: unknown;
 }
 
-/** Read-only access to a machine. The functions are declared as properties, not methods, so that the compiler strictly rejects a write command. */
+/**
+ * Read-only access to a machine. The functions are declared as properties, because TypeScript checks the parameter types of methods less strictly. So the
+ * compiler rejects any attempt to pass a write command.
+ */
 export interface ReadHost {
   readonly id: HostId;
   /**
@@ -29,15 +32,18 @@ export interface ReadHost {
 export interface Artefact {
   /** Path on the user's computer. */
   source: string;
-  /** Returns the content to send when it is only a part of `source`. */
+  /** Returns the bytes to send. Set when only a part of the file `source` is sent. */
   content?: () => AsyncIterable<Uint8Array>;
   path: string;
   mode: string;
   sha256: string;
   sizeBytes: number;
-  /** The machine's own address, if it may get the file from other machines and pass it on. That path is not encrypted, so the file must not be secret. */
+  /**
+   * The machine's own address. Set if the machine may get the file from other machines and pass it on. Transfers between machines are not encrypted, so the
+   * file must not be secret.
+   */
   peerAddress?: string | undefined;
-  /** Is told the progress of a long transfer. */
+  /** Called with progress messages during a long transfer. */
   note?: (text: string) => void;
 }
 
@@ -95,8 +101,8 @@ export interface LockState {
 }
 
 /**
- * How long a {@link LockMark} may be relied on, counted from the request for it. The limit is needed because the user's computer can sleep between reading
- * the mark and writing. A run that takes over a lock waits this long, so that the previous holder cannot write any more.
+ * How long a run may rely on a {@link LockMark}, counted from the moment when the run asked the machine for it. The limit is needed because the user's computer
+ * can go to sleep between reading the mark and writing. A run that takes over a lock waits this long, so that the previous holder cannot write any more.
  */
 export const MARK_HOLDS_MS = 3_000;
 

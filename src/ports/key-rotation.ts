@@ -6,11 +6,11 @@ import type { ClusterKey, ClusterKeyName } from './vault.ts';
 export interface NextKeys {
   keys: ReadonlyMap<ClusterKeyName, ClusterKey>;
   /**
-   * The next Kubernetes CA, cross-signed by the old one (PEM). API servers send it with their own certificate in the pass `issue`, so that clients that
-   * trust only the old CA keep working. Absent when the old key may be stolen.
+   * The next Kubernetes CA, cross-signed by the old one (PEM). In the rotation's pass `issue`, API servers get certificates from the next CA. They send this
+   * one along, so that clients keep working even if they trust only the old CA. Absent when the old key may be stolen.
    */
   cross?: string;
-  /** Whether the rotation began after a key theft. Only then is it certain that the thief does not have the next keys. */
+  /** Whether the rotation was started after keys were stolen. If it was already in progress at the time of a theft, the thief may have the new keys too. */
   stolen?: true;
 }
 
@@ -19,13 +19,18 @@ export interface KeyRotationRecord extends RotationState, Omit<NextKeys, 'keys'>
   /** ISO 8601. */
   begunAt: string;
   keys: ReadonlyMap<ClusterKeyName, { former: ClusterKey; next: ClusterKey }>;
-  /** Set in a vault that was recovered during the rotation. The private keys that do not sign are then empty, and the rotation cannot be rolled back. */
+  /**
+   * Set if the vault was recovered during the rotation. Of each old and new key, such a vault has only the one that signs at present. The other private key is
+   * empty, so the rotation cannot be rolled back.
+   */
   keyLost?: true;
 }
 
-/** A rotation of Kubernetes' keys that is in progress, without secrets. */
+/** Each key in the rotation has an old and a new pair, and only one of them signs at a time. This map has the certificate or public key of the other pair. */
 export interface KeyRotation extends Omit<KeyRotationRecord, 'keys'> {
-  /** For each key that is being replaced, the public half of the pair that does not sign at present. */
+  /**
+   * A key that is being replaced has an old and a new pair, and only one of them signs at a time. This map has the public half of the other pair, by key name.
+   */
   others: ReadonlyMap<ClusterKeyName, string>;
 }
 
@@ -76,7 +81,10 @@ export function movedRecord(record: KeyRotationRecord | null | undefined, to: Ro
   return { ...record, ...to };
 }
 
-/** Returns the final record of a key rotation that ends early because no machine is left. The keys that currently sign are kept. */
+/**
+ * Returns the final record of a key rotation that must end early, because all machines of the cluster are lost. The cluster keeps the keys that currently sign,
+ * whether these are the old or the new ones.
+ */
 export function cutShort(record: KeyRotationRecord): KeyRotationRecord {
   return { ...record, pass: 'drop', ...(formerSigns(record) ? { back: true } : {}) };
 }

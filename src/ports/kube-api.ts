@@ -185,7 +185,7 @@ export interface KubeVisitor {
   client: CertificatePair;
   /** If set, the client certificate is tested against the machine's kubelet on this port, instead of against its API server. */
   kubeletPort?: number;
-  /** The user name that the client sends when it acts as the front proxy. */
+  /** If set, the client acts as the front proxy, and sends this user name in the `X-Remote-User` header. */
   forUser?: string;
 }
 
@@ -200,9 +200,9 @@ export interface ChartRequest {
   path: string;
   sha256: string;
   values: Secret;
-  /** The labels of the revision's record. */
+  /** The labels that helm stores with this revision (`--labels`). */
   labels: Readonly<Record<string, string>>;
-  /** Whether helm installs the release. Some of its objects may exist, from an interrupted installation. */
+  /** Whether this is the release's first installation rather than an upgrade. Some of its objects may already exist, if an earlier attempt was interrupted. */
   isNew: boolean;
   /** How long helm waits for each hook. */
   timeoutMs: number;
@@ -212,8 +212,8 @@ export interface ChartRequest {
 export type ChartInstalled = { is: 'ok'; manifest: string } | { is: 'failed'; message: string };
 
 /**
- * The API servers of a cluster's control planes, one request at a time. A call returns expected outcomes as a union. It rejects with the signal's reason when
- * the signal is aborted, with the original error when the credentials cannot be obtained, and with a `KeelsonError`:
+ * A client for the API servers on a cluster's control planes. A call returns expected outcomes as a union. If the signal is aborted, the call rejects with the
+ * signal's reason. If the credentials cannot be obtained, the call rejects with the original error. The following failures reject with a `KeelsonError`:
  *
  * | code | means | may a write have happened? |
  * |---|---|---|
@@ -222,10 +222,10 @@ export type ChartInstalled = { is: 'ok'; manifest: string } | { is: 'failed'; me
  * | `kube.tls` | one side does not accept the other's certificate | no |
  * | `kube.unauthorized` | the server does not accept keelson's credentials (401) | no |
  * | `kube.timeout` | no answer in time | yes |
- * | `kube.answer` | the answer is too large, or no JSON | yes |
+ * | `kube.answer` | the answer is too large, or is not JSON | yes |
  *
- * When a reused connection has already ended, the adapter repeats reads and `apply`, but never other writes. Reads return the newest state, which needs etcd's
- * quorum. A read that is answered with `Retry-After` is repeated for up to ten seconds.
+ * Each call is one request, with two exceptions. When a reused connection has already ended, the client repeats reads and `apply`, but never other writes. A
+ * read that is answered with `Retry-After` is repeated for up to ten seconds. Reads return the newest state, so they need etcd's quorum.
  */
 export interface KubeApi {
   readonly get: (call: KubeCall, ref: KubeRef) => Promise<KubeGot>;
@@ -261,7 +261,10 @@ export interface KubeApi {
   readonly remove: (call: KubeCall, ref: KubeRef, options?: KubeRemoval) => Promise<KubeRemoved>;
   /** Evicts a pod with a `policy/v1` Eviction, which respects PodDisruptionBudgets. `ok` means that the eviction has begun, not that the pod is gone. */
   readonly evict: (call: KubeCall, pod: KubePodRef, options?: KubeEviction) => Promise<KubeEvicted>;
-  /** Lets helm install or upgrade a release. helm runs the chart's hooks, skips its `crds` directories, and waits for no other pod. */
+  /**
+   * Installs or upgrades a release with helm. helm runs the chart's hooks, but does not wait for the release's other pods. It skips the chart's `crds`
+   * directories.
+   */
   readonly installChart: (call: KubeCall, request: ChartRequest) => Promise<ChartInstalled>;
   /** Returns what `installChart` would install, and changes nothing. */
   readonly previewChart: (call: KubeCall, request: ChartRequest) => Promise<ChartInstalled>;

@@ -3,7 +3,10 @@ import type { KubeApi, KubeCall, KubePage, KubeSelection } from './kube-api.ts';
 
 /** The number of objects in a page, the same as in kubectl. A Node object has some 10 KiB, so a page stays far below the size limit of an answer. */
 const PAGE = 500;
-/** The number of attempts to read a list. A list that expires repeatedly grows faster than it can be read. */
+/**
+ * The number of attempts to read a list whose `continue` token expires before the last page. If the token expires every time, the list is growing faster than
+ * keelson can read it.
+ */
 const ATTEMPTS = 3;
 
 export type KubeListed<T = KubeObject> = { is: 'ok'; objects: readonly T[] } | Exclude<KubePage, { is: 'ok' }>;

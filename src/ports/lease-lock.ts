@@ -90,7 +90,8 @@ export function leaseLock({ id, namespace, name, kube, clock }: LeaseLockOptions
       await clock.sleep(MARK_HOLDS_MS, signal);
       return 'raised';
     },
-    // Unlike on a machine, an earlier run leaves no systemd units to wait for, because every write is a single API request.
+    // On a machine, this waits for the systemd units that earlier runs have left running. With a Lease there is nothing to wait for, because every write is a
+    // single API request.
     settleUnits: async () => [],
   };
 }

@@ -24,27 +24,28 @@ export interface Rotation extends RotationState, Pick<RotationRecord, 'cross' | 
   /** Set when the old CA's key is lost. That CA can then issue nothing, and the rotation cannot be undone. */
   keyLost?: true;
   /**
-   * PEM of an existing client certificate of the old CA. Set when that CA's key is lost. Once the certificate has expired, keelson cannot test who still
-   * trusts the old CA.
+   * A client certificate (PEM) that the old CA issued before its key was lost. Set only when that key is lost. keelson presents this certificate to test
+   * whether an etcd member still trusts the old CA. The test is impossible once the certificate has expired.
    */
   lent?: string;
 }
 
-/** A rotation as the vault stores it, with the keys of both CAs. */
+/** The vault's record of a CA rotation. It includes the private keys of the old and the new CA. */
 export interface RotationRecord extends RotationState {
   begunAt: string;
   former: CertificatePair;
   next: CertificatePair;
   /**
-   * The next CA, cross-signed by the old one (PEM). It is appended to each new leaf, so that members and API servers need no restart before the pass `drop`.
-   * Absent if they also restart in the pass `trust`.
+   * The next CA's certificate, cross-signed by the old CA (PEM). It is appended to each new leaf certificate. So etcd members and API servers need no restart
+   * until the last pass, `drop`.
+   * Absent if the rotation does not cross-sign. Members and API servers then restart in the first pass, `trust`, too.
    */
   cross?: string;
-  /** An existing client certificate of the old CA. Set only when that CA's key is lost. `former.key` is empty in that case, and also when `outright` is set. */
+  /** An existing client certificate of the old CA. Set only when that CA's key is lost. If either this field or `outright` is set, `former.key` is empty. */
   lent?: CertificatePair;
   /**
-   * Set when the rotation has switched straight to the new CA, because the old CA's key is lost and its certificates cannot be used. Members that have not restarted
-   * yet cannot connect to those that have.
+   * An existing client certificate that the old CA has signed. Set only when the old CA's key is lost. `former.key` is empty whenever `lent` or `outright` is
+   * set.
    */
   outright?: true;
 }
@@ -81,8 +82,8 @@ export function chainIn(rotation: (RotationState & { cross?: string }) | null | 
 
 export function authoritiesIn(record: RotationRecord): Authorities {
   const { former, cross, pass, back } = record;
-  // The last pass of a rollback omits the cross-signed certificate. In that pass keelson tests who still trusts the next CA. With the cross-signed
-  // certificate, every member would seem to trust it.
+  // In the last pass of a rollback, certificates of the `next` CA are issued without the cross-signed certificate. keelson uses them to test which members
+  // still trust `next`. The cross-signed certificate would chain them to the old CA, so every member would accept them.
   const isCrossSigned = cross !== undefined && !(pass === 'drop' && back === true);
   const next = isCrossSigned ? { ...record.next, chain: cross } : record.next;
   const [signs, other] = formerSigns(record) ? [former, next] : [next, former];
@@ -119,8 +120,8 @@ function stateAfter({ pass, back }: RotationState, undo = false): RotationState 
 }
 
 /**
- * Returns the state to which the next run moves a rotation. Returns `unfinished` if the present pass must be completed first, and `ended` or null as
- * {@link stateAfter} does. A rollback begins even in the middle of a pass.
+ * Returns the state of a rotation for the next run, or `unfinished` if the current pass must be completed first. Like {@link stateAfter}, returns `ended` after
+ * the last pass, and null if it is too late to undo. A rollback (`undo`) does not wait for the current pass to complete.
  */
 export function nextPass(
   present: RotationState | null | undefined,
@@ -143,13 +144,19 @@ export function mayFollow(from: RotationState, to: RotationState): boolean {
   );
 }
 
-/** Orders the states of one rotation. Each state of a rollback is later than every state from which a rollback can begin. */
+/**
+ * Returns a number for ordering the states of one rotation: a later state has a higher number. A rollback can begin in the pass `trust` (0) or `issue` (1), so
+ * its own states (1.5 and 2.5) rank above both.
+ */
 export function rankOf({ pass, back }: RotationState): number {
   const number = rotationPasses.indexOf(pass);
   return back === true ? number + 0.5 : number;
 }
 
-/** Returns the final state of a rotation that ends early because no machine is left. The signing CA is kept, unless its key is lost. */
+/**
+ * Returns the final state of a CA rotation that is cut short because all of the cluster's machines are lost. The CA that currently signs is kept, unless its
+ * private key is lost.
+ */
 export function endedEarly(record: RotationRecord): RotationRecord {
   return { ...record, pass: 'drop', ...(formerSigns(record) && record.lent === undefined ? { back: true } : {}) };
 }

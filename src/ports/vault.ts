@@ -70,13 +70,18 @@ export interface ClusterIdentity {
   history?: History;
   /** Set if the cluster is older than its vault, and `keelson adopt` has taken it over. */
   adopted?: Adoption;
-  /** The time at which `keelson release` handed the cluster back. No other plan may run with this vault. */
+  /**
+   * The time at which `keelson release` handed the cluster back to its owner. Once this is set, keelson refuses every plan except that of `keelson release`.
+   */
   releasedAt?: string;
 }
 
 export interface Adoption {
   at: string;
-  /** A digest of each machine's settings, as `keelson adopt` found them. It is present until the adoption is finished, and no other run may start meanwhile. */
+  /**
+   * A digest of each machine's settings, as `keelson adopt` found them. This field is removed when the adoption finishes. While the field exists, keelson
+   * refuses all other runs.
+   */
   unfinished?: Readonly<Record<string, string>>;
 }
 
@@ -134,7 +139,7 @@ export interface RebootRequest {
   since?: string;
 }
 
-/** The settings that nodes may have received since the inventory was written, including those of an interrupted apply. */
+/** The settings that keelson has begun to apply since it last wrote the inventory. Nodes may already have them, for example after an interrupted apply. */
 export interface AppliedSettings extends Pick<InventorySettings, 'kubelet' | 'kubeProxy'> {
   /** The security flags that keelson is adding or removing, each as `HOST POD --NAME=VALUE`. Absent when there are none. */
   flags?: readonly string[] | undefined;
@@ -187,7 +192,10 @@ export interface Reseal {
   remove: readonly string[];
   /** The user's own age recipients. After the change, at least one of them must still be a recipient, so that users cannot lock themselves out. */
   own: readonly string[];
-  /** Whether cluster.yaml lists one of the user's own age recipients. If so, the list of recipients in cluster.yaml is complete. */
+  /**
+   * Whether cluster.yaml lists one of the user's own age recipients. If so, the vault is encrypted only to the recipients in cluster.yaml. Otherwise keelson
+   * adds the user's own recipients.
+   */
   listed: boolean;
 }
 
@@ -209,7 +217,10 @@ export type VaultState =
       /** The public parts of the cluster's keys. A key is listed only if its private part exists too. */
       clusterKeys: ReadonlyMap<ClusterKeyName, string>;
       told?: AppliedSettings;
-      /** The result of {@link Vault.appliedConfig}. It is read only for a view, and only if cluster.yaml has changed since the last apply. */
+      /**
+       * The configuration of the last apply, from {@link Vault.appliedConfig}. This field is set only when keelson gathers the facts for a `View`, and only if
+       * cluster.yaml has changed since that apply.
+       */
       applied?: unknown;
       /** All recipients who can decrypt the vault and backups at present. */
       recipients?: readonly string[];
@@ -281,12 +292,13 @@ export interface Vault {
   readonly beginRotation: (next: CertificatePair, cross?: string) => Promise<void>;
   /** Advances the rotation to the state `to`. Does nothing if it is already in that state. Rejects with `vault.conflict` if `to` is not a valid next state. */
   readonly moveRotation: (to: RotationState) => Promise<void>;
-  /** Finishes the rotation, and deletes the CA that is no longer trusted. Does nothing when no rotation is in progress. */
+  /** Finishes the rotation of etcd's CA. The vault keeps the signing CA, and deletes the other one. Does nothing when no rotation is in progress. */
   readonly endRotation: () => Promise<void>;
-  /** Returns the non-signing CA of the rotation; null when no rotation is in progress. */
+  /** A rotation has an old and a new etcd CA. Returns the one that does not sign at present; null when no rotation is in progress. */
   readonly otherEtcdCa: () => Promise<SigningPair | null>;
   /**
-   * Returns the stored client certificate that keelson uses when the old CA's key is lost, and no new one can be issued. Returns null when no key is lost.
+   * Returns a stored client certificate for etcd. keelson uses it when the old CA's key is lost, because that CA can then issue no more certificates. Returns
+   * null when no key is lost.
    */
   readonly lentClient: () => Promise<LentClient | null>;
   /**
@@ -323,7 +335,10 @@ export interface Vault {
   readonly appliedConfig: () => Promise<unknown>;
   /** Replaces the list of machines that are joining. */
   readonly saveJoining: (hosts: readonly InventoryHost[]) => Promise<void>;
-  /** Saves the settings that nodes may have received since the inventory was written. Pass null to delete this record, once the inventory has all settings. */
+  /**
+   * Records the settings that an apply is rolling out to nodes, and that the inventory does not have yet. Once the inventory has all of them, pass null to
+   * delete the record.
+   */
   readonly saveTold: (told: AppliedSettings | null) => Promise<void>;
   /** Removes the host keys of these addresses, for every port, from the vault's known_hosts. */
   readonly forgetHostKeys: (addresses: readonly string[]) => Promise<void>;

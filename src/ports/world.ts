@@ -14,7 +14,9 @@ export interface Turn {
   atOnce: number;
 }
 
-/** Runs a line of shell on the user's computer, in the directory of cluster.yaml, with more environment variables. */
+/**
+ * Runs a shell command line on the user's computer, in the directory of cluster.yaml. The variables in `environment` are added to the command's environment.
+ */
 export type RunLocally = (
   line: string,
   environment: Readonly<Record<string, string>>,
@@ -35,8 +37,8 @@ export interface World {
   readonly random: Random;
   readonly runLocally: RunLocally;
   /**
-   * Waits until no other running step conflicts with this one. Conflicting steps then wait until this step has ended. `read` is called again whenever another
-   * step has ended, because that step may have changed the conditions.
+   * Waits until no other running step conflicts with this one. After that, conflicting steps wait until this step has ended. `read` returns the `Turn` that
+   * defines the conflicts, such as a shared PodDisruptionBudget. It is called again whenever another step ends, because that step may have changed the result.
    */
   readonly takeTurn: (read: () => Promise<Turn>) => Promise<void>;
   /** Aborted when everything must stop at once. */

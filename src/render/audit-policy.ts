@@ -2,7 +2,10 @@ import { yamlText } from './yaml.ts';
 
 const READS = ['get', 'list', 'watch'];
 
-/** Kubernetes' components, and everything that runs in pods. An audit rule with users and groups requires both to match, so each gets its own rule. */
+/**
+ * The Kubernetes components, and everything that runs in pods. Users and groups need separate audit rules: a rule that lists both applies only if a request
+ * matches both lists.
+ */
 const programs = [
   { users: ['system:apiserver', 'system:kube-controller-manager', 'system:kube-scheduler'] },
   { userGroups: ['system:nodes', 'system:serviceaccounts'] },

@@ -15,8 +15,8 @@ interface ClusterConfiguration {
 const COMPONENTS = [['apiServer'], ['controllerManager'], ['scheduler'], ['etcd', 'local']] as const;
 
 /**
- * Converts a ClusterConfiguration from v1beta3 to v1beta4, as `kubeadm config migrate` does, but keeps unknown fields. Any other text stays unchanged. Source:
- * cmd/kubeadm/app/apis/kubeadm/v1beta3/conversion.go.
+ * Converts a ClusterConfiguration from v1beta3 to v1beta4, as `kubeadm config migrate` does, but keeps unknown fields. Text that is not v1beta3 is returned
+ * unchanged. Source: cmd/kubeadm/app/apis/kubeadm/v1beta3/conversion.go.
  */
 export function asV1beta4(text: string): string {
   const there = parsedFields(text);

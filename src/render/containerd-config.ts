@@ -40,7 +40,10 @@ ${config.mayLowerOomScore ? '' : '  # This machine may not lower any oom_score_a
 `;
 }
 
-/** Sets `config_path` to one directory. containerd's default lists two, but pulls for pods treat that list as one path, and find no mirror, login or CA. */
+/**
+ * Sets `config_path` to one directory. containerd's default is a list of two directories. But when containerd pulls a pod's image, it reads that list as a
+ * single path, and so finds no mirror, login or CA.
+ */
 const REGISTRY_FOLDER = `
 [plugins.'io.containerd.cri.v1.images'.registry]
   config_path = '/etc/containerd/certs.d'

@@ -7,7 +7,7 @@ import { at, type FieldPath, leavesOf } from './fields.ts';
 // section with the imported one (https://github.com/containerd/containerd/issues/5837). Some 2.x versions refuse an
 // import with a newer format than config.toml has (https://github.com/containerd/containerd/pull/12891).
 
-/** A setting is one value in containerd's configuration. A setting without a value removes that value. */
+/** One setting in containerd's configuration. If `value` is absent, the entry at `path` is removed from the configuration. */
 export interface TomlSetting {
   path: FieldPath;
   value?: unknown;
@@ -22,7 +22,7 @@ export function parsedToml(text: string): Fields | null {
   }
 }
 
-/** Returns the text of a configuration, below the comment lines with which `former` begins. */
+/** Formats a configuration as TOML. The comment lines at the top of the old text, `former`, are kept at the top. */
 export function tomlText(config: Fields, former: string): string {
   return `${/^(?:#.*\n)*/.exec(former)?.[0]}${stringify(config).trimEnd()}\n`;
 }
@@ -57,7 +57,10 @@ const [GRPC, RUNTIME, IMAGES] = ['grpc.v1.cri', 'cri.v1.runtime', 'cri.v1.images
 /** The names of the CRI plug-in, in this order: in format version 1, in version 2, and in version 3, which splits it into two plug-ins. */
 export const CRI_PLUGINS: readonly (string | undefined)[] = ['cri', GRPC, RUNTIME, IMAGES];
 
-/** The settings that format 3 has moved to another table: their path before, and in the plug-in for images. */
+/**
+ * The settings that version 3 of containerd's configuration format has moved. Each pair has the old path in the CRI plug-in, and the new path in the images
+ * plug-in.
+ */
 const MOVED: readonly (readonly string[])[] = [
   ['sandbox_image', 'pinned_images.sandbox'],
   ...['snapshotter', 'disable_snapshot_annotations', 'discard_unpacked_layers'].map((key) => [

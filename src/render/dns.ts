@@ -23,8 +23,8 @@ export function isDnsBudget({ namespace, name }: { namespace?: string; name: str
 export const DNS_SCALED = 'keelson.dev/scaled';
 
 /**
- * Annotation of the CoreDNS Deployment that saves the settings of the Service `kube-dns` during an upgrade, as a merge patch. kubeadm would lose them: it
- * takes no patches for the Service, and replaces the Service after the Deployment.
+ * Annotation of the CoreDNS Deployment. During an upgrade it holds the settings of the Service `kube-dns`, as a merge patch. kubeadm first replaces the
+ * Deployment and then the Service, and accepts no patches for the Service. So keelson restores the Service's settings from this annotation afterwards.
  */
 export const DNS_SERVICE_KEPT = 'keelson.dev/service-settings';
 

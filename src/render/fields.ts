@@ -14,11 +14,11 @@ export interface FieldDifference {
 }
 
 /**
- * Returns the differences between a YAML configuration and the wanted fields.
+ * Returns the changes that the YAML configuration `text` needs to have the `wanted` fields. `former` has the fields that were wanted earlier.
  * - A field that is neither in `wanted` nor in `former` is ignored, because another program has set it.
  * - A field that is only in `former` is removed, or gets its value from `defaults`.
- * - A wanted field may be missing if `isLeftOut` returns true. The program that writes the file omits unknown fields, and values that mean the same as a
- *   missing field.
+ * - A wanted field that `text` lacks is not added if `isLeftOut` returns true for it. The program that writes the file omits some fields: unknown ones, and
+ *   those whose value means the same as a missing field.
  */
 export function fieldDifferences(
   text: string,

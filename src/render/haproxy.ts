@@ -21,7 +21,10 @@ export interface HaproxyConfig {
   maxConnections: number;
   /** The path that haproxy checks on each API server. When an API server shuts down, `/readyz` fails some seconds before `/healthz` does. */
   check: '/readyz' | '/healthz';
-  /** How haproxy runs. In a pod it does not start as root by default. It also has no admin socket, because keelson restarts the pod instead. */
+  /**
+   * How haproxy runs. Only a service gets a user, a chroot and an admin socket in haproxy.cfg. In a pod, haproxy is not root by default. A pod needs no admin
+   * socket, because keelson restarts the pod to make changes.
+   */
   runsAs: 'service' | 'static-pod';
   /** The loopback port for Prometheus' metrics; absent for none. */
   metricsPort?: number;

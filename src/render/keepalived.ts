@@ -67,8 +67,8 @@ export function keepalivedConfig(config: KeepalivedConfig): string {
   const version6 = addressFamily(config.virtualIp) === 'IPv6';
   const elsewhere = config.interface !== config.heardOn;
   const hears = config.peers === 'unicast' ? unicast(self, config) : '';
-  // keepalived 2.0 in a pod supports the check of unicast sources only in the global section. A keepalived that runs as a systemd service keeps
-  // `check_unicast_src` in `vrrp_instance`, because moving the setting would restart it.
+  // The static pod has keepalived 2.0, which can check unicast sources only through a setting in `global_defs`. A keepalived systemd service still uses
+  // `check_unicast_src` in `vrrp_instance`, because a change of its configuration would restart the service.
   const checksSource = hears !== '' && config.runsAs === 'static-pod';
   return `${MARK}
 global_defs {
@@ -152,8 +152,8 @@ function authentication(password: string): string {
 }
 
 /**
- * Validates the configuration, and returns this machine's entry. It throws on mistakes in keelson's own code, because keepalived accepts most of them silently.
- * Several machines, or none, would then hold the virtual IP.
+ * Validates the configuration, and returns this machine's entry. Throws if the configuration is invalid, which means a bug in keelson. keepalived would
+ * silently accept most such mistakes, and the virtual IP would end up on several machines or on none.
  */
 function check(config: KeepalivedConfig): KeepalivedHost {
   const self = config.hosts.find((host) => host.name === config.self);
@@ -196,9 +196,9 @@ export interface KeepalivedPod {
 }
 
 /**
- * Returns keepalived's static pod, on the network of its machine. The script has the same path in the container as on the machine, because the configuration
- * contains that path. As in the documentation, no file is mounted read-only, because the image has its own start-up script. Source: kubeadm's "Options for
- * Software Load Balancing".
+ * Returns keepalived's static pod, which uses the host network. Source: kubeadm's guide "Options for Software Load Balancing".
+ * The health check script is mounted at the same path as on the machine, because keepalived.conf refers to that path. As in the guide, all files are mounted
+ * writable, because the image runs a start-up script of its own.
  */
 export function keepalivedPod(pod: KeepalivedPod): string {
   return staticPod({

@@ -54,8 +54,8 @@ export function kubeVipPod(pod: KubeVipPod): string {
 
 function environment(pod: KubeVipPod): readonly unknown[] {
   const values: readonly (readonly [string, string])[] = [
-    // kube-vip 1.2.2 needs this variable; other versions use `kubernetes` by default. Version 1.2.2 would otherwise connect to the virtual IP in the
-    // kubeconfig, which it must first set up.
+    // This variable makes kube-vip 1.2.2 reach the API server by the name `kubernetes`, as other versions do by default. Without it, 1.2.2 would connect to the
+    // virtual IP in the kubeconfig, before kube-vip itself has brought that IP up.
     ['kubernetes_addr', `kubernetes:${pod.port}`],
     ['vip_interface', pod.interface],
     ['vip_subnet', addressFamily(pod.virtualIp) === 'IPv6' ? '128' : '32'],

@@ -147,16 +147,16 @@ export interface KubeadmJoin {
 }
 
 /**
- * How long `kubeadm join` waits for the cluster-info ConfigMap to be signed with its token. The time is longer than a leader election of the controller
- * managers. kubeadm's default is 5 minutes, even for a token that no longer exists, so keelson gives up earlier and retries with a new token.
+ * How long `kubeadm join` waits for the controller manager to sign the cluster-info ConfigMap with the bootstrap token. This is long enough for the controller
+ * managers to elect a leader. By default kubeadm would wait 5 minutes, even if the token no longer exists. keelson gives up earlier, and retries with a new
+ * token.
  */
 const DISCOVERY_SECONDS = 20;
 
 /**
  * kubeadm's default timeouts for init and join, in seconds. Source: app/constants/constants.go of kubeadm.
- *
- * `controlPlaneComponentHealthCheck` keeps its default. kubeadm writes it into the startup probes of the static pods, so a change of `spec.timeouts` would
- * restart etcd and the control plane.
+ * `controlPlaneComponentHealthCheck` is left out on purpose, so that it always keeps its default. kubeadm writes that timeout into the startup probes of the
+ * static pods. If it followed `spec.timeouts`, a change there would restart etcd and the control plane.
  */
 const TIMEOUT_SECONDS = {
   kubeletHealthCheck: 240,

@@ -9,12 +9,18 @@ export function sameManifest(a: string, b: string): boolean {
   return a === b || (meaningOf(a) !== null && meaningOf(a) === meaningOf(b));
 }
 
-/** Whether two commands run the same binary with the same flags. Only the values of a repeated flag must have the same order. */
+/**
+ * Whether two commands run the same binary with the same flags. The order of the flags is ignored. But if a flag is repeated, its values must be in the same
+ * order.
+ */
 export function sameCommand(a: readonly string[], b: readonly string[]): boolean {
   return JSON.stringify(commandMeaning(a)) === JSON.stringify(commandMeaning(b));
 }
 
-/** Returns the text that a manifest file must have. The present text is kept if it has the wanted settings, because the kubelet would restart the pod. */
+/**
+ * Returns the text that a manifest file must have. If the present text already has the wanted settings, it is kept, because rewriting it would make the kubelet
+ * restart the pod.
+ */
 export function keptManifest(present: string | undefined, wanted: string): string {
   return present !== undefined && sameManifest(present, wanted) ? present : wanted;
 }

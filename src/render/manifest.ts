@@ -28,8 +28,8 @@ export function manifestCommand(text: string): readonly string[] {
 }
 
 /**
- * Rewrites `--name value` and other spellings of a flag as `--name=value`. etcd and Kubernetes' components take no positional arguments, so a word after a flag
- * is its value. Only a boolean flag cannot have a separate value.
+ * Rewrites `--name value` and other spellings of a flag as `--name=value`. etcd and Kubernetes' components take no positional arguments, so the word after a
+ * flag is its value. The words `true` and `false` are not joined, because a boolean flag takes its value only after `=`.
  */
 export function joinedFlags(argv: readonly string[]): readonly string[] {
   const isEtcd = /(?:^|\/)etcd$/.test(argv[0] ?? '');
@@ -43,7 +43,10 @@ export function joinedFlags(argv: readonly string[]): readonly string[] {
   return words;
 }
 
-/** Returns the values of each flag of a command, in their order. A flag without a value is `true`. The binary and other words have the empty name. */
+/**
+ * Returns a map from each flag of a command to its values, in their order. A flag without a value gets `'true'`. Words that are not flags, such as the binary,
+ * are listed under the key `''`.
+ */
 export function flagsIn(argv: readonly string[]): Map<string, readonly string[]> {
   const flags = new Map<string, readonly string[]>();
   for (const word of joinedFlags(argv)) {

@@ -1,14 +1,15 @@
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
 import { yaml11 } from '../model/yaml-words.ts';
 
-// kubeadm cannot omit one of its own flags. So the configuration lists such flags in comments, and keelson removes them from the generated manifests.
+// kubeadm has no setting that removes one of its default flags from a static pod. So keelson lists the unwanted flags as comments in the kubeadm configuration,
+// and deletes these flags from the manifests that kubeadm generates.
 
 /** Appends a comment, `#omit POD FLAG`, to a kubeadm configuration for each flag that a static pod must lack. */
 export function withOmissions(config: string, pod: string, flags: readonly string[]): string {
   return config + flags.map((flag) => `#omit ${pod} ${flag}\n`).join('');
 }
 
-/** Removes the flags that the configuration omits from a manifest that kubeadm has generated from it. */
+/** Removes from `manifest` the flags that `config` lists in its `#omit` comments for this pod. kubeadm has generated `manifest` from `config`. */
 export function withoutOmitted(manifest: string, pod: string, config: string): string {
   const flags = [...config.matchAll(/^#omit (\S+) (\S+)$/gm)].flatMap(([, of, flag]) =>
     of === pod ? `--${flag}` : [],

@@ -12,8 +12,8 @@ export interface UpkeepSettings {
   /** A certificate is renewed this many seconds before it expires. */
   before: number;
   /**
-   * Certificates whose replacements are already on the machine. `at` is the time of the switch, in seconds since 1970. `base` is the certificate's path without
-   * its extension.
+   * Certificates whose replacements are already on the machine. `at` is the time from which the replacement is to be used, in seconds since 1970. `base` is the
+   * certificate's path without its extension.
    */
   next: readonly { at: number; base: string }[];
 }

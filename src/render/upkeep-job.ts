@@ -8,7 +8,7 @@ export interface SpaceBounds {
   largePercent: number;
   /** Defragmentation runs only if free pages exceed this share of the database, because the member does not answer while it runs. */
   freePercent: number;
-  /** A database that was full must shrink below this share of the quota. Otherwise the NOSPACE alarm would soon return. */
+  /** A full database counts as having space again only below this share of the quota. With less free space, the NOSPACE alarm would soon return. */
   fullPercent: number;
 }
 

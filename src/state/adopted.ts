@@ -7,16 +7,17 @@ import { parsedFields } from '../render/fields.ts';
 import { flagsOf, flagValue } from '../render/flags.ts';
 import { isKnownMachine } from './known-machine.ts';
 
-// These functions say what the owner of an adopted cluster has set up. An unknown fact shows nothing.
+// These functions detect what the owner of an adopted cluster has set up. If keelson could not read something from a machine, they treat it as not set up.
 
 export function isAdopted({ desired }: View): boolean {
   return desired.cluster.adoptedAt !== undefined;
 }
 
-/** Whether the machine already works in an adopted cluster, so that keelson need not prepare it. */
+/** Whether the cluster was adopted, and this machine is already part of it. keelson need not prepare such a machine. */
 export function standsInAdopted(view: View, on: HostId): boolean {
   if (!isAdopted(view)) return false;
-  // The inventory is written at the end of the adoption.
+  // The vault gets its list of machines (the inventory) only at the end of the adoption. Until then, every machine counts as working, unless a backup is being
+  // restored.
   return inventoryIn(view) === undefined ? view.desired.cluster.seed === null : isKnownMachine(view, on);
 }
 

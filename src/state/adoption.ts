@@ -6,7 +6,7 @@ import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import type { Adoption } from '../ports/vault.ts';
 
-/** Returns the digests that an unfinished adoption has recorded; undefined if no adoption is unfinished. */
+/** Returns a digest of each machine's settings, as `keelson adopt` found them; undefined unless an adoption is in progress. */
 export function unfinishedAdoption({ facts: { vault } }: View): Adoption['unfinished'] {
   return vault.is === 'known' && vault.value.is === 'open' ? vault.value.identity.adopted?.unfinished : undefined;
 }

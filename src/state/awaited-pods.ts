@@ -8,17 +8,19 @@ import { parseJson } from '../model/fields.ts';
  */
 export const AWAITED = 'keelson.dev/awaited';
 
-/** A workload as it was before its pods on a node were disturbed. */
+/** A workload's ready pods, as recorded before a node's upgrade or reboot. keelson waits for them afterwards. */
 export interface Awaited extends PodOwner {
   /** The names of its ready pods on that node. */
   pods: readonly string[];
   /** The number of its ready pods on all nodes. For a DaemonSet, only that node counts. */
   ready: number;
-  /** Set by a drain for a new kubelet policy. Nothing else on the node shows that such a change is unfinished. */
+  /**
+   * Set if the node was drained to change the kubelet's CPU or memory manager policy. This field is the only sign on the node that the change is unfinished.
+   */
   purpose?: 'kubelet';
 }
 
-/** Returns the workloads in a Node's annotations. Entries that somebody has damaged are left out. */
+/** Returns the workloads that a Node's annotation `AWAITED` lists. Malformed entries are left out. */
 export function awaitedIn(annotations: Readonly<Record<string, string>>): readonly Awaited[] {
   const found = parseJson(annotations[AWAITED] ?? '[]');
   return (Array.isArray(found) ? found : []).filter((entry): entry is Awaited => {
@@ -33,8 +35,10 @@ export function isAgent({ kind }: PodOwner): boolean {
 }
 
 /**
- * Describes the ready pods that a workload lacks, compared with `before`; null if it lacks none. Pods lost to a scale-down or to the workload's deletion do
- * not count. Pods that are recreated with the same name are matched by name, so that keelson never waits for the pods of another node.
+ * Describes the ready pods that a workload lacks, compared with `before`; null if it lacks none. Pods lost to a scale-down or to the workload's deletion do not
+ * count.
+ * Some pods are recreated with the same name, as in a StatefulSet. Once all pods named in `before` are ready again, nothing is lacking, even if a pod on
+ * another node is not ready.
  */
 export function lackOf(before: Awaited, now: Replicas): string | null {
   const { wanted, pods } = now;

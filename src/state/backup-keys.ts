@@ -18,7 +18,7 @@ interface Backup {
   keys?: BackupKeys;
 }
 
-/** Whether the backup is newer than this copy of the vault, and belongs to keys that this copy does not know. */
+/** Whether this copy of the vault is outdated: the backup is newer, and the cluster then used keys that this copy does not know. */
 export function isAheadOfVault(view: View, { createdAt, keys }: Backup): boolean {
   if (keys === undefined) return false;
   const { serial, rotations } = historyOf(view);
@@ -35,9 +35,9 @@ export function isAheadOfVault(view: View, { createdAt, keys }: Backup): boolean
 }
 
 /**
- * Returns the keys that count as stolen after this backup is restored. These are the keys that the backup or the vault records as stolen. A current key counts
- * too if the backup's objects still trust its stolen predecessor. Pods start with these objects, so a thief could pose as their API server, and collect tokens
- * signed with the current key.
+ * Returns the keys that count as stolen after this backup is restored. These are the keys that the backup or the vault records as stolen.
+ * A current key counts too if it replaced a stolen key that the cluster still trusted at the time of the backup. After the restore, pods start from the
+ * backup's objects, and so trust the stolen key again. A thief could then pose as their API server, and collect tokens signed with the current key.
  */
 export function stolenAfter(view: View, { createdAt, keys }: Backup): readonly KeyId[] {
   const history = (keys?.history.thefts ?? []).reduce((all, theft) => withTheft(all, theft), historyOf(view));

@@ -21,7 +21,10 @@ export interface LeafProblem {
   why: string;
 }
 
-/** Returns why a leaf certificate must be issued again; empty when it is correct. kubeadm checks only the signature, so the SANs are compared here. */
+/**
+ * Returns why a leaf certificate must be issued again; empty when it is correct. This function also compares the SANs, because kubeadm checks only the
+ * signature and would not notice wrong ones.
+ */
 export function leafProblems(view: View, on: HostId, spec: CertificateSpec): LeafProblem[] {
   const files = factOf(view, on, 'files');
   const missing = missingPart(files, spec);
@@ -36,7 +39,8 @@ export function leafProblems(view: View, on: HostId, spec: CertificateSpec): Lea
     problems.push({ is: surely ? 'expired' : 'other', why: `it expired at ${certificate.notAfter}` });
   } else {
     const { rotation, caCertificate } = view.desired;
-    // If the old CA still signs but its key is lost, no certificate can be renewed. The next pass of the rotation issues all certificates again.
+    // No certificate can be renewed while a CA rotation still signs with the old CA, and that CA's key is lost. The rotation's next stage reissues all
+    // certificates anyway.
     const canRenew = rotation?.keyLost !== true || !formerSigns(rotation);
     const ends = canRenew ? endsSoon(view, on, certificate, caCertificate, at) : null;
     if (ends !== null) problems.push({ is: 'other', why: `it expires on ${ends}` });
@@ -82,7 +86,7 @@ function signature(view: View, pem: string, certificate: ParsedCertificate): Lea
 function contents(view: View, spec: CertificateSpec, certificate: ParsedCertificate): LeafProblem[] {
   const found: string[] = [];
   const { subject, dns, ips, ekus, algorithm } = certificate;
-  // A certificate from before an adoption stays as long as it works, and has the names in cluster.yaml.
+  // A certificate from before keelson adopted the cluster need not match `spec` exactly. It is kept if it works and covers the names in cluster.yaml.
   if (Date.parse(certificate.notBefore) <= Date.parse(view.desired.cluster.adoptedAt ?? '')) {
     const needs = [...spec.dns, ...spec.ips, ...spec.ekus].filter(
       (one) => ![spec.commonName, 'localhost', '::1'].includes(one),
@@ -100,8 +104,8 @@ function contents(view: View, spec: CertificateSpec, certificate: ParsedCertific
 }
 
 /**
- * Whether replacing the certificate could affect clients. That is the case if the present certificate and key work, and an exposed key is not the only
- * problem.
+ * Whether replacing a certificate with these problems could affect clients. It cannot if the certificate is already unusable (damaged or expired). Nor can it
+ * if the only problem is that other users could read the key.
  */
 function takesGoodPair(problems: readonly LeafProblem[]): boolean {
   const useless = problems.some(({ is }) => is === 'damaged' || is === 'expired');
@@ -131,7 +135,10 @@ function caProblem(view: View, on: HostId): LeafProblem | null {
   return more ? { is: 'other', why: 'it holds more than this cluster’s CA' } : null;
 }
 
-/** Whether the machine's CA file holds only the CAs of the rotation in progress. The file may still have the content of another pass of that rotation. */
+/**
+ * Whether a CA rotation is in progress, and the machine's CA file (`text`) holds only the old CA, the new CA or both. Any of these is accepted, because the
+ * machine may not have reached the rotation's current stage yet.
+ */
 function isOfRotation({ desired: { rotation, caCertificate } }: View, text: string): boolean {
   if (rotation === undefined || caCertificate === null) return false;
   const known = [...certificatesIn(caCertificate), ...certificatesIn(rotation.other)];
@@ -170,13 +177,13 @@ export interface CertificateFault {
 }
 
 /**
- * Returns the certificates and keys of a machine that make new connections or etcd's next start fail; empty when the files are unknown. Open connections
- * continue, so the member may seem healthy.
+ * Returns a machine's unusable certificates and keys; empty when its files are unknown. Such a file makes new connections fail, or keeps etcd from starting
+ * again. Open connections still work, so the member may seem healthy.
  */
 export function certificateFaults(view: View, on: HostId): CertificateFault[] {
   const host = view.desired.hosts.get(on);
   if (host === undefined || view.facts.hosts.get(on)?.files.is !== 'known' || isToJoin(view, on)) return [];
-  // A service has its certificates elsewhere.
+  // An etcd that runs as a systemd service keeps its certificates elsewhere.
   if (isService(view, on)) return [];
   const leaves = host.certificates.flatMap((spec) => {
     // `foreign` is ignored while the cluster's CA certificate is unknown, because keelson then cannot check the signature.

@@ -11,8 +11,8 @@ export function kubeadmBegan(state: NodeFact | null): boolean {
 }
 
 /**
- * Whether the cluster may have clients that a restart would disturb. Also true during a rebuild from a backup, which bootstraps etcd before any component
- * restarts.
+ * Whether the cluster may have clients that a restart would disturb. This is true after etcd's bootstrap. It is also true throughout a rebuild from a backup,
+ * because etcd will have been bootstrapped by the time that any component restarts.
  */
 export function isInUse({ desired: { cluster } }: View): boolean {
   return isBootstrapped(cluster.phase) || cluster.seed !== null;

@@ -9,7 +9,7 @@ import { markOn } from './key-files.ts';
 
 /** The changes that the cluster's objects still need in the current pass of a key rotation. */
 export interface TrustLacks {
-  /** Whether the pods of some namespace get other CA certificates than the current pass of the key rotation requires. */
+  /** Whether the ca.crt that pods get is wrong in any namespace. It must contain exactly the CAs for the current pass of the key rotation. */
   pods: boolean;
   /** Whether the CA bundle for extension API servers lacks a CA (`few`), or still has a dropped one (`many`). API servers only ever add CAs to that bundle. */
   extensions: 'few' | 'many' | null;
@@ -43,7 +43,7 @@ export function trustLacks(view: View): TrustLacks | null {
 
 /**
  * Returns the annotation value that marks a workload's pods as restarted for this rotation; null if no restart is needed. The pods restart once, to trust both
- * CAs. If the old CA was stolen, they restart a second time, so that they do not trust a fake API server.
+ * CAs. If the old CA was stolen, they restart a second time to stop trusting it, because the thief could impersonate an API server.
  */
 export function restartMark({ desired }: View): string | null {
   const { keyRotation } = desired;
@@ -95,8 +95,9 @@ export function isClusterInfoOld(view: View): boolean {
 }
 
 /**
- * Returns the start time of the last finished rotation of Kubernetes' keys; null if there was none. The vault's history
- * records it. A rotation by an older keelson shows only in the names of the CAs, and in the rotation marker files of the control planes.
+ * Returns the start time of the last finished rotation of Kubernetes' keys; null if there was none. The vault's history records this time, but older versions
+ * of keelson kept no history. So the time is also read from the CAs' common names, which contain a timestamp, and from the rotation marker files on the control
+ * planes.
  */
 export function lastRotationOf(view: View): string | null {
   const { desired } = view;

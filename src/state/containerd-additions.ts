@@ -21,7 +21,10 @@ function textOf({ facts }: View, on: HostId, path: string): string | undefined {
   return files?.is === 'known' ? files.value.text.get(path) : undefined;
 }
 
-/** Returns the settings that drop-ins have replaced on a machine. A setting has no value if a drop-in has added it. */
+/**
+ * Returns the original values of the containerd settings that drop-ins have overridden on a machine. An entry has no value if the setting did not exist before
+ * the drop-in.
+ */
 export function replacedSettings(view: View, on: HostId): readonly TomlSetting[] {
   const { replaced } = parsedFields(textOf(view, on, paths.containerdReplaced) ?? '') ?? {};
   return Array.isArray(replaced) ? replaced.filter((one) => isMap(one) && Array.isArray(one.path)) : [];
@@ -35,8 +38,8 @@ function isOfToolkit({ path: [top, plugin, key, table, runtime] }: TomlSetting):
 }
 
 /**
- * Returns `base`, keelson's configuration of containerd, plus the settings that toolkits and drop-ins have added to the machine's file. If the file already
- * has all these settings, its text is kept, so that a toolkit's rewrite does not cause a restart of containerd.
+ * Returns keelson's containerd configuration (`base`), plus the settings that drop-ins and toolkits such as nvidia-ctk have added to the machine's file. If
+ * that file already has all these settings, returns its text unchanged. So containerd is not restarted merely because a toolkit has reformatted the file.
  */
 export function withAdditions(view: View, on: HostId, base: string): string {
   const text = textOf(view, on, paths.containerdConfig) ?? '';
@@ -52,13 +55,15 @@ export function withAdditions(view: View, on: HostId, base: string): string {
   const toolkits = isEdited ? settingsIn(present).filter(isOfToolkit) : [];
   const added = [
     ...(hasImports ? [{ path: ['imports'], value: imports }] : []),
-    // An imported file must not have a newer format than config.toml. The formats from 3 on have the same CRI settings.
+    // A `version` above 3 in the machine's config.toml is kept, because an imported file must not have a newer version than config.toml. keelson's CRI settings
+    // stay valid: they are the same from version 3 on.
     ...(hasImports && Number(ours.version) >= 3 && Number(version) > 3 ? [{ path: ['version'], value: version }] : []),
     ...(toolkits.every(isDefault) && !hasImports ? [] : toolkits),
     ...replacedSettings(view, on).map(({ path }) => ({ path, value: at(present, pathIn(present, path)) })),
   ].filter(({ value }) => value !== undefined);
   const wanted = withSettings(ours, added);
-  // A file from which the last drop-in was removed has the settings of `base` in another layout.
+  // The last test keeps a file that keelson rewrote when the last drop-in was removed. That file has the same settings as `base`, but is formatted by
+  // `tomlText`.
   if (isSameToml(wanted, present) && (added.length > 0 || text === tomlText(present, text))) return text;
   return isSameToml(wanted, ours) ? base : tomlText(wanted, base);
 }

@@ -27,7 +27,7 @@ export function containerdLacks({ desired, facts }: View, on: HostId): readonly 
   const { runtime } = desired.config.spec;
   const wantsFlannel = desired.podNetwork.plugin !== undefined && desired.nodes.some(({ host }) => host === on);
   const cri = criSection(file?.version ?? 1);
-  // `bin_dirs` exists since containerd 2.1, which accepts either `bin_dirs` or `bin_dir`.
+  // The advice below names `bin_dirs` if the file already uses it. containerd 2.1 added `bin_dirs`, and does not accept it together with `bin_dir`.
   const hasList = file?.settings.some(({ name }) => name === 'bin_dirs') === true;
   const found: Lack[] = [];
   if (disablesCri === true)

@@ -10,8 +10,8 @@ import { trustsOurs } from './node-remains.ts';
 export const CONTROL_PLANE_LABEL = 'node-role.kubernetes.io/control-plane';
 
 /**
- * Whether kubeadm has finished making the machine a control plane. If so, any missing file must have been deleted afterwards. While no API server answers, the
- * result is based only on the machine's files.
+ * Whether kubeadm has finished making the machine a control plane. If kubeadm has finished and one of its files is missing, that file must have been deleted
+ * later. While no API server answers, the result is based only on the machine's files.
  */
 export function isControlPlane(view: View, on: HostId): boolean {
   if (!isMade(view)) return hasOutlivedEtcd(view, on);
@@ -60,7 +60,10 @@ function hasMark(view: View, on: HostId): boolean {
   return nodeFactOf(view, nodeOf(view, on).name)?.labels[CONTROL_PLANE_LABEL] !== undefined;
 }
 
-/** Whether a control plane has neither data of etcd nor a kubelet that could run a member, as after a manual `kubeadm reset`. */
+/**
+ * Whether a control plane has been wiped, for example by a manual `kubeadm reset`. Such a machine has no etcd data, and no configured kubelet that could start
+ * an etcd member.
+ */
 export function wasCleared(view: View, host: HostId): boolean {
   const { node, etcdData } = view.facts.hosts.get(host) ?? {};
   if (!view.desired.controlPlanes.has(host) || node?.is !== 'known' || etcdData?.is !== 'known') return false;

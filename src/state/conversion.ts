@@ -6,25 +6,28 @@ import type { FileFact } from '../model/file.ts';
 import type { HostId } from '../model/ids.ts';
 import { isAdopted, unitOn } from './adopted.ts';
 
-// These functions say what is left of an installer's layout on a machine of an adopted cluster. An unknown fact shows nothing.
+// These functions detect what an installer such as Kubespray has left on a machine of an adopted cluster. If a fact about the machine is unknown, they treat it
+// as no sign of the installer.
 
 function fileOn(view: View, on: HostId, path: string): FileFact | undefined {
   const files = view.facts.hosts.get(on)?.files;
   return isAdopted(view) && files?.is === 'known' ? (files.value.at.get(path) ?? { is: 'absent' }) : undefined;
 }
 
-/** Whether a run has begun to convert the machine's etcd, and has not seen a healthy static pod yet. */
+/** Whether the machine's etcd is being converted from a systemd service to a static pod. This stays true until keelson has seen the static pod healthy. */
 export function isConverting(view: View, on: HostId): boolean {
   return fileOn(view, on, installerPaths.converting)?.is === 'file';
 }
 
-/** Whether the machine's etcd member is a systemd service, or may have to become one again. */
+/**
+ * Whether the machine's etcd member is a systemd service. Also true during its conversion to a static pod, because a failed conversion returns to the service.
+ */
 export function isService(view: View, on: HostId): boolean {
   const { hosts, leaving } = view.desired;
   if (!hosts.has(on) && !leaving.some(({ member }) => member?.host === on)) return false;
-  // A service on a machine that has yet to join is somebody else's.
+  // If the machine has not joined the cluster yet, an etcd service on it is not one of the cluster's members.
   const isAdoptedMachine = inventoryIn(view)?.hosts.some(({ name }) => name === on) ?? true;
-  // A distribution's package may have left a unit that nothing starts.
+  // The unit counts only if it is enabled or running. A distribution's etcd package may have left an unused unit behind.
   const { enabled = false, active = '' } = unitOn(view, on, ETCD_SERVICE) ?? {};
   const hasUnit = isAdoptedMachine && (enabled || ['active', 'activating'].includes(active));
   return isConverting(view, on) || (hasUnit && fileOn(view, on, paths.manifest)?.is === 'absent');
@@ -44,12 +47,15 @@ export function othersDirectories(view: View, on: HostId): readonly string[] {
   });
 }
 
-/** Whether keelson cannot write to kubeadm's directories on the machine yet. */
+/** Whether keelson cannot write to kubeadm's directories yet, because `pki` is a link to Kubespray's directory or a directory is not owned by root. */
 export function hasInstallersDirectories(view: View, on: HostId): boolean {
   return hasLinkedPki(view, on) || othersDirectories(view, on).length > 0;
 }
 
-/** Whether all other work of `apply` waits for a conversion. A rotation never waits, because each of its plans has to complete a pass. */
+/**
+ * Whether `apply` must first convert an adopted machine to kubeadm's layout, for example from an etcd systemd service to a static pod. All other work waits for
+ * that. Always false during a CA or key rotation, because each plan must then complete one pass of the rotation.
+ */
 export function needsConversion(view: View): boolean {
   const { machines, rotation, keyRotation, encryption } = view.desired;
   if ((rotation ?? keyRotation ?? encryption?.rotation) !== undefined) return false;

@@ -5,16 +5,18 @@ import type { HostId } from '../model/ids.ts';
 import { isThere } from './fact.ts';
 
 /**
- * Whether the member still has to restart with a new CA that replaces the old one without a transition. Until that restart, neither keelson nor an already
- * restarted member can connect to this member. For a control plane, returns whether it still has the old CA.
+ * Whether the member is unreachable because it has not yet restarted with etcd's new CA. This happens only if the rotation switches CAs at once, without a
+ * period in which both are trusted. Until the member restarts, neither keelson nor the restarted members can connect to it.
+ * If `on` is a control plane, returns whether that machine still has the old CA.
  */
 export function isCutOff(view: View, on: HostId): boolean {
   return view.desired.rotation?.outright === true && awaitsLastRestart(view, on);
 }
 
 /**
- * Whether the member has yet to restart in the last pass of a rotation whose old CA key is lost. keelson may have no client certificate to test the member
- * with, so it checks files instead. A prepared manifest is written before the member gets the new CA, and that file stays until the restart.
+ * Whether the etcd member still has to restart in the last pass of a CA rotation. This applies only when the old CA's key is lost.
+ * keelson may then have no client certificate to test the member with, so it checks files instead. The restart is pending if the member's CA file is outdated,
+ * or if `paths.preparedManifest` exists. keelson writes that manifest before the new CA, and it stays until the restart.
  */
 export function awaitsLastRestart({ desired, facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;

@@ -22,7 +22,10 @@ export function hasEncryptionFile({ desired: { encryption } }: View, files: File
   return path === null || (fact?.is === 'file' && fact.sha256 === encryption?.sha256);
 }
 
-/** Returns the EncryptionConfiguration that each manifest of the machine's API server names, or null. Manifests that wait for a restart count, too. */
+/**
+ * Returns the path of the EncryptionConfiguration in each kube-apiserver manifest on the machine; null for a manifest without that flag. Manifests that are
+ * kept for a pending restart are included.
+ */
 export function namedFiles({ text }: FilesFact): readonly (string | null)[] {
   const flag = `--${ENCRYPTION_FLAG}=`;
   return [MANIFEST, nextManifest('kube-apiserver'), paths.heldApiServer].flatMap((path) => {

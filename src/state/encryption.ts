@@ -55,12 +55,12 @@ export function noteDigest({ facts: { vault } }: View, state: EncryptionState): 
   return digestOf([placedPart(state), recipients.toSorted((a, b) => (a < b ? -1 : 1))]);
 }
 
-/** Returns a text that identifies how objects are encrypted in this state. */
+/** Returns the text that keelson records once it has verified how the objects in etcd are encrypted in this state, such as `3 in clear`. */
 export function proofOf({ since, writes }: EncryptionState): string {
   return `${since} ${writes ?? 'in clear'}`;
 }
 
-/** Whether keelson has verified that every object in etcd is stored as the state requires. */
+/** Whether keelson has verified that the objects in etcd are all stored as `state` says: encrypted with its key, or unencrypted. */
 export function isProved(view: View, state: EncryptionState): boolean {
   return noteIn(view)?.proved === proofOf(state);
 }
@@ -76,8 +76,11 @@ export function isLastState(desired: Desired, state: EncryptionState): boolean {
 }
 
 /**
- * Returns `state` with the keys that etcd's data needs; the same object when nothing is missing. Keys are missing after the restore of a backup from before a
- * rotation. `note`, which comes from etcd, is newer than `state` if the backup was restored on new machines with an old copy of the vault.
+ * Adds the encryption keys that etcd's data needs to the vault's `state`. Returns the same object if nothing has to change. `note` is a marker in etcd that
+ * lists these keys.
+ *
+ * The vault lacks keys after the restore of a backup that is older than a key rotation. `note` can also be newer than `state`: this happens when a backup is
+ * restored on new machines with an old copy of the vault.
  */
 export function withKeysOf(note: EncryptionNote | null, state: EncryptionState): EncryptionState {
   if (note === null || (note.proved === proofOf(state) && note.serial <= state.serial)) return state;
@@ -90,8 +93,9 @@ export function withKeysOf(note: EncryptionNote | null, state: EncryptionState):
 }
 
 /**
- * Returns the encryption pass that can begin now; null if none is needed or the current one is incomplete. `rotation` asks for a new key. `unique` is part of a
- * new key's name, so that two copies of the vault never give different keys the same name.
+ * Returns the next pass (`read`, `write` or `drop`) of a change to the encryption at rest. Returns null if no pass is needed, or if the current pass is
+ * incomplete. Pass `rotation` to get a new key. `unique` becomes part of a new key's name, so that two copies of the vault never give different keys the same
+ * name.
  */
 export function nextPass(view: View, rotation?: EncryptionState['rotation'], unique = 'new'): NextPass | null {
   const { desired } = view;
@@ -103,7 +107,8 @@ export function nextPass(view: View, rotation?: EncryptionState['rotation'], uni
   let state = withKeysOf(note, now);
   // During a Kubernetes upgrade no encryption pass begins, except one that adds decryption keys: API servers need those to read a restored backup.
   if (versionChangeOf(view) !== null) return state.reads.length > now.reads.length ? { pass: 'read', state } : null;
-  // In this case another copy of the vault has switched encryption off. The first API server that restarts must not write objects that the others cannot read.
+  // If etcd records a newer state than this vault, and no API server has keys, then a run with another copy of the vault has switched encryption off. So this
+  // pass starts without encryption: the first API server that restarts must not write objects that the others cannot read.
   if (serial > now.serial + 1 && servers.length > 0 && haveNoKeys(view))
     state = { ...state, writes: null, wanted: null, resources: [] };
   const needsKey = resources.length > 0 && (state.wanted === null || rotation !== undefined);
@@ -139,7 +144,7 @@ export function passOf(desired: Desired, state: EncryptionState): EncryptionPass
   return isLastState(desired, state) ? 'drop' : 'write';
 }
 
-/** Describes what is still missing in the current pass of an encryption change. */
+/** A change of encryption at rest has the passes `read`, `write` and `drop`. Returns the reasons why the current pass is not complete yet. */
 export function encryptionLacks(view: View, state: EncryptionState): readonly string[] {
   const isWaiting = writesAsWanted(view.desired, state) && !isProved(view, state);
   return [...serversBehind(view), ...(isWaiting ? ['some objects in etcd may not have been rewritten yet'] : [])];
@@ -149,12 +154,15 @@ export function encryptionLacks(view: View, state: EncryptionState): readonly st
 export function awaitsRestoredData(view: View): boolean {
   const { cluster, config, encryption } = view.desired;
   const isRebuilt = cluster.seed !== null && !isBootstrapped(cluster.phase) && config.spec.etcd.topology === 'external';
-  // The result must be the same before and after the first encryption pass begins. keelson calls this function before, to announce the follow-up plan, and
-  // after, to list the steps.
+  // keelson calls this function twice: before the first encryption pass begins, to announce the follow-up plan, and afterwards, to list the steps. Both calls
+  // must agree, so a pass counts whether it has begun or is still to come.
   return isRebuilt && (encryption !== undefined || nextPass(view) !== null) && possibleServers(view).length > 0;
 }
 
-/** Returns the encryption state in which API servers get none of the vault's keys. The vault keeps the keys for later backups. */
+/**
+ * Returns the state that switches keelson's encryption at rest off: API servers get none of the vault's keys. The vault still keeps the keys, because backups
+ * may need them later.
+ */
 export function switchedOff({ serial }: EncryptionState): EncryptionState {
   return { ...NONE, serial: serial + 1, since: serial + 1 };
 }

@@ -6,12 +6,13 @@ import type { HostId } from '../model/ids.ts';
 import { kubeadmNetworking } from '../render/cluster-configuration.ts';
 import { clusterOf } from './cluster-view.ts';
 
-// A cluster gets an endpoint if it has none, or only the address of one control plane. That address keeps working, so the clients can move one at a time.
+// keelson can give a control plane endpoint to a running cluster in two cases: the cluster has no endpoint, or its endpoint is the address of one control
+// plane. The old address keeps working, so the clients can switch to the new endpoint one at a time.
 
 /**
- * Returns the state of the change to the endpoint in cluster.yaml; null if there is none.
+ * Returns how far the cluster has got in switching to the control plane endpoint in cluster.yaml; null if no switch is pending.
  * - `wanted`: kubeadm's ConfigMap does not have the endpoint yet.
- * - `published`: it has, and some clients may still use a control plane's address.
+ * - `published`: the ConfigMap has the endpoint, but some clients may still use a control plane's own address.
  */
 export function endpointChange(view: View): 'wanted' | 'published' | null {
   const cluster = clusterOf(view);
@@ -23,7 +24,10 @@ export function endpointChange(view: View): 'wanted' | 'published' | null {
   return view.desired.endpoint !== null && mayChange ? 'wanted' : null;
 }
 
-/** Whether the control planes already use the endpoint. The ConfigMaps are then older than the machines, as after the restore of a backup. */
+/**
+ * Whether the control planes' admin.conf files already use the endpoint from cluster.yaml. If so, a different endpoint in kubeadm's ConfigMaps is just out of
+ * date, for example after an older backup was restored.
+ */
 function isOnMachines(view: View): boolean {
   const servers = [...view.desired.controlPlanes.keys()].flatMap((on) => {
     const node = view.facts.hosts.get(on)?.node;
@@ -32,7 +36,7 @@ function isOnMachines(view: View): boolean {
   return servers.length > 0 && servers.every((server) => server === endpointUrl(view));
 }
 
-/** Returns the URL that clients had before the change. Its machine may have left the cluster since. */
+/** Returns the API server URL that clients used before the endpoint changed. It may point to a machine that has since left the cluster. */
 export function formerServer(view: View): string | undefined {
   return clusterOf(view)?.formerServer ?? clusterOf(view)?.joinServer;
 }
@@ -44,8 +48,8 @@ export function runningEndpoint(view: View): string | null | undefined {
 }
 
 /**
- * Whether a client with this server URL has to move to the endpoint. A client of a load balancer on its own node stays. So does a client of `own`, the control
- * plane on which it runs.
+ * Whether a client that connects to the URL `server` must switch to the control plane endpoint. A client keeps its URL if it uses a load balancer on its own
+ * node, or the API server on its own machine. `own` is the control plane on which the client runs, if any.
  */
 export function isToMove(view: View, server: string | undefined, own?: HostId): boolean {
   const place = placeOf(view, server ?? '');

@@ -46,8 +46,8 @@ export function leavingMembers(view: View): readonly HostId[] {
 }
 
 /**
- * Returns the patch version that all members need first, because the version of Kubernetes in cluster.yaml takes etcd to a
- * later minor version. Returns null when etcd keeps its minor version.
+ * The Kubernetes version in cluster.yaml may bring a later minor version of etcd. Returns the etcd patch version, such as `3.5.32`, that all members must reach
+ * before that upgrade. Returns null when etcd keeps its minor version.
  */
 export function etcdStop(view: View): string | null {
   const hosts = [...view.desired.members.map(({ host }) => host), ...leavingMembers(view)];
@@ -64,9 +64,11 @@ export interface EtcdObstacle {
 }
 
 /**
- * Returns why a member cannot change to the etcd version `to`; null when it can, or when either version is unknown. etcd upgrades one minor version at a time,
- * and each upgrade needs a minimum patch version. A downgrade is possible only while the data has the older format. That is the case until all members have the
- * newer version, and after `etcdctl downgrade enable`. `planned` is a patch version that the member gets first.
+ * Returns why a member cannot change to the etcd version `to`; null when it can, or when either version is unknown.
+ * etcd upgrades one minor version at a time, and each upgrade must start from a minimum patch version. `planned` is a patch version that the member will get
+ * before it changes to `to`.
+ * A downgrade is possible only while the data has the older format. The data keeps that format until all members have the newer version. `etcdctl downgrade
+ * enable` brings the older format back.
  */
 export function etcdObstacle(view: View, on: HostId, to: string, planned: string | null = null): EtcdObstacle | null {
   const status = statusOf(view, on);
@@ -93,8 +95,8 @@ export function etcdObstacle(view: View, on: HostId, to: string, planned: string
 const WITHOUT_V2 = 7;
 
 /**
- * Returns the error to report if the member turns out to replay v2 API requests from its log; null when such requests cannot harm a change to the version
- * `to`.
+ * etcd 3.7 and later crash when they replay v2 API requests from the write-ahead log. Returns the error for that case; the caller checks whether the log has
+ * such requests. Returns null when the change to version `to` does not have this risk.
  */
 export function replayObstacle(view: View, on: HostId, to: string): EtcdObstacle | null {
   const from = statusOf(view, on)?.version;

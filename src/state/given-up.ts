@@ -1,5 +1,6 @@
-// When a lost cluster is rebuilt from a backup, machines may still have a record of the old etcd cluster, for example after a manual `kubeadm reset`. keelson
-// appends this separator and the old cluster's id to the new etcd cluster token. So an old copy of the vault cannot mistake a later cluster for the old one.
+// When a lost cluster is rebuilt from a backup, keelson's record on a machine may still name the lost etcd cluster, for example after a manual `kubeadm reset`.
+// keelson appends this separator and the lost cluster's id to the new etcd cluster token. The bootstrap then accepts records with that id only. A record with
+// another id is refused, because it may belong to a newer cluster than this copy of the vault knows.
 const MARK = '-instead-of-';
 
 /** Returns the token for a cluster that replaces the etcd cluster with the id `former`. */

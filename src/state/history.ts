@@ -63,8 +63,8 @@ export interface TheftWork {
 }
 
 /**
- * Returns what `keelson rotate --stolen` has to do for the keys in `names`. If an earlier theft covers all of them, the command continues the response to that
- * theft until its keys are replaced.
+ * Returns what `keelson rotate --stolen` has to do for the keys in `names`. All of these keys may have been reported as stolen before, and their replacement
+ * may be unfinished. The command then continues that replacement, and records no new theft.
  */
 export function theftWork(history: History, keys: Keys, names: readonly KeyName[]): TheftWork {
   const named = keysInUse(keys).filter((id) => names.includes(nameOfKey(id)));

@@ -18,10 +18,10 @@ import { hasInstallersDirectories, isService } from './conversion.ts';
 export interface Hold {
   /** A stable name, for scripts. */
   name: string;
-  /** The machines that have the trait; empty if it belongs to the whole cluster. */
+  /** The machines to which this hold applies; empty if it applies to the whole cluster. */
   hosts: readonly HostId[];
   what: string;
-  /** The operations that keelson refuses where they would do harm. */
+  /** The operations that could lose or break the trait, such as `upgrade`. keelson refuses them on the affected machines. */
   blocks: readonly string[];
   lift: string;
 }
@@ -30,7 +30,7 @@ export type Operation =
   | `joining ${'a node' | 'a control plane' | 'an etcd member'}`
   | `removing ${'a control plane' | 'an etcd member'}`
   | 'upgrade'
-  // The refusals of every cluster check the version skew of all Nodes.
+  // Holds only list this operation. The version skew of all Nodes is checked elsewhere, for every cluster.
   | 'an upgrade beyond the version skew'
   | 'restore'
   | 'certificates renew'
@@ -40,10 +40,13 @@ export type Operation =
   | 'changing kubelet settings'
   | `spec.${'backup' | 'etcd.maintenance' | 'pki.autoRenew'}`;
 
-/** A hold whose `blocks` tell, for each operation, whether it is refused on a certain machine. */
+/** Like {@link Hold}, but `blocks` maps each operation to a function. The function returns whether keelson refuses the operation on the given machine. */
 export type Guard = Omit<Hold, 'blocks'> & { blocks: Partial<Record<Operation, (on: HostId) => boolean>> };
 
-/** Returns the holds of an adopted cluster, as far as the facts show them. A cluster that keelson has created has none. */
+/**
+ * Returns the holds that the collected facts show. A hold is a trait of an adopted cluster that cluster.yaml cannot express. A cluster that keelson has created
+ * has none.
+ */
 export function holdsOf(view: View): readonly Hold[] {
   return guardsOf(view).map((guard) => ({ ...guard, blocks: Object.keys(guard.blocks) }));
 }
@@ -58,7 +61,7 @@ type Row = (view: View) => readonly Omit<Guard, 'name'>[];
 
 const always = (): boolean => true;
 
-/** Returns the hold if any machine has the trait. */
+/** Returns one {@link Hold} for all machines that match `has`; none if no machine matches. */
 function among(
   view: View,
   has: (on: HostId) => boolean,
@@ -76,7 +79,7 @@ function machineOf({ desired }: View, on: HostId): { address: string; role: stri
   return desired.machines.find(({ id }) => id === on) ?? desired.leaving.find(({ host }) => host === on);
 }
 
-/** Returns the two ways to write `host:port` of a control plane's API server. */
+/** Returns `host:port` of a control plane's API server in two forms: with the machine's name, and with its address. */
 function placesOf(view: View, on: HostId): readonly string[] {
   const port = view.desired.config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
   return [on, urlHost(machineOf(view, on)?.address ?? '')].map((host) => `${host}:${port}`);
@@ -88,7 +91,10 @@ export function kubeletServerOn(view: View, on: HostId): string | undefined {
   return place && `${urlHost(place.address)}:${place.port}`;
 }
 
-/** Whether a machine that stays sends its requests to this control plane, by its load balancer, its kubelet.conf or its /etc/hosts. */
+/**
+ * Whether any of `hosts` sends its requests to the control plane `server`, through its load balancer, its kubelet.conf or its /etc/hosts. Machines that
+ * cluster.yaml no longer lists do not count.
+ */
 function isNamedBy(view: View, hosts: readonly HostId[], server: HostId): boolean {
   const others = hosts.filter((on) => view.desired.machines.some(({ id }) => id === on));
   return others.some(
@@ -220,7 +226,7 @@ const foreignBalancer: Row = (view) => {
 };
 
 const podKubeconfig: Row = (view) => {
-  // keelson restarts the pod of kube-vip.yaml whenever it replaces its kubeconfig.
+  // kube-vip.yaml does not count, because keelson does restart that pod after replacing the kubeconfig that the pod reads.
   const readers = (on: HostId): readonly string[] =>
     [...(traitsOn(view, on)?.staticPods ?? [])].flatMap(([file, reads]) =>
       reads && file !== 'kube-vip.yaml' ? file : [],

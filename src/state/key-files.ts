@@ -34,7 +34,10 @@ export function isRotated(view: View, on: HostId): boolean {
   return view.desired.keyRotation !== undefined || factOf(view, on, 'files').text.has(paths.keyRotation);
 }
 
-/** Returns the files that a control plane needs only for the current pass of a key rotation. The marker file is first: it must exist before any key changes. */
+/**
+ * Returns the files that a control plane needs only for the current pass of a key rotation. `paths.keyRotation`, which records the pass, comes first: it must
+ * exist before any key changes.
+ */
 export function rotationFiles({ desired }: View): readonly { path: string; content: string; mode: string }[] {
   const { keyRotation, clusterKeys } = desired;
   if (keyRotation === undefined) return [];
@@ -54,7 +57,10 @@ export function rotationFiles({ desired }: View): readonly { path: string; conte
   ];
 }
 
-/** Whether ca.crt still holds only one CA in a rotation's pass `trust`. The second CA is added once the controller manager signs with a separate CA file. */
+/**
+ * Whether ca.crt still holds only the old CA during the first stage (`trust`) of a key rotation. The controller manager refuses to sign with a file of two
+ * certificates. So the new CA is added to ca.crt only after the controller manager has switched to a separate file.
+ */
 export function keepsOneCa(view: View, on: HostId): boolean {
   const present = factOf(view, on, 'files').text.get(paths.kubernetesCa);
   return view.desired.keyRotation?.pass === 'trust' && present === signerOf(view.desired, 'kubernetes-ca');
@@ -87,8 +93,8 @@ export function readersOfChangedKeys(view: View, on: HostId): readonly Component
 }
 
 /**
- * Whether an API server must restart because the CAs that verify kubelets change. It reads these CAs only at startup. False in a rotation's pass `trust`,
- * because kubelets change their CA later.
+ * Whether an API server must restart because the CAs with which it verifies kubelets change. It reads these CAs only at startup. The first pass of a rotation
+ * (`trust`) needs no restart, because the kubelets get certificates from the new CA only in a later pass.
  */
 function getsOtherKubeletCas(view: View, on: HostId): boolean {
   const { text } = factOf(view, on, 'files');
@@ -101,7 +107,10 @@ function getsOtherKubeletCas(view: View, on: HostId): boolean {
   );
 }
 
-/** Whether a component must restart because its keys or kubeconfig will change. After the change, a prepared manifest shows that the restart is pending. */
+/**
+ * Whether a component must restart because its keys or kubeconfig are about to change. Once these files have changed, this returns false. From then on, the new
+ * manifest that keelson has prepared on the machine marks the restart as pending.
+ */
 export function getsOtherKeys(view: View, on: HostId, component: Component): boolean {
   const hasOldKubeconfig = oldKubeconfigs(view, on).some((name) => component === `kube-${name}`);
   if (component === 'kube-apiserver' && namesOtherFile(view, factOf(view, on, 'files'))) return true;

@@ -21,8 +21,9 @@ export function isKnownMachine(view: View, host: HostId): boolean {
 }
 
 /**
- * Whether somebody has deleted the record of a machine that is still this cluster's. The machine must have a file that keelson has written, and a CA certificate
- * of the cluster. The CA alone proves nothing, because a company's CA may serve several clusters. A reset removes both, so the result is false afterwards.
+ * Whether somebody has deleted keelson's host record from a machine that still belongs to this cluster. Two things together prove that it belongs: a file that
+ * keelson has written, and a CA certificate of the cluster. The certificate alone is not enough, because a company's CA may serve several clusters. A reset
+ * removes the file and the certificate, so the result is false after a reset.
  */
 export function hasLostRecord(view: View, host: HostId): boolean {
   const record = view.facts.hosts.get(host)?.record;

@@ -4,12 +4,18 @@ import { type Fields, isMap } from '../model/fields.ts';
 import { quantityValue } from '../model/quantity.ts';
 import { parsedFields, sameValue } from '../render/fields.ts';
 
-/** A resource manager of the kubelet. It stores its policy and its assignments in a checkpoint, and the kubelet exits if its settings contradict them. */
+/**
+ * The kubelet's CPU manager or memory manager. Each stores its policy and its assignments in a checkpoint file. The kubelet exits if its configuration
+ * contradicts that file.
+ */
 interface Manager {
   checkpoint: string;
   policy: string;
   none: string;
-  /** Whether a change contradicts a checkpoint of the static policy. Source: `validateState` in the manager's policy_static.go. */
+  /**
+   * Whether the kubelet would reject its checkpoint if its settings changed from `present` to `wanted`. Called only if the manager's policy is static. Source:
+   * `validateState` in the manager's policy_static.go.
+   */
   contradicts: (present: Fields, wanted: Fields, checkpoint: Fields) => boolean;
 }
 
@@ -24,7 +30,8 @@ const managers: readonly Manager[] = [
       if (before === next) return false;
       // With `strict-cpu-reservation`, the reserved CPUs are part of the checkpoint, so any change to them contradicts it.
       if (isStrict(wanted)) return true;
-      // Reserved CPUs must be in the shared CPU pool. If no pod has exclusive CPUs, that pool contains all CPUs, so there is no conflict.
+      // Reserved CPUs must be in the shared CPU pool. A checkpoint without `entries` means that no pod has exclusive CPUs. The pool then contains all CPUs, so
+      // any of them can be reserved.
       if (entries === undefined) return false;
       if (typeof next === 'string') return !isWithin(next, textOf(defaultCpuSet));
       return typeof before === 'string' || next > before;
@@ -38,7 +45,10 @@ const managers: readonly Manager[] = [
   },
 ];
 
-/** Returns the checkpoints with which a kubelet would exit if the configuration at `path` became `wanted`. */
+/**
+ * Returns the kubelet's checkpoint files that contradict the configuration `wanted`. The kubelet would exit because of these files if `wanted` replaced the
+ * configuration at `path`.
+ */
 export function contradictedCheckpoints(files: FilesFact, path: string, wanted: Fields | null): readonly string[] {
   const read = (file: string) => parsedFields(files.text.get(file) ?? '');
   const present = read(path);
@@ -51,7 +61,8 @@ export function contradictedCheckpoints(files: FilesFact, path: string, wanted: 
 function conflicts({ policy, none, contradicts }: Manager, present: Fields, wanted: Fields, state: Fields | null) {
   if (state === null) return false;
   const next = wanted[policy] ?? none;
-  // If the kubelet's configuration keeps its policy, a different policy in the checkpoint is no conflict: a kubelet flag may override the configuration.
+  // The checkpoint names a different policy than the new configuration. This is a conflict only if the new configuration changes the policy. Otherwise the
+  // difference may come from a kubelet flag, which overrides the configuration.
   if (state.policyName !== next) return next !== (present[policy] ?? none);
   return next !== none && contradicts(present, wanted, state);
 }
@@ -70,7 +81,10 @@ function reservedCpus({ reservedSystemCPUs, kubeReserved, systemReserved }: Fiel
   return textOf(reservedSystemCPUs) || Math.ceil(cpus(kubeReserved) + cpus(systemReserved));
 }
 
-/** Whether `pool` has all CPUs of a list such as `0,2-3`. The kubelet writes `pool` with ranges that are as long as possible. */
+/**
+ * Whether `pool` contains all of `cpus`. Both are lists such as `0,2-3`. The kubelet merges adjacent ranges in `pool`, so each range of `cpus` must fit into a
+ * single range there.
+ */
 function isWithin(cpus: string, pool: string): boolean {
   const rangesOf = (text: string) => (text.match(/\d+(?:-\d+)?/g) ?? []).map((range) => range.split('-').map(Number));
   return rangesOf(cpus).every(([first = 0, last = first]) =>

@@ -38,8 +38,9 @@ function changedFlags(
 }
 
 /**
- * Returns the flags file with the node's name added, if it lacks one. Without it, a kubelet uses the host name as its node name. kubeadm sets the flag only if
- * the two differ at the join, but cloud-init and DHCP change host names at a boot: https://github.com/kubernetes/kubeadm/issues/144
+ * Returns the kubelet's flags file with `--hostname-override=NODE_NAME` added, if that flag is missing. Without the flag, a kubelet uses the host name as its
+ * node name. kubeadm sets the flag only if the two names differ when the node joins. But cloud-init and DHCP can change the host name at a later boot:
+ * https://github.com/kubernetes/kubeadm/issues/144
  */
 export function flagsWithNodeName(view: View, on: HostId): FileSpec | null {
   return changedFlags(view, on, (flags, { name }) =>
@@ -47,7 +48,10 @@ export function flagsWithNodeName(view: View, on: HostId): FileSpec | null {
   );
 }
 
-/** Returns the flags with those of cluster.yaml, and without those that it set earlier. `--node-ip` is never removed. */
+/**
+ * Returns the kubelet's `flags`, updated to match cluster.yaml: configured flags are set, and flags that cluster.yaml no longer lists are removed. Flags from
+ * other sources stay. `--node-ip` is never removed.
+ */
 function withOwnFlags(view: View, on: HostId, flags: readonly string[]): readonly string[] {
   const former = recordedKubelet(view, on).flags;
   const single = former.includes('node-ip') ? [['node-ip', nodeOf(view, on).address] as const] : [];
@@ -60,7 +64,7 @@ function withOwnFlags(view: View, on: HostId, flags: readonly string[]): readonl
   return [...others, ...texts.filter((flag) => !flags.includes(flag))];
 }
 
-/** Returns the flags file with the flags that cluster.yaml gives the node, if the file has other ones. */
+/** Returns the kubelet's flags file, updated with the node's flags from cluster.yaml; null if there is nothing to change. */
 export function flagsAsConfigured(view: View, on: HostId): FileSpec | null {
   return changedFlags(view, on, (flags) => withOwnFlags(view, on, flags.split(' ')).join(' '));
 }
@@ -78,9 +82,10 @@ const NODE_IP = /(?<=--node-ip=)[^\s,"]+/;
 const UNSPECIFIED = ['0.0.0.0', '::'];
 
 /**
- * Whether cluster.yaml has given a node's machine another address. The inventory shows the change only until a run records the new address. After that, a
- * worker counts as moved if its kubelet or flannel uses an address that the machine no longer has. An address that the machine still has is kept, because an
- * administrator may have chosen it.
+ * Whether a node's address in cluster.yaml has changed. This is so in two cases:
+ * - The vault's inventory has a different address. This lasts only until a run records the new one.
+ * - The node is a worker, and its kubelet or flannel uses an address that the machine no longer has. Any address that the machine still has is accepted,
+ *   because an administrator may have chosen it.
  */
 export function hasMoved(view: View, on: HostId): boolean {
   const { address } = nodeOf(view, on);
@@ -96,7 +101,10 @@ export function hasMoved(view: View, on: HostId): boolean {
   return used.some((one) => one !== undefined && !UNSPECIFIED.includes(one) && !addresses.has(one));
 }
 
-/** Returns the address to which other nodes send a node's pod traffic, unless an administrator has overwritten it. flannel sets it only when it starts. */
+/**
+ * Returns a node's flannel annotation `public-ip`: the address to which other nodes send its pod traffic. flannel updates the annotation only at startup.
+ * Returns undefined if an administrator has set `public-ip-overwrite`.
+ */
 export function flannelAddress(view: View, on: HostId): string | undefined {
   if (!view.desired.podNetwork.isFlannel) return undefined;
   const annotations = nodeFactOf(view, nodeOf(view, on).name)?.annotations ?? {};

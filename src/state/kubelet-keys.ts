@@ -13,19 +13,25 @@ import { situationOf } from './situation.ts';
 export interface KubeletLacks {
   /** Whether the CAs in ca.crt differ from the vault's. The kubelet verifies its clients with them. */
   caFile: boolean;
-  /** Whether kubelet.conf has other CAs. The kubelet checks the API servers with them. */
+  /** Whether the CAs in kubelet.conf differ from the vault's. The kubelet verifies the API servers with them. */
   kubeconfig: boolean;
-  /** Whether another CA has signed the kubelet's own certificate. */
+  /** Whether the kubelet's own certificate was not issued by the CA that currently signs. */
   certificate: boolean;
   /** Whether the kubelet has not restarted since kubelet.conf has changed. */
   restart: boolean;
-  /** Whether pods may still have tokens signed with the rotation's other service account key. A kubelet that starts gets new tokens for all its pods. */
+  /**
+   * Whether pods may still have tokens from the service account key that was signing before the rotation switched keys. A restart of the kubelet fixes this,
+   * because the kubelet then gets new tokens for all its pods.
+   */
   tokens: boolean;
   /** The files that only an earlier pass of the key rotation needed. */
   left: readonly string[];
 }
 
-/** Returns the content of `paths.kubeletKeys`. It is written after the kubelet has restarted, and records which keys the kubelet has loaded. */
+/**
+ * Returns the content of a marker file (`paths.kubeletKeys`) that records which keys the kubelet has loaded. keelson writes this content after it has restarted
+ * the kubelet.
+ */
 export function kubeletMark({ desired: { clusterKeys, keyRotation } }: View): { cas: string; tokens: string } {
   const { begunAt = '', back = false } = keyRotation ?? {};
   const tokens = keyRotation?.pass === 'issue' ? `${begunAt}${back ? ' back' : ''}` : '';
@@ -41,7 +47,7 @@ export function kubeletLacks(view: View, on: HostId): KubeletLacks {
   const wanted = kubeletMark(view);
   const cas = desired.clusterKeys.get('kubernetes-ca');
   const tokens = rotates(desired, 'service-account') && wanted.tokens !== '' && mark.tokens !== wanted.tokens;
-  // keelson does not look at the CAs of a node that no rotation has touched.
+  // The node's CAs are checked only during a rotation, or if an earlier rotation has left its record on the node.
   const isHeld = rotates(desired, 'kubernetes-ca') || tokens || text.has(paths.kubeletKeys);
   const certificate = node?.kubeconfigCertificates.get('kubelet') ?? '';
   return {
@@ -54,7 +60,10 @@ export function kubeletLacks(view: View, on: HostId): KubeletLacks {
   };
 }
 
-/** Whether a leaving control plane may still hand out tokens and CAs of a key rotation's previous pass. If so, kubelets and pods wait for the next plan. */
+/**
+ * Whether a control plane that is leaving the cluster may still use the old keys of a key rotation. It would hand out outdated tokens and CAs, so kubelets and
+ * pods are updated only in the next plan.
+ */
 export function formerKeyStillSigns(view: View): boolean {
   const { keyRotation, leaving } = view.desired;
   if (keyRotation?.pass !== 'issue' || situationOf(view).etcd === 'stopped') return false;

@@ -27,15 +27,18 @@ export function possiblyApplied(view: View): AppliedSettings {
 }
 
 /**
- * Whether the last finished apply used this value. Also true when that apply's settings were not recorded. If a value was applied but a node lacks the field,
- * kubeadm has omitted the field.
+ * Whether the last finished apply set the field at `path` to `value`. Also true when that apply's settings were not recorded.
+ * Callers use this when a node's configuration lacks the field. If the value was applied, the field is missing only because kubeadm has omitted it.
  */
 export function wasApplied(view: View, of: 'kubelet' | 'kubeProxy', path: FieldPath, value: unknown): boolean {
   const before = lastApplied(view);
   return before === null || sameValue(at(before[of], path), value);
 }
 
-/** Whether this machine, and not another one with the same name, was part of the last finished apply. True without an inventory. */
+/**
+ * Whether the machine was part of the last finished apply. False for a new machine that replaces an old one with the same name. True if the vault has no
+ * inventory of machines.
+ */
 export function isKnown(view: View, host: HostId): boolean {
   const known = appliedLast(view);
   return known === null || known.includes(host);

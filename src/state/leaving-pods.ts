@@ -25,9 +25,11 @@ export function isAccepted({ desired }: View, { namespace, name }: { namespace: 
 }
 
 /**
- * Whether a pod without a controller stays on its node during a drain. Such a pod stays for a reboot, because it starts again with the machine, and for a
- * kubelet restart, because it keeps running. For an upgrade, which replaces the kubelet, the pod stays only if `spec.upgrade.accept` lists it. If a listed pod
- * will complete, the drain waits for it instead.
+ * Whether a pod without a controller stays on its node during a drain.
+ * - For a reboot, the pod stays, because it starts again with the machine.
+ * - For a kubelet restart, the pod stays, because it keeps running.
+ * - For an upgrade, which replaces the kubelet, the pod stays only if `spec.upgrade.accept` lists it.
+ * Exception: if `spec.upgrade.accept` lists a pod whose `restartPolicy` is not `Always`, the drain waits for that pod to complete.
  */
 export function stays(view: View, purpose: DrainPurpose, pod: PlacedPod): boolean {
   if (purpose === 'removal' || !isAlone(pod)) return false;

@@ -21,7 +21,10 @@ export function replacements(view: View): readonly HostId[] {
   return isOneLost || votersLeft(view) === 2 ? hosts : [];
 }
 
-/** Whether machines will join or leave in the plan that follows the upgrade of the control planes. If so, workers are upgraded only afterwards. */
+/**
+ * Whether machines are waiting to join or leave the cluster. They do so in the next plan, after the control planes have been upgraded. The upgrade of the
+ * workers waits until these machines have joined or left.
+ */
 export function joinsOrLeaves(view: View): boolean {
   const { nodes, leaving, away } = view.desired;
   const first = replacements(view);

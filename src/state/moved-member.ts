@@ -8,8 +8,8 @@ import { isMember } from './new-member.ts';
 const ADVERTISES = '--initial-advertise-peer-urls=';
 
 /**
- * Returns the peer URL that the other members use for this member, if cluster.yaml now has another URL; null when the URL is unchanged. Without a quorum no
- * member list is current, so the URL comes from the member's own manifest.
+ * Returns a member's old peer URL if cluster.yaml now gives it a different one; null when the URL is unchanged. The old URL comes from etcd's member list.
+ * Without a quorum that list may be stale, so the URL comes from the member's own manifest instead.
  */
 export function formerPeerUrl(view: View, host: HostId): string | null {
   const member = view.desired.members.find((one) => one.host === host);

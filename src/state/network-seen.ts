@@ -2,7 +2,10 @@ import type { KubeNodeFact, MachineFacts } from '../facts/types.ts';
 
 /** The annotation that marks a Node whose network has passed keelson's test. Its value is the Node's uid, so a recreated Node is tested again. */
 export const NETWORK_SEEN = 'keelson.dev/network-seen';
-/** The annotation with the id of the machine whose network was tested. A restored Node keeps its uid on a new machine. Older keelson versions omit it. */
+/**
+ * The annotation with the id of the machine whose network was tested. The uid alone is not enough, because a Node restored from a backup keeps its uid on a new
+ * machine. Older keelson versions do not write this annotation.
+ */
 const SEEN_ON = 'keelson.dev/network-seen-on';
 
 export function isNetworkSeen(node: KubeNodeFact, machine: MachineFacts | null): boolean {

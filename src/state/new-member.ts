@@ -9,8 +9,9 @@ import { currentLists } from './member-lists.ts';
 import { restoredOn } from './restored-on.ts';
 
 /**
- * Whether the machine's etcd is new and has never had a vote. Such a member has no data to lose, and does not count towards the quorum. During the first apply
- * the result is always false, because the inventory is written only at the end of an apply.
+ * Whether the machine's etcd member is new and has never been a voting member. Such a member has no data to lose, and does not count towards the quorum. New
+ * machines are recognised by comparison with the inventory, the list of machines that each apply saves at its end. The first apply has no inventory yet, so the
+ * result is always false there.
  */
 export function isToJoin(view: View, host: HostId): boolean {
   const { cluster, config } = view.desired;
@@ -61,15 +62,20 @@ export function voters(view: View): readonly Member[] {
   return [...presentMembers(view).filter((member) => !hasNoVote(view, member)), ...going];
 }
 
-/** Whether this member is missing from etcd's member list, as members with a quorum report it. After a restore, all members except the first are missing. */
+/**
+ * Whether this member is missing from etcd's member list. Only lists from members with a quorum count. After a restore, all members except the first are
+ * missing.
+ */
 export function isLetGo(view: View, member: Member): boolean {
   const lists = currentLists(view);
   return lists.length > 0 && lists.every((members) => !members.some((listed) => isMember(listed, member)));
 }
 
 /**
- * Whether the member has no vote: members with a quorum do not list it, or list it only as a learner, as after an interrupted join. After a restore, there may
- * be no list from a quorum. A member without data then counts as having no vote, because it has not joined the restored member yet.
+ * Whether the member has no vote in etcd. This is true if etcd's member list lacks the member, or shows it as a learner (for example after an interrupted
+ * join). Only lists from members with a quorum count.
+ * After a restore, no member may have a quorum yet. In that case a member without data counts as having no vote, because it has not joined the restored member
+ * yet.
  */
 function hasNoVote(view: View, member: Member): boolean {
   const lists = currentLists(view);

@@ -25,8 +25,9 @@ export interface NodeRemains {
 }
 
 /**
- * Returns the node's files that a reset removes; null if the machine was no node. On a node, all files with kubeadm's names
- * belong to this cluster. This holds because `apply` refuses a machine that already has such files (`safety.foreign-control-plane`), unless it was adopted with them.
+ * Returns the node's files that a reset removes; null if the machine was never a node. A file that is named like one of kubeadm's, such as admin.conf, is taken
+ * to belong to this cluster. This is safe because `apply` refuses a machine that already has such files (`safety.foreign-control-plane`), unless the machine
+ * was adopted with them.
  */
 export function nodeRemainsOf(view: View, on: HostId): NodeRemains | null {
   const state = factOf(view, on, 'node');
@@ -51,8 +52,8 @@ export function nodeRemainsOf(view: View, on: HostId): NodeRemains | null {
 }
 
 /**
- * Whether the machine is or was a node of this cluster. keelson writes both files before kubeadm runs, so one of them is enough. An adopted node has neither,
- * and counts until a reset has removed its CA certificate and its kubeconfigs.
+ * Whether the machine is or was a node of this cluster. keelson writes its sysctl file and its kernel module file before kubeadm runs, so either file proves
+ * it. An adopted node has neither file. It counts as a node until a reset has removed its CA certificate and its kubeconfigs.
  */
 export function wasNode(view: View, on: HostId): boolean {
   const owner = ownerOf(view, on, paths.nodeSysctls, paths.nodeModules);
@@ -78,7 +79,7 @@ function pkiOf(view: View, files: FilesFact): string[] {
     const pem = files.text.get(certPath);
     if (cas.length === 0) continue;
     const issued = pem !== undefined && cas.some((ca) => chainsTo(pem, ca));
-    // kubeadm writes the key before the certificate, so a key without a certificate counts too.
+    // A key without a certificate also counts as this cluster's key, because kubeadm writes the key before the certificate.
     if (there.has(keyPath) && (issued || pem === undefined)) found.push(keyPath);
     if (issued) found.push(certPath);
   }

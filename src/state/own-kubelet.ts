@@ -10,8 +10,9 @@ import { parsedFields } from '../render/fields.ts';
 import { merge } from '../render/merge.ts';
 import { yamlText } from '../render/yaml.ts';
 
-// The file `paths.ownKubelet` holds the kubelet settings and flags that apply only to this node. kubeadm applies the file as a patch at the join. Later the
-// file tells keelson which settings to remove, even if the node was down or the vault was lost.
+// The file `paths.ownKubelet` holds the kubelet settings and flags that apply only to this node. kubeadm applies the file as a patch when the node joins. The
+// file is also a record on the node: when a setting is deleted from cluster.yaml, keelson sees there that it must remove the setting. This works even if the
+// node was down or the vault was lost.
 
 export interface OwnKubelet {
   fields: Fields;
@@ -21,7 +22,10 @@ export interface OwnKubelet {
 
 const FLAGS = '# Flags of the kubelet:';
 
-/** Returns the settings that keelson may have given to this node's kubelet, beyond those of all nodes. */
+/**
+ * Returns the kubelet settings and flags that keelson has recorded for this node alone. The record may also list settings that the kubelet does not use at
+ * present.
+ */
 export function recordedKubelet({ facts }: View, on: HostId): OwnKubelet {
   const files = facts.hosts.get(on)?.files;
   const text = (files?.is === 'known' ? files.value.text.get(paths.ownKubelet) : undefined) ?? '';
@@ -30,7 +34,8 @@ export function recordedKubelet({ facts }: View, on: HostId): OwnKubelet {
 }
 
 /**
- * Returns the file with the node's own kubelet settings, if the node has any. The settings in `former` stay in the file until the kubelet no longer uses them.
+ * Returns the file that lists the kubelet settings specific to this node; an empty list if there are none. `former` holds the node's previous settings. They
+ * are listed too, because they must stay in the file until the kubelet no longer uses them.
  */
 export function ownKubeletFiles(
   { desired }: View,

@@ -10,7 +10,7 @@ import { wrongNodeName } from './kubelet-flags.ts';
 // When a kubelet starts, it replaces every pod whose cgroup does not match the kubelet's configuration: `!pcm.Exists(pod) && !firstSync` in SyncPod,
 // pkg/kubelet/kubelet.go. This happens after a change of the cgroup driver, or of the kubelet's own cgroup settings.
 
-/** The kubelet replaces such pods within seconds of its start. */
+/** How long after a kubelet's start keelson still expects it to replace pods in the wrong cgroup. It does so within seconds. */
 const SOON_MS = 60_000;
 
 /** Whether etcd's container is replaced when the machine's kubelet starts again with this configuration. */
@@ -22,9 +22,9 @@ export function restartReplacesEtcd(view: View, on: HostId, kubeletConfig: strin
 }
 
 /**
- * Whether a node's pods are replaced when its kubelet starts again with this configuration. The present cgroup is known from etcd's container. Without such a
- * container, it follows from the kubelet's present configuration. Static pods are also replaced when the node's name is corrected, because their names
- * contain it.
+ * Whether the kubelet replaces a node's pods when it restarts with `kubeletConfig`. It does so if the pods' parent cgroup changes. The current cgroup is read
+ * from etcd's container, or derived from the kubelet's current configuration if etcd does not run. Static pods are also replaced when a wrong node name is
+ * corrected, because their names contain the node name.
  */
 export function restartReplacesPods(view: View, on: HostId, kubeletConfig: string): boolean {
   if (wrongNodeName(view, on) !== null) return true;
@@ -35,13 +35,14 @@ export function restartReplacesPods(view: View, on: HostId, kubeletConfig: strin
   return today !== undefined && next !== null && next !== podsCgroup(today, driver);
 }
 
-/** Whether a kubelet that has just started is about to replace etcd's container, which still answers. */
+/** Whether the kubelet has just started, and is about to replace etcd's container. Until then, etcd still answers from the old container. */
 export function isBeingReplaced(view: View, on: HostId): boolean {
   const units = known(view, on, 'units');
   const kubelet = units?.get(KUBELET);
   const files = known(view, on, 'files');
   if (kubelet?.active !== 'active' || files === undefined) return false;
-  // If containerd started after the kubelet, the kubelet has not queried this containerd for the cgroup driver, so no replacement is expected.
+  // The kubelet asks containerd for the cgroup driver at its own start. If containerd started later, the kubelet has not learnt the current driver, and is not
+  // expected to replace etcd's container.
   if ((units?.get(CONTAINERD)?.startedAt ?? 0) > kubelet.startedAt) return false;
   const path = kubelet.argv.findLast((arg) => arg.startsWith('--config='))?.slice('--config='.length) ?? '';
   const text = files.text.get(path);

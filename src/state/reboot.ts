@@ -38,7 +38,9 @@ export function isInReboot(view: View, host: HostId): boolean {
   return rebootInProgress(view)?.boots[host] !== undefined;
 }
 
-/** Whether the machine has booted since an unfinished reboot request recorded it. */
+/**
+ * Whether the machine is part of an unfinished reboot request and has already rebooted. Its boot id then differs from the one that the request has recorded.
+ */
 export function hasRebooted(view: View, host: HostId): boolean {
   return isInReboot(view, host) && rebootInProgress(view)?.boots[host] !== machineFacts(view, host)?.bootId;
 }

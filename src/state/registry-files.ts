@@ -10,7 +10,7 @@ export function registryFiles({ text }: Pick<FilesFact, 'text'>): readonly strin
     .filter((path) => path.startsWith(`${paths.registryFolder}/`) && !path.includes('..'));
 }
 
-/** Returns the directories of these files, the deepest first. A directory is removed only when it is empty. */
+/** Returns the directories to clean up after these files are removed. Only an empty directory is removed, so subdirectories come before their parent. */
 export function registryFolders(files: readonly string[]): readonly string[] {
   const own = files.map((path) => posix.dirname(path)).filter((path) => path.startsWith(`${paths.registryFolder}/`));
   return own.length === 0 ? [] : [...new Set([...own, paths.registryFolder])];

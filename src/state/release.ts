@@ -9,7 +9,7 @@ import { withoutMark } from '../model/mark.ts';
 import { factOf } from './fact.ts';
 import { ownKubeletFiles } from './own-kubelet.ts';
 
-/** Whether the vault says that keelson no longer manages the cluster. From then on, a release only cleans up. */
+/** Whether the vault records that `keelson release` has handed the cluster back to kubeadm. If so, running that command again only finishes the clean-up. */
 export function isReleased({ facts: { vault } }: View): boolean {
   return vault.is === 'known' && vault.value.is === 'open' && vault.value.identity.releasedAt !== undefined;
 }
@@ -20,7 +20,9 @@ export function movedComponents({ desired }: View): readonly Component[] {
   return components.filter((name) => sets.some(({ of }) => of === componentFields[name]));
 }
 
-/** Returns the present manifest of a component, with its files at the place to which a release moves them. */
+/**
+ * `keelson release` moves a component's files out of keelson's directory. Returns the component's current manifest with the paths changed to the new location.
+ */
 export function releasedManifest(view: View, on: HostId, component: Component): string {
   const { config, files } = view.desired;
   return fileSetsOf(config, { ...files, released: false }).reduce(

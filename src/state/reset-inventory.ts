@@ -17,9 +17,15 @@ import { registryFiles } from './registry-files.ts';
 /** Everything that keelson has created on one of its machines, and foreign files in the same directories. */
 export interface Remains {
   dataDir: string;
-  /** The parts of etcd that exist on the machine. Null if neither keelson nor kubeadm has prepared etcd's start, because any data then belongs to somebody else. */
+  /**
+   * The parts of etcd that exist on the machine. Null if neither keelson nor kubeadm has begun to set up etcd there. Any etcd data on such a machine belongs to
+   * somebody else.
+   */
   member: { manifest: boolean; process: boolean; data: boolean } | null;
-  /** The files of a Kubernetes node; null when the machine was no node. */
+  /**
+   * The parts of etcd that exist on the machine. Null if neither keelson nor kubeadm has begun to set up etcd there. Any etcd data on such a machine belongs to
+   * somebody else.
+   */
   node: NodeRemains | null;
   /** The kubelet service. `ran` is true if the kubelet ran for this cluster. `state` is true if all of the kubelet's data belongs to this cluster. */
   kubelet: { stop: boolean; disable: boolean; ran: boolean; state: boolean };
@@ -34,8 +40,8 @@ export interface Remains {
   /** Whether keelson's apt source exists. If so, keelson has put packages on hold, and a reset releases them. */
   packages: boolean;
   /**
-   * Certificates and keys that keelson issued for this machine. The CA certificate comes last: as long as it exists, a key without a certificate is known to be
-   * keelson's.
+   * The certificates and keys that keelson issued for this machine. The CA certificate is listed last, so that a reset removes it last. While that file exists,
+   * keelson can still recognise a key without a certificate as its own.
    */
   pki: readonly string[];
   /** keelson's other small files. */
@@ -55,9 +61,11 @@ export function remainsOf(view: View, on: HostId): Remains {
   const made = (path: string): boolean => isMarked(files, path);
   const node = nodeRemainsOf(view, on);
   const ofEtcd = pkiFiles(view, files);
-  // Whether etcd's start was prepared on this machine. On a dedicated etcd machine, the sign is kubeadm's configuration, which is written before the manifest,
-  // or the cluster id in the record, which is added after etcd has run. On a node, the sign is etcd's manifest or certificate. kubeadm issues the certificate
-  // after it has checked that the data directory is empty, and before it writes the manifest.
+  // Whether keelson or kubeadm has begun to set up etcd on this machine. The evidence is:
+  // - On a dedicated etcd machine: kubeadm's configuration file, or the etcd cluster id in keelson's host record. The file is written before etcd's manifest.
+  //   The id is added after etcd has run.
+  // - On a Kubernetes node: etcd's manifest or server certificate. kubeadm first checks that the data directory is empty, then issues the certificate, and then
+  //   writes the manifest.
   const reached =
     isThere(files, paths.kubeadmConfig) ||
     (node === null
@@ -84,7 +92,8 @@ export function remainsOf(view: View, on: HostId): Remains {
       paths.dnfSource,
       paths.proxyDropIn,
       paths.runtimeDropIn,
-      // A toolkit that rewrites the configuration of keelson's containerd drops the comment with keelson's mark.
+      // A tool such as nvidia-ctk may rewrite containerd's configuration, and drop keelson's marker line. The file still counts as keelson's if containerd's
+      // unit has the marker.
     ].filter(
       (path) => made(path) || (path === paths.containerdConfig && made(paths.containerdUnit) && isThere(files, path)),
     ),
@@ -155,7 +164,7 @@ function balancerRemains(
  */
 function pkiFiles(view: View, files: FilesFact): string[] {
   const { vault } = view.facts;
-  // The vault's CA has issued the machine's certificates, even if cluster.yaml names another CA now.
+  // Prefers the vault's CA, because that CA has issued the machine's certificates. cluster.yaml may name another CA by now.
   const held = vault.is === 'known' && vault.value.is !== 'absent' ? vault.value.caCertificate : undefined;
   const ca = held ?? view.desired.caCertificate;
   if (ca === null) return [];
@@ -173,14 +182,18 @@ function pkiFiles(view: View, files: FilesFact): string[] {
   return found;
 }
 
-/** Returns the full path of a foreign entry in the data directory. If the data directory is itself a file, `name` is already its full path. */
+/**
+ * Returns the full path of an entry in etcd's data directory that does not belong to etcd. If `dataDir` is a file instead of a directory, `name` is already the
+ * full path.
+ */
 function foreignData(dataDir: string, name: string): string {
   return name === dataDir ? name : `${dataDir}/${name}`;
 }
 
 /**
- * Returns the files in keelson's directories that keelson has not created. Hidden files are left out. Packages use them to keep empty directories, and keelson's own
- * hidden files are partial uploads, which are removed anyway. The patches are removed with /etc/keelson.
+ * Returns the files in keelson's directories that keelson has not created. Two kinds of file are left out:
+ * - Hidden files. They are either a package's placeholder in an empty directory, or keelson's partial uploads, which are removed anyway.
+ * - Patch files, because they are removed together with /etc/keelson.
  */
 function foreignEntries(files: FilesFact, ours: readonly string[]): string[] {
   return files.entries

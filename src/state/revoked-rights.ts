@@ -24,8 +24,8 @@ export function revokedGrants(view: View): readonly Grant[] {
 }
 
 /**
- * Returns the new grants that take the place of revoked ones: other names in the same binding, and narrower roles for the same name. They are applied with the
- * revocation, so that a run which ends early locks nobody out.
+ * Returns the new grants that replace revoked ones. A replacement gives the same binding to another subject, or gives the same subject a narrower role. keelson
+ * applies the replacements together with the revocation, so that an interrupted run locks nobody out.
  */
 export function replacingGrants(view: View, revoked: readonly Grant[]): readonly Grant[] {
   const present = [...(clusterOf(view)?.rights.values() ?? [])];

@@ -8,7 +8,10 @@ import { chainIn, type Rotation } from '../ports/rotation.ts';
 import { awaitsLastRestart } from './cut-off-member.ts';
 import { factOf, newerThan } from './fact.ts';
 
-/** The validity that etcd's old CA must have left to cross-sign the new one. A rotation may pause, and members that trust only an expired CA fail. */
+/**
+ * etcd's old CA may cross-sign the new CA only if it stays valid for at least this long. A CA rotation can stay unfinished for a while. If the old CA expired
+ * in that time, members that trust only that CA would fail.
+ */
 const CROSS_SIGN_MS = 365 * 86_400_000;
 
 /** Whether etcd's current CA can cross-sign the new one in a CA rotation. If so, members and API servers restart only in the rotation's last pass. */
@@ -16,7 +19,8 @@ export function canCrossSign({ desired, facts: { vault } }: View): boolean {
   const { caCertificate, config, hosts } = desired;
   // Cross-signing cannot work if a machine has the CA's key: kubeadm then issues leaf certificates there, without the cross-signed chain.
   if ([...hosts.values()].some(({ holdsCaKey }) => holdsCaKey)) return false;
-  // Cross-signing by the old CA would bypass the constraints that a company has put on its own CA.
+  // A CA that the user supplies in `spec.pki.ca` is never cross-signed. The old CA's signature would bypass the constraints that a company has put on the
+  // supplied CA.
   if (config.spec.pki.ca !== undefined || caCertificate === null || vault.is !== 'known') return false;
   return !hasEnded(caCertificate, new Date(Date.parse(vault.at) + CROSS_SIGN_MS)) && mayCertifyCas(caCertificate);
 }
@@ -30,19 +34,20 @@ export function memberLags(view: View, on: HostId): boolean {
   const { rotation } = view.desired;
   if (awaitsLastRestart(view, on)) return true;
   const endpoint = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(on) : undefined;
-  // A member that does not answer is restarted anyway, because it is unhealthy.
+  // A member that does not answer needs no extra restart for the rotation. It is unhealthy, so keelson restarts it in any case.
   if (rotation === undefined || endpoint === undefined || endpoint.status.is === 'failed') return false;
   if (facts.etcd.is === 'known' && refusesOther(rotation, new Date(facts.etcd.at))) return false;
   const trustsBoth = rotation.pass !== 'drop';
   const { acceptsOther } = endpoint;
-  // The member was not tested, because the CA rotation starts with this plan. It accepts the new CA only if the old CA cross-signs the new one.
+  // There is no test result yet, because the CA rotation only starts with this plan. The member still trusts only the old CA, so it must restart unless the old
+  // CA cross-signs the new one.
   if (acceptsOther === undefined) return trustsBoth && rotation.cross === undefined;
   return acceptsOther.is === 'ok' && acceptsOther.value !== trustsBoth;
 }
 
 /**
- * Whether etcd members refuse keelson's test certificate even if they trust its CA, the rotation's non-signing CA. This happens when the certificate or the CA
- * has expired.
+ * Whether etcd members refuse keelson's test certificate regardless of which CAs they trust. This happens when the certificate or its issuer has expired. The
+ * issuer is the rotation's other CA: the old or new CA that does not sign in the current pass.
  */
 export function refusesOther({ other, lent, pass }: Rotation, now: Date): boolean {
   return hasEnded(other, now) || (lent !== undefined && pass !== 'trust' && hasEnded(lent, now));
@@ -52,11 +57,12 @@ export function refusesOther({ other, lent, pass }: Rotation, now: Date): boolea
 export function serverLags(view: View, on: HostId): boolean {
   const { rotation, caCertificate, cluster, config, controlPlanes } = view.desired;
   if (caCertificate === null || !controlPlanes.has(on)) return false;
-  // A control plane that has survived the loss of its etcd may now connect to a rebuilt etcd with another CA.
+  // Without a rotation, the CA can differ in only one case: an external etcd was rebuilt from a backup (`seed`) with another CA, while the control plane
+  // survived.
   if (rotation === undefined && (cluster.seed === null || config.spec.etcd.topology === 'stacked')) return false;
   // The pass `issue` of a CA rotation needs no restart: it only changes which of the two trusted CAs comes first.
   if (rotation?.pass === 'issue' || (rotation?.pass === 'trust' && rotation.cross !== undefined)) return false;
-  // A stacked member restarts together with its API server.
+  // If the stacked etcd member must restart, the API server restarts with it and needs no separate restart.
   if (config.spec.etcd.topology === 'stacked' && memberLags(view, on)) return false;
   const files = factOf(view, on, 'files');
   const startedAt = factOf(view, on, 'node')?.serverStartedAt ?? 0;

@@ -12,12 +12,13 @@ import { isAdopted, textOn } from './adopted.ts';
 const flag = (name: string) => (text: string) => flagValue(flagsOf(manifestCommand(text)), name);
 
 /**
- * Corrects the fixed settings in an adopted cluster's ClusterConfiguration, which its owner may have changed only on the machines. A setting is corrected if
- * cluster.yaml has the value that all reachable control planes run with.
+ * Returns an adopted cluster's ClusterConfiguration (`stored`) with corrected subnets, DNS domain and image repository. The cluster's owner may have changed
+ * these settings on the machines without updating the ClusterConfiguration. A setting gets the value from cluster.yaml only if all reachable control planes
+ * already run with that value.
  */
 export function withRunningSettings(view: View, stored: string): string {
   if (!isAdopted(view)) return stored;
-  // A machine that joins has no directory of Kubespray.
+  // Kubespray's /etc/kubernetes/ssl is replaced by kubeadm's directory, because a joining machine lacks the former.
   const text = stored.replace(/^certificatesDir: .*/m, inPki);
   const { networking, imageRepository = KUBEADM_IMAGES } = kubeadmClusterOf(view.desired.config);
   const [server, manager] = [paths.apiServerManifest, componentManifests['kube-controller-manager']];

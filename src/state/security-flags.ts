@@ -17,12 +17,16 @@ import { flagsIn, manifestCommand } from '../render/manifest.ts';
 import { clusterOf } from './cluster-view.ts';
 import { appliedSince } from './last-applied.ts';
 
-// These functions tell which flags for encryption, authentication, authorization and audit a new manifest would remove, and who has added them.
+// A static pod would lose some of its flags if keelson wrote its manifest anew. These functions find such flags for encryption, authentication, authorization
+// and audit. They also tell whether keelson or somebody else has added each flag.
 
 const SECURITY_FLAG =
   /^(?:(?:encryption-provider|audit|oidc|authentication|authorization|requestheader|auth)-.+|(?:client|peer)-(?:ca-file|crl-file|cert-allowed-.+)|service-account-(?:issuer|key-file|lookup|jwks-uri|signing-endpoint)|token-auth-file|anonymous-auth|api-audiences|kubelet-certificate-authority)$/;
 
-/** The security flags that kubeadm sets in every cluster, and the file of `access.login`. Kubespray has its certificates in the directory `ssl`. */
+/**
+ * Matches `name=value` of the standard security flags: those that kubeadm sets in every cluster, and the flag that keelson sets for `access.login`. Certificate
+ * paths may have `ssl` instead of `pki`, because Kubespray uses that directory.
+ */
 const BUILT_IN = new RegExp(
   `^(?:${[
     '(?:client-ca|requestheader-client-ca|service-account-key)-file=/etc/kubernetes/(?:pki|ssl)/(?:ca\\.crt|front-proxy-ca\\.crt|sa\\.pub)',
@@ -32,7 +36,10 @@ const BUILT_IN = new RegExp(
   ].join('|')})$`,
 );
 
-/** The static pods, each with the places of its manifest. An interrupted restart leaves the manifest at one of the later places. */
+/**
+ * The static pods. `places` lists the paths at which a pod's manifest may be: first the usual path, then the temporary paths where an interrupted restart may
+ * have left it.
+ */
 const pods = [
   ...components.map((pod) => ({
     pod,
@@ -50,9 +57,12 @@ export interface SecurityFlag extends NameValue {
 }
 
 interface Judged {
-  /** The flags that a new manifest would lose, although keelson has not applied them and cluster.yaml does not name them. */
+  /**
+   * Security flags that somebody else has put in a manifest: keelson has not applied them, and cluster.yaml does not name them. A new manifest would lack these
+   * flags.
+   */
   foreign: readonly SecurityFlag[];
-  /** The other flags that a new manifest would lose, in the form of `told.json`. */
+  /** The flags that a new manifest would lose and that are not `foreign`. Each is written as in the vault's `told.json`: `HOST POD --NAME=VALUE`. */
   retired: readonly string[];
   /** The flags that cluster.yaml has and the last apply did not have, in the same form. */
   added: readonly string[];
@@ -74,14 +84,20 @@ export function securityFlags(view: View): Judged {
   };
 }
 
-/** Returns the flags that `told.json` must get before a run changes anything, because an interrupted run would lose the evidence for them. */
+/**
+ * Returns the security flags that this run adds or removes, and that the vault's `told.json` does not list yet. They must be recorded before any change.
+ * Otherwise, after an interruption, keelson could not recognise them as its own.
+ */
 export function unrecordedFlags(view: View): readonly string[] {
   if (isFirstApply(view)) return [];
   const { retired, added } = securityFlags(view);
   return [...retired.filter((flag) => appliedSince(view)?.flags?.includes(flag) !== true), ...added];
 }
 
-/** Whether the cluster is still being created. Every manifest is then keelson's, but may come from an earlier cluster.yaml. */
+/**
+ * Whether the cluster is still being created. If so, keelson has written every static pod manifest itself, although perhaps from an earlier version of
+ * cluster.yaml.
+ */
 function isFirstApply(view: View): boolean {
   return inventoryIn(view) === undefined && view.desired.cluster.seed === null;
 }
@@ -91,7 +107,7 @@ function judgePod(view: View, host: HostId, files: FilesFact, { pod, of, places 
   const key = ({ name, value }: NameValue): string => `${host} ${pod} --${name}=${value}`;
   const patches = (given.patches[host] ?? []).filter(({ name }) => name.startsWith(pod));
   const wanted = [...flagsOf(view, config, of, host), ...patches.flatMap(({ content }) => flagsInPatch(content))];
-  // A control plane that has just joined has the common flags, even where its own entries replace them.
+  // The flags for all control planes. A control plane that has just joined runs with these, even if cluster.yaml overrides them for this host.
   const common = flagsOf(view, config, of);
   const placed = patches.flatMap(({ name }) => flagsInPatch(files.text.get(`${paths.patchDirectory}/${name}`) ?? ''));
   const applied = new Set([...lastFlags(view, of, host), ...placed].map(key));
@@ -102,7 +118,7 @@ function judgePod(view: View, host: HostId, files: FilesFact, { pod, of, places 
     .flatMap(([name, values]) => values.map((value) => ({ host, of, path, name, value })))
     .filter((flag) => isGuarded(config, flag) && !wanted.some((one) => keeps(one, flag)))
     .filter((flag) => !omitted.some(({ name }) => name === flag.name));
-  // A new value in cluster.yaml names the flag, too.
+  // A flag also counts as keelson's own if cluster.yaml now gives it a new value.
   const isOwn = (flag: NameValue): boolean =>
     isFirstApply(view) || known.has(key(flag)) || wanted.some((one) => one.name === flag.name && !known.has(key(one)));
   const added = new Set([...wanted, ...common].filter((flag) => isGuarded(config, flag)).map(key));
@@ -131,7 +147,7 @@ function furtherModes(value: string): readonly string[] {
   return value.split(',').filter((mode) => !['Node', 'RBAC', 'AlwaysAllow'].includes(mode));
 }
 
-/** Returns the flags that a configuration gives a component on one machine, or the common ones. */
+/** Returns the flags that `config` sets for a component on `host`. Without `host`, returns the flags that all machines share. */
 function flagsOf({ desired }: View, config: ClusterConfig, of: ArgumentOwner, host?: HostId): readonly NameValue[] {
   if (of === 'etcd') return flagsSetBy(entriesOf(config, of, host));
   return kubeadmClusterOf(config, { files: desired.files }, host)[of].extraArgs;
@@ -145,8 +161,8 @@ function flagsInPatch(text: string): readonly NameValue[] {
 const digestOfConfig = rememberedByIdentity((config: ClusterConfig) => configDigest(config));
 
 /**
- * Returns the flags of the last finished apply. Earlier versions of keelson did not store its configuration. If cluster.yaml has changed since then, kubeadm's
- * ConfigMap stands in for it.
+ * Returns the flags that the last finished apply has set. They come from the configuration of that apply, which earlier versions of keelson did not store. If
+ * it is not stored and cluster.yaml has changed since, the flags come from the kubeadm-config ConfigMap.
  */
 function lastFlags(view: View, of: ArgumentOwner, host: HostId): readonly NameValue[] {
   const { desired, facts } = view;

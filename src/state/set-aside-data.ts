@@ -6,14 +6,14 @@ import { holdsData, presentMembers } from './new-member.ts';
 import { restoredOn } from './restored-on.ts';
 
 /**
- * Returns the names of the data directories that restores have moved aside on the machine. Each name begins with the id of the etcd cluster that wrote the
- * data.
+ * A restore keeps a member's old data in a separate directory. Returns the names of these directories on the machine. Each name begins with the id of the etcd
+ * cluster that wrote the data.
  */
 export function keptOn(view: View, host: HostId): readonly string[] {
   return dataOn(view, host)?.kept ?? [];
 }
 
-/** Returns the ids of the clusters whose data restores have moved aside on the machine. */
+/** A restore moves the old etcd data aside. Returns the etcd cluster id of each such data directory on the machine. */
 export function clustersAside(view: View, host: HostId): readonly string[] {
   return keptOn(view, host).map((name) => name.replace(/-\d+$/, ''));
 }
@@ -27,9 +27,10 @@ export function isBetween(view: View, host: HostId): boolean {
 }
 
 /**
- * Returns the machines on which an interrupted restore can be undone by putting the old data back. The list is empty when too few members for a quorum have
- * their old data. It is also empty when a member may have served the restored data. In that case controllers and kubelets have seen the restored revisions, and
- * would miss changes with lower revisions.
+ * Returns the machines on which an interrupted restore can be undone by putting the old etcd data back. The list is empty in two cases:
+ * - The members that still have their old data are too few to form a quorum.
+ * - A member may already have served the restored data. Controllers and kubelets have then seen its higher revisions. After an undo they would miss changes,
+ *   because these would have lower revisions.
  */
 export function canPutBack(view: View): readonly HostId[] {
   const members = membersBefore(view);
@@ -37,7 +38,10 @@ export function canPutBack(view: View): readonly HostId[] {
   return ableWithout(view, members, unlisted(view, between)) ? between : [];
 }
 
-/** Returns the machines that cluster.yaml no longer lists, but whose old etcd data is needed for a quorum when an interrupted restore is undone. */
+/**
+ * Returns the machines that are missing from cluster.yaml but are needed to undo an interrupted restore. Without their old etcd data, too few members would
+ * have data for a quorum.
+ */
 export function missedBack(view: View): readonly HostId[] {
   const members = membersBefore(view);
   const former = unlisted(
@@ -66,12 +70,12 @@ function ableWithout(view: View, members: readonly HostId[], stopped: readonly H
   return able.length >= quorumOf(members.length);
 }
 
-/** Whether the member may have begun to serve restored data before the vault knew the new cluster's id. */
+/** Whether this member may already have served clients from a restored backup, although the vault has not yet recorded the id of the restored etcd cluster. */
 function mayServeRestored(view: View, host: HostId): boolean {
   const on = restoredOn(view);
   const data = dataOn(view, host);
-  // An unreachable machine cannot be inspected, so the vault decides: it names the only machine on which the restored data was started. If the vault names no
-  // machine, an unused copy of the restored data on any machine proves that the data was never started.
+  // An unreachable machine cannot be inspected. Instead, the vault names the only machine on which etcd was started with the restored data (`on`). If the vault
+  // names no machine, the other machines are checked: if one has restored data that etcd has never used, the restore has not started any member yet.
   if (data === undefined) return on === undefined ? !isUnused(view) : on === host;
   return isHalfRestored(view, host);
 }
@@ -93,8 +97,8 @@ export function hasUnused(view: View, host: HostId): boolean {
 }
 
 /**
- * Returns the id of the etcd cluster before the restore, if the machine's data belongs to that cluster; null when the data belongs to the present cluster, or
- * when its cluster is unknown.
+ * Returns the etcd cluster id of the machine's data if it differs from the present id. Such data is from before a restore. Returns null if the ids are equal,
+ * or if the data's id is unknown.
  */
 export function formerCluster({ facts, desired }: View, host: HostId): string | null {
   const { etcdClusterId } = desired.cluster;

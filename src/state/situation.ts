@@ -20,17 +20,23 @@ type Goal =
   /** The control planes, the cluster's settings or the machines of etcd still have to change to another version. */
   | { goal: 'upgrade'; change: VersionChange };
 
-/** The state of a cluster that decides which steps `apply` lists, and whether another plan follows. */
+/** A summary of the cluster's state. From it, `apply` decides which steps to plan, and whether another plan must follow. */
 export type Situation = Goal & {
   /**
    * - `needs-certificates`: the plan only replaces etcd's damaged or expired certificates.
-   * - `stopped`: no member answers, and machines are to leave. The plan starts etcd, and no machine leaves.
+   * - `stopped`: no member answers, and some members were removed from cluster.yaml. The plan starts etcd, and removes no machine yet.
    * - `usable`: the ordinary steps deal with whatever state etcd is in.
    */
   etcd: 'usable' | 'needs-certificates' | 'stopped';
-  /** `silent` means that the cluster has had API servers, and none answers. `absent` means that it has had none. */
+  /**
+   * `installer` means that a machine still has the layout of Kubespray or KubeKey: etcd as a systemd service, or the installer's directories. The plan then
+   * only converts the machines to kubeadm's layout.
+   */
   api: 'answers' | 'silent' | 'absent';
-  /** `installer` means that etcd's services or the directories of Kubespray or KubeKey are left. The plan only converts them. */
+  /**
+   * `installer` means that a machine is still set up as Kubespray or KubeKey left it: etcd runs as a systemd service, or kubeadm's directories differ. The plan
+   * then only converts the machines to kubeadm's layout.
+   */
   layout: 'kubeadm' | 'installer';
 };
 
@@ -63,9 +69,10 @@ function etcdOf(view: View): Situation['etcd'] {
 }
 
 /**
- * Whether all other work waits until etcd has new certificates. An upgrade always waits, because its checks need members that answer. Other work waits only if
- * a stacked etcd has a lost or leaving member. In that case API servers still work over their open connections, but keelson cannot connect to etcd to remove
- * that member. No other member may restart before the removal.
+ * Whether the plan only replaces etcd's damaged or expired certificates, and postpones all other work.
+ * An upgrade is always postponed, because its checks need members that answer.
+ * Other work is postponed only if a member of a stacked etcd is lost or leaving. No other member may restart until that member is removed. But keelson cannot
+ * connect to etcd to remove it, although the API servers still work over connections that are already open.
  */
 function needsCertificates(view: View): boolean {
   const { config, members, leaving, rotation } = view.desired;
@@ -77,16 +84,17 @@ function needsCertificates(view: View): boolean {
 }
 
 /**
- * Whether etcd's members must run before any machine leaves, because only etcd knows the present members. This applies
- * when no member answers, and the plan can repair that. One such case is expired certificates. The other is an external
- * etcd whose members are stopped, as after an interrupted restore, and whose staying members would have a quorum.
+ * Whether the plan must get etcd running again before it removes any machine, because only a running etcd can list its members. This is true when a member is
+ * to be removed, no member answers, and the plan can repair etcd. It can in two cases:
+ * - The members' certificates have expired.
+ * - The members of an external etcd are stopped, as after an interrupted restore, and enough of them stay for a quorum.
  */
 function isStopped(view: View): boolean {
   const { config, leaving } = view.desired;
   const former = leaving.filter(({ member }) => member !== null);
   if (former.length === 0 || memberLists(view).length > 0) return false;
   const present = presentMembers(view);
-  // Once their certificates are replaced, the members can report their member list, even without a quorum.
+  // Replacing damaged or expired certificates is enough to learn etcd's member list, because a member reports that list even without a quorum.
   if (present.some(({ host }) => hasRepairableCertificates(view, host))) return true;
   if (config.spec.etcd.topology !== 'external') return false;
   const able = present.filter(({ host }) => holdsData(view, host));

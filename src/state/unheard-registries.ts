@@ -24,16 +24,16 @@ function readsFolder(view: View, on: HostId): boolean {
   if (runtime?.is !== 'known' || tools?.is !== 'known' || runtime.value.is === 'absent') return true;
   const { registryFolders: folders, namesMirrors, pullsByTransfer } = runtime.value;
   if (folders === undefined) return true;
-  // containerd's transfer service cannot read a list of registry directories. That does not matter on a dedicated etcd machine, where keelson pulls the images
-  // itself and names the directory.
+  // containerd's transfer service can read one registry directory, but not a list of them. That does not matter on a dedicated etcd machine: keelson pulls the
+  // images there itself, and passes the directory to `ctr` with `--hosts-dir`.
   const readsLists = pullsByTransfer !== true || !isListedNode(view, on);
   if (folders.length > 0) return folders.includes(paths.registryFolder) && (folders.length === 1 || readsLists);
   const version = tools.value.get('containerd')?.version;
-  // By default containerd has a list of two registry directories, so it must be able to read such a list.
+  // No registry directory is configured, so containerd uses its default. The default is a list of two directories, which works only if `readsLists` is true.
   return version !== undefined && compareVersions(version, READS_BY_ITSELF) >= 0 && namesMirrors !== true && readsLists;
 }
 
-/** Whether keelson has yet to write a configuration for containerd that names the directory of the registry files. */
+/** Whether keelson is still going to point containerd's configuration at `paths.registryFolder`, the directory with the settings of each registry. */
 function getsFolder(view: View, on: HostId): boolean {
   const files = view.facts.hosts.get(on)?.files;
   if (files?.is !== 'known') return true;

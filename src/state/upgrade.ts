@@ -31,8 +31,9 @@ export function versionChangeOf(view: View): VersionChange | null {
 }
 
 /**
- * Returns the version of kube-proxy, if an upgrade has set it. During the rollback of an unfinished upgrade, the vault still has the old version. Only
- * kube-proxy's version then shows that the cluster's settings still have to be rolled back. An image that somebody else has chosen does not count.
+ * Returns the version of kube-proxy's image, if keelson's upgrade has set that image. An image that somebody else has chosen is ignored.
+ * This matters when an unfinished upgrade is rolled back. The vault still records the old version, and the API servers may already be back at it. kube-proxy's
+ * newer version is then the only sign that the cluster's settings still need the rollback.
  */
 function versionsOfSettings(view: View): readonly string[] {
   const image = clusterOf(view)?.kubeProxy?.image;
@@ -44,8 +45,8 @@ function versionsOfSettings(view: View): readonly string[] {
 }
 
 /**
- * Returns the control planes' versions. For a control plane without manifests, the kubelet's version is used, but only if it is a later minor version than the
- * vault records.
+ * Returns the Kubernetes versions of the control planes, as their static pod manifests name them. If a control plane has no manifests, its kubelet's version is
+ * used instead. That version counts only if it is of a later minor version than the one recorded in the vault.
  */
 export function versionsOfServers(view: View): readonly string[] {
   const recorded = inventoryIn(view)?.kubernetesVersion;
@@ -69,7 +70,10 @@ export function intermediateMinors(view: View, { to }: Pick<VersionChange, 'to'>
   return Array.from({ length: Math.max(0, minorOf(to) - oldest - 1) }, (_, n) => oldest + 1 + n);
 }
 
-/** Returns the change from these versions to `to`; null when all are the same as `to`. */
+/**
+ * Returns the upgrade or downgrade that brings all `versions` to `to`; null if all equal `to`. `from` is the oldest version for an upgrade, and the newest for
+ * a downgrade.
+ */
 export function changeFrom(versions: readonly string[], to: string): VersionChange | null {
   const others = versions.filter((version) => compareVersions(version, to) !== 0).toSorted(compareVersions);
   const [oldest] = others;
@@ -152,7 +156,7 @@ export function isWayBack({ from, to }: VersionChange): boolean {
 /** Whether all components and the kubelet of a control plane have the wanted version, or one beyond it. */
 export function isControlPlaneAt(view: View, on: HostId, change: VersionChange): boolean {
   const versions = versionsOfManifests(view, on);
-  // A preinstalled kubelet that the user has yet to upgrade is ignored, because the old kubelet keeps running until then.
+  // With preinstalled software, the user installs the new kubelet. Until the user has done so, the old kubelet keeps running, so its version is ignored here.
   const kubelet = isAwaited(view, on, 'kubelet') ? change.to : kubeletVersion(view, on);
   return (
     versions.length === components.length &&

@@ -19,9 +19,8 @@ import {
 } from './upgrade.ts';
 
 /**
- * Returns the workers whose kubelet or packages have another version than cluster.yaml names, with these versions, and
- * the workers whose upgrade has not finished. Only a worker's own upgrade may change its programs and the
- * configuration of its kubelet.
+ * Returns the workers that still need an upgrade: their kubelet or packages differ from the version in cluster.yaml, or their upgrade has not finished. The map
+ * gives the differing versions of each worker. The programs and the kubelet configuration of such a worker may be changed only by its upgrade.
  */
 export const workersBehind = rememberedByIdentity(
   (view: View): ReadonlyMap<HostId, readonly string[]> =>
@@ -32,12 +31,16 @@ export const workersBehind = rememberedByIdentity(
     ),
 );
 
-/** Returns the version change that the workers with an outdated version still need. Workers in `except` are ignored. */
+/**
+ * Returns the upgrade or downgrade that the workers still need to reach the version in cluster.yaml; null if no worker needs one. Workers in `except` are
+ * ignored.
+ */
 export function workersChangeOf(view: View, except: ReadonlySet<HostId> = new Set()): VersionChange | null {
   const left = [...workersBehind(view)].filter(([on]) => !except.has(on));
   const to = view.desired.config.spec.kubernetesVersion;
   const versions = left.flatMap(([, own]) => own);
-  // If a worker already has the new version, its old version is unknown. Its step only needs to know whether this is an upgrade or a downgrade.
+  // The remaining workers may all have the new version already, and only wait to become Ready or for their pods. Their old version is then unknown. `v0.0.0`
+  // stands in for it, because their steps only need to tell an upgrade from a downgrade.
   return left.length === 0 ? null : (changeFrom(versions, to) ?? { from: 'v0.0.0', to });
 }
 
@@ -60,7 +63,7 @@ export function isNotBack(view: View, on: HostId): boolean {
   return isClosed(view, on) || nodeFactOf(view, nodeOf(view, on).name)?.ready === false;
 }
 
-/** Whether a worker that is not upgraded yet would start a kubelet of another minor version than cluster.yaml's, which may reject new settings. */
+/** Whether a worker still awaits its upgrade, and its installed kubelet differs in minor version from cluster.yaml. Such a kubelet may reject new settings. */
 export function hasOldKubelet(view: View, on: HostId): boolean {
   const tools = view.facts.hosts.get(on)?.tools;
   const installed = tools?.is === 'known' ? tools.value.get('kubelet')?.version : undefined;
@@ -68,14 +71,20 @@ export function hasOldKubelet(view: View, on: HostId): boolean {
   return !isSameMinor(`v${installed}`, view.desired.config.spec.kubernetesVersion);
 }
 
-/** Whether an `apply` has begun to prepare the machine for an upgrade. The lines of `keelson prepare` do not count. */
+/**
+ * Whether an `apply` has begun to prepare the machine for an upgrade, according to the machine's marker file. Lines that begin with `staged` do not count,
+ * because `keelson prepare` writes them.
+ */
 function isPreparedByApply({ facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;
   if (files?.is !== 'known' || !isThere(files.value, paths.upgradePrepared)) return false;
   return !/^(?:staged .*\n)+$/.test(files.value.text.get(paths.upgradePrepared) ?? '');
 }
 
-/** Returns the workers that have joined the cluster. A worker whose Node was deleted joins again, with the new version. */
+/**
+ * Returns the workers that have joined the cluster. A worker whose Node was deleted is left out, because it gets the new Kubernetes version when it joins
+ * again.
+ */
 function joinedWorkers(view: View): readonly HostId[] {
   if (inventoryIn(view) === undefined || !isMade(view)) return [];
   return view.desired.nodes

@@ -23,7 +23,7 @@ export const RESTORE = 'RESTORE.txt';
 export const CONFIG_MAPS = 'configmaps';
 export const MACHINES = 'machines';
 
-/** A file of a machine, as it was there. In the backup it is a regular file that only its owner can read. */
+/** The path, mode and owner that a saved file had on its machine. The copy in the backup is always a regular file that only its owner can read. */
 export interface SavedFile {
   path: string;
   mode: string;
@@ -54,11 +54,11 @@ export interface BackupNote {
   kubernetesVersion: string;
   /** The revision of etcd's data just before the copy began. The copy may also contain later revisions. */
   revision: string;
-  /** Which keys the backup belongs to. Absent in older backups, and in those of an etcd on Kubernetes. */
+  /** Identifies the keys that the cluster used when the backup was made. Absent in older backups, and in backups of an etcd on Kubernetes. */
   keys?: BackupKeys;
   /** Set when the backup was made without a quorum: the last writes may be missing. Only format 2 stores this. */
   partial?: true;
-  /** Set in format 2, which has the machines' private keys as plain files. */
+  /** Set if the backup contains the machines' private keys as plain files. Such a backup has `version` 2. */
   holdsKeys?: true;
   gaps?: readonly BackupGap[];
   machines?: readonly { name: string; folder: string; files: readonly SavedFile[] }[];
@@ -142,12 +142,12 @@ export function damaged(file: string, why: string): KeelsonError {
   return new KeelsonError('backup.damaged', `${file} cannot be used: ${why}`, { where: file });
 }
 
-/** Whether a backup has a later format than the first, which has a cluster.yaml. `texts` are those of {@link backupTexts}. */
+/** Whether a backup has format 2 or later. Such a backup, unlike one of format 1, contains no cluster.yaml. `texts` is the result of {@link backupTexts}. */
 export function isLaterFormat(texts: ReadonlyMap<string, string>): boolean {
   return Number(/"version":\s*(\d+)/.exec(texts.get(NOTE) ?? '')?.[1]) > 1;
 }
 
-/** Returns the texts in a backup, by their names. They come before etcd's data, which is not read. */
+/** Returns the content of a backup's text files, by path. These files come before etcd's database in the archive, so the database is not read. */
 export async function backupTexts(file: string, identityFile: string): Promise<ReadonlyMap<string, string>> {
   const texts = new Map<string, string>();
   for await (const { path, pieces } of backupFiles(file, identityFile)) {

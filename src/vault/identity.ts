@@ -40,7 +40,7 @@ export async function makeIdentity(
   path: string,
   clock: Clock,
 ): Promise<{ identity: AgeIdentity; made: boolean }> {
-  // Every version of age since 1.0 supports X25519.
+  // The key is of type X25519, because every version of age since 1.0 can use that type.
   const key = new Secret(await generateX25519Identity());
   const recipient = await identityToRecipient(reveal(key));
   const created = `${clock.now().toISOString().slice(0, 19)}Z`;

@@ -91,7 +91,10 @@ export interface OpenVault extends InClear {
   told: AppliedSettings | null;
   /** The record of a rotation of etcd's CA; null when none is in progress. During a rotation, `caCertificate` and `caKey` come from this record. */
   rotation: RotationRecord | null;
-  /** The record of a rotation of Kubernetes' keys; null when none is in progress. The pairs in `clusterKeys` that are being replaced come from it. */
+  /**
+   * The record of a rotation of Kubernetes' keys; null when none is in progress. During a rotation, `clusterKeys` takes the affected key pairs from this
+   * record.
+   */
   keyRotation: KeyRotationRecord | null;
   encryption: EncryptionRecord | null;
 }
@@ -119,8 +122,9 @@ export async function openVault(fs: FileSystem, folder: string, identityFile: st
 
 async function readFiles(fs: FileSystem, folder: string, identityFile: string): Promise<VaultContent> {
   const paths = vaultPaths(folder);
-  // The files are read in the reverse order of writing. So if a file exists, the files that it depends on also exist when they are read. The rotation record is
-  // read first, because the end of a rotation removes it only after writing etcd-ca.crt and etcd-ca.key.age.
+  // Another process may be writing the vault, so the files are read in the reverse order of writing. If this function finds one file, it therefore also finds
+  // the files that were written earlier. The record of a CA rotation is read first, because a finishing rotation writes etcd-ca.crt and etcd-ca.key.age before
+  // it removes that record.
   const rotationText = await readOptional(fs, paths.rotation);
   const keyRotationText = await readOptional(fs, paths.keyRotation);
   const appliedSettingsText = await readOptional(fs, paths.told);
@@ -190,7 +194,7 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
     ),
   };
   const { rotation, keyRotation, history } = reconcile(identity.history, rotated, folder);
-  // A crash while the CA was being stored leaves a key without its certificate. Such a key has not signed anything.
+  // A CA key without a certificate is ignored. It is left over from a crash while the CA was being stored, so it has not signed anything.
   const caKey =
     caKeyText === null || caCertificate === null || rotation !== null
       ? null
@@ -226,7 +230,8 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
 }
 
 /**
- * Returns the vault's CA fields for the CA that currently signs in a rotation. Also corrects the inventory's CA fingerprint, which may be stale after a crash.
+ * Returns the vault's `caKey` and `caCertificate` during a rotation, taken from the CA that currently signs. Also returns the inventory with that CA's
+ * fingerprint, because the stored fingerprint may be stale after a crash.
  */
 function signedBy({ certificate, key }: CertificatePair, inventory: Inventory | null) {
   const { fingerprint256: caFingerprint256 } = parseCertificate(certificate);

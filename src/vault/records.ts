@@ -25,7 +25,10 @@ const VERSION = 1;
 
 /** The format version of a cluster.age that has a key history. Without a history the file keeps version 1, so that an older keelson can open it. */
 const WITH_HISTORY = 2;
-/** The format version of the cluster.age of an adopted or released cluster. An older keelson must refuse it, because it would overwrite what is not its own. */
+/**
+ * The format version of cluster.age for an adopted or released cluster. The higher number makes an older keelson refuse the file. That keelson would otherwise
+ * overwrite parts of the cluster that keelson does not own.
+ */
 const ADOPTED = 3;
 
 const time = z.iso.datetime();

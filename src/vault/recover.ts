@@ -77,7 +77,7 @@ export interface RecoveredVault extends Records {
   /** etcd's CA. `key` is null when no machine has the private key. */
   etcdCa: { certificate: string; key: Secret | null };
   clusterKeys: ReadonlyMap<ClusterKeyName, ClusterKey>;
-  /** A CA rotation to start with, which replaces etcd's CA when its key is lost. */
+  /** Set when the private key of etcd's CA is lost. The new vault then begins with this rotation, which replaces that CA. */
   rotation?: RotationRecord;
   /** The rotation of Kubernetes' keys that was in progress when the vault was lost. */
   keyRotation?: KeyRotationRecord;
@@ -108,7 +108,8 @@ export async function readRemains({
   const key = (await sealed(paths.caKey, decodeCaKey))?.key;
   const rotation = (await sealed(paths.rotation, decodeRotation))?.record;
   const encryption = (await sealed(paths.encryption, decodeEncryption))?.record;
-  // Members may trust a cross-signed CA only through its chain, which a new vault does not keep. So that CA counts as lost, and is replaced.
+  // The new CA of a rotation is not recovered if the old CA has cross-signed it. Members may trust the new CA only through the cross-signed certificate, and a
+  // new vault does not keep that certificate. So the new CA counts as lost, and is replaced.
   const pairs =
     rotation === undefined ? [] : [rotation.former, ...(rotation.cross === undefined ? [rotation.next] : [])];
   const rotated = pairs.filter((pair) => isPair(pair.certificate, pair.key));
@@ -232,7 +233,7 @@ export function recordPaths({
   ];
 }
 
-/** Copies the old files to a directory of their own. Returns its path; null when there are no files. */
+/** Copies the vault's files to a new subdirectory, before the recovery replaces them. Returns the subdirectory's path; null when there are no files. */
 async function copyAside({ folder, clock, fs = realFileSystem }: VaultOptions): Promise<string | null> {
   const stamp = clock.now().toISOString().slice(0, 19).replaceAll(/[-:]/g, '').toLowerCase();
   const target = join(folder, `before-recovery-${stamp}z`);

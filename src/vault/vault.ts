@@ -121,8 +121,8 @@ export function createVault(options: VaultOptions): Vault {
           await endKeyRotation(context, await read(), cutShort(vault.keyRotation));
         }
         const { age, identity } = await read();
-        // The next apply bootstraps the cluster if there is no inventory and the phase is `new`. The phase is written last, so that a crash in between does not
-        // lead to a bootstrap.
+        // The next apply bootstraps the cluster if there is no inventory and the phase is `new`. So the files are removed first, and the phase is written last.
+        // A crash between these two operations leaves the old phase, and does not lead to a bootstrap.
         for (const path of [paths.told, paths.joining, paths.inventory]) await removeFile(context, path);
         await writeIdentity(context, age, { ...identity, clusterToken, etcd: { phase: 'new' }, seed });
       }),
@@ -226,8 +226,8 @@ export function createVault(options: VaultOptions): Vault {
           await writeAtomic(fs, paths.applied, await seal(new Secret(JSON.stringify(config)), recipients));
         }
         await writeAtomic(fs, paths.inventory, encodeInventory(inventory));
-        // An unchanged `appliedAt` means that this call only marks machines in the existing inventory. The restore state below is cleared only by a finished
-        // apply.
+        // Only a finished apply may clear the record of a restore (`seed` and `restoredOn`). Other callers, for example one that marks a machine as replaced,
+        // edit the existing inventory and leave `appliedAt` unchanged.
         if (vault.inventory?.appliedAt === inventory.appliedAt) return;
         const { seed, etcd, ...identity } = vault.identity;
         const { restoredOn, ...rest } = etcd;
@@ -373,7 +373,8 @@ async function storePair(
   if (held) return;
   const recipients = wantedRecipients(vault.age, options.recipients);
   await writeAtomic(fs, files.key, await seal(encodeCaKey(pair.key, vault.identity.clusterUid), recipients));
-  // The public half is written second, because the pair counts as stored when this half exists. Before that, the key may still be replaced.
+  // The pair counts as stored once its public file exists, so that file is written last. After a crash between the two writes, the next run may overwrite the
+  // private key.
   await writeAtomic(fs, files.public, pair.public);
 }
 
@@ -404,7 +405,8 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
     });
   if (vault.caKey !== null && chainIn(vault.rotation) === '')
     await replace(paths.caKey, encodeCaKey(vault.caKey, vault.identity.clusterUid));
-  // Copying a vault may leave the record of a finished rotation behind. It is removed, because new recipients could not decrypt it.
+  // If the vault was copied over an older copy, the file of a finished rotation may still exist. That file is removed, because the new recipients could not
+  // decrypt it.
   if (vault.rotation === null) await removeFile(context, paths.rotation);
   if (vault.keyRotation === null) await removeFile(context, paths.keyRotation);
   if (vault.rotation !== null) await replace(paths.rotation, encodeRotation(vault.rotation, vault.identity.clusterUid));
@@ -436,8 +438,8 @@ async function retire(context: Context): Promise<string> {
   const { fs, paths, options } = context;
   const vault = await context.open();
   if (vault.is === 'absent') return options.folder;
-  // The vault is retired even if it cannot be decrypted: machines can be reset without the identity, and the old vault must not block the creation of a new
-  // one.
+  // The files are moved even if the vault cannot be decrypted. A user can reset machines without the vault's decryption key (the age identity), and the old
+  // vault must not block the creation of a new one.
   const uid = vault.is === 'open' ? vault.identity.clusterUid : vault.inventory?.clusterUid;
   const stamp = options.clock.now().toISOString().slice(0, 19).replaceAll(/[-:]/g, '').toLowerCase();
   const isReleased = vault.is === 'open' && vault.identity.releasedAt !== undefined;

@@ -51,7 +51,7 @@ function apiServers({ survey: { api }, servers }: InspectInput): readonly Findin
   });
 }
 
-/** Reports control planes and etcd machines that were not seen as errors, because the cluster's health is unknown without them. */
+/** Reports an error for each control plane or etcd machine that could not be read. Without these machines, the cluster's health is unknown. */
 function unseen({ machines }: Survey): readonly Finding[] {
   return machines.flatMap(({ id: host, role, seen }) => {
     if (role === 'worker' || seen.is === 'known') return [];
@@ -60,7 +60,10 @@ function unseen({ machines }: Survey): readonly Finding[] {
   });
 }
 
-/** Finds a single control plane with an external etcd. With a stacked etcd, the finding about the quorum names that machine. */
+/**
+ * Warns if a cluster with an external etcd has only one control plane. With a stacked etcd this warning is not needed, because the check of etcd's quorum
+ * already reports the machine.
+ */
 function onlyServer(survey: Survey): readonly Finding[] {
   const [only, ...others] = survey.machines.filter(({ role }) => role === 'control-plane');
   const isExternal = survey.machines.some(({ role }) => role === 'etcd');

@@ -6,7 +6,10 @@ import type { Answer, InspectInput } from './types.ts';
 
 const TRY = 'Find its newest file, check that a copy is on another machine, and try a restore.';
 
-/** Lists the jobs that seem to save etcd's data. A job does not prove a backup, and keelson cannot see those that run elsewhere. */
+/**
+ * Lists the cron jobs, timers and CronJobs that seem to save etcd's data. Such a job does not prove that a backup exists. keelson cannot see jobs that run
+ * outside the cluster and its machines.
+ */
 export function backups({ survey, cronJobs, login }: InspectInput): Answer {
   const onMachines = Map.groupBy(
     seenIn(survey).flatMap(({ id, seen }) => seen.jobs.flatMap((job) => (job.does === 'backup' ? { id, ...job } : []))),

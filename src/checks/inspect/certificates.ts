@@ -12,7 +12,7 @@ import { list, plural, span } from '../text.ts';
 import { DAY_MS, fileName, hostsOf, serverVersions, unseenIn } from './common.ts';
 import type { Answer, InspectInput } from './types.ts';
 
-/** A certificate in a file. For one that a server presents and no file has, `path` is the server's name. */
+/** A certificate found on a machine. `path` is normally its file. If a server presents a certificate that is in no file, `path` is the server's name. */
 export interface InspectedCertificate extends CertificateReport {
   /**
    * Says who renews it.
@@ -53,7 +53,7 @@ export function certificatesIn({ survey, served }: InspectInput): readonly Inspe
       const parsed = host === machine.id ? tryParseCertificate(pem ?? '') : null;
       return parsed === null ? [] : [{ path: server, parsed }];
     });
-    // Kubespray's pki is a link, so one file has two paths. The first path of a certificate counts.
+    // Lists each certificate once, under its first path. With Kubespray, /etc/kubernetes/pki is a symbolic link, so the same file is found under two paths.
     const same = Map.groupBy([...filesOn(machine), ...shown], ({ parsed }) => parsed.fingerprint256);
     return [...same.values()].flatMap((places) =>
       places.slice(0, 1).map(({ path, parsed }): InspectedCertificate => {
@@ -100,7 +100,10 @@ function kindOf(path: string, { isCa }: ParsedCertificate, survey: Survey): Kind
   return OF_KUBEADM.test(name) && hasKey ? 'kubeadm' : 'other';
 }
 
-/** Returns how urgent a certificate is. A limit also is a share of its whole validity, so that a short-lived certificate is not urgent from its first day on. */
+/**
+ * Returns how urgent a certificate's expiry is. Each threshold is a number of days, capped at a fraction of the certificate's lifetime. Without the cap, a
+ * short-lived certificate would be urgent from its first day.
+ */
 function urgencyOf({ kind, notBefore, notAfter }: InspectedCertificate, now: number): Finding['severity'] | null {
   const [left, whole] = [Date.parse(notAfter) - now, Date.parse(notAfter) - Date.parse(notBefore)];
   const within = (days: number, share: number): boolean => left <= Math.min(days * DAY_MS, share * whole);
@@ -140,7 +143,10 @@ function ages(all: readonly InspectedCertificate[], now: number): readonly Findi
   });
 }
 
-/** Finds renewals without a restart. The controller manager and the scheduler read their certificates only when they start, and show them to nobody. */
+/**
+ * Finds control planes whose certificates were renewed without a restart. The controller manager and the scheduler read their certificates only at start-up,
+ * and keelson cannot ask them which ones they use. So the API server's start time is compared instead.
+ */
 function renewedSinceStart(survey: Survey): readonly Finding[] {
   const stale = seenIn(survey, 'control-plane').filter(({ seen }) => {
     const issued = tryParseCertificate(seen.certificates.get('/etc/kubernetes/controller-manager.conf') ?? '');
@@ -155,7 +161,7 @@ function renewedSinceStart(survey: Survey): readonly Finding[] {
 export function certificates(input: InspectInput): Answer {
   const { survey, served } = input;
   const [all, now] = [certificatesIn(input), Date.parse(survey.at)];
-  // A certificate that the kubelet renews in time sets no date for the cluster.
+  // The summary names the first certificate to expire. Certificates that a kubelet renews itself are skipped, unless they are close to expiry.
   const first = all.find((one) => one.kind !== 'unverified' && (one.kind !== 'kubelet' || urgencyOf(one, now)));
   const jobs = Map.groupBy(
     seenIn(survey).flatMap(({ id, seen }) =>

@@ -20,7 +20,7 @@ import {
   sectionOf,
 } from './kubeadm-gives.ts';
 
-/** A setting of a machine that kubeadm's ConfigMaps do not give. Values that may be secrets are `(hidden)`. */
+/** A setting on a machine that differs from what kubeadm would generate from its ConfigMaps. Values that may be secrets are replaced by `(hidden)`. */
 export interface Difference {
   kind: 'flag' | 'volume' | 'env' | 'resources' | 'probe' | 'container' | 'image' | 'field';
   name: string;
@@ -32,7 +32,7 @@ export interface Difference {
 
 const HIDDEN = '(hidden)';
 const SECRET = /password|secret|token|credential|key$|header$/i;
-/** The flags of etcd whose values are shown. keelson has no list of all its flags. */
+/** Matches the etcd flags whose values may be shown. It is a pattern because keelson has no list of all etcd flags. */
 const OF_ETCD = /-(?:urls|file|dir|bytes|interval|timeout|count|retention|mode|auth|suites|gates|level)$|^metrics$/;
 
 function isRecorded(names: (record: MinorRecord) => string, name: string): boolean {
@@ -152,7 +152,10 @@ function imageDifferences(config: Fields, machine: Seen, pod: StaticPod): readon
 /** The kubelet's settings that kubeadm writes for each node by itself. */
 const OF_THE_NODE: Fields = { resolvConf: '/run/systemd/resolve/resolv.conf', cgroupDriver: 'systemd' };
 
-/** Returns the differences between a kubelet's file and the ConfigMap that replaces it. kubeadm does not replace a file at another path, such as Kubespray's. */
+/**
+ * Compares a node's /var/lib/kubelet/config.yaml with `shared`, the kubelet's ConfigMap. `kubeadm upgrade` overwrites that file with the ConfigMap's content.
+ * Returns no differences if the kubelet uses another path, as with Kubespray, because kubeadm leaves such a file alone.
+ */
 export function kubeletDifferences(shared: Fields, { seen: { kubeletConfig } }: Seen): readonly Difference[] {
   const own = kubeletConfig?.path === paths.nodeKubeletConfig ? parsedFields(kubeletConfig.text) : null;
   if (own === null) return [];
@@ -160,7 +163,7 @@ export function kubeletDifferences(shared: Fields, { seen: { kubeletConfig } }: 
   return [...leaves].flatMap(([name, path]): Difference[] => {
     const [value, gets] = [own, shared].map((fields) => {
       const found = at(fields, path);
-      // kubeadm's versions differ in which zero values they write.
+      // A zero value such as `0s` counts as a missing field, because some kubeadm versions write it and others omit it.
       const isZero = [null, '', '0s', ...(path[0] === 'logging' ? [0, '0'] : [])].includes(found as string);
       return isZero || isMap(found) ? undefined : found;
     });

@@ -29,7 +29,8 @@ function votersOf(survey: Survey): readonly Voter[] {
     const { host, status } = asked;
     if (status.is === 'ok')
       return { id: host, is: status.value.leaderId === null ? 'down' : 'up', why: 'it sees no leader' };
-    // A member may work for its peers while it refuses the borrowed certificate, or while SSH does not forward the connection.
+    // keelson asks with a client certificate that it has read from a machine. A member may be healthy although it refuses that certificate, or although SSH
+    // does not forward the connection. Its state is then unknown.
     const runs = seenIn(survey).some((one) => one.id === host && one.seen.etcd !== null);
     const isUnsure = ['tls', 'permission'].includes(status.reason) || (runs && status.reason === 'unreachable');
     return { id: host, is: isUnsure ? 'unknown' : 'down', why: said(status.message) };
@@ -49,7 +50,7 @@ function votersOf(survey: Survey): readonly Voter[] {
   return [...running, ...unseen].map(({ id }) => stateOf(id, asked.get(id)));
 }
 
-/** Checks etcd's quorum, alarms and quota, and how its members would start without their data. */
+/** Checks etcd's quorum, alarms and quota. Also checks whether a member would start an empty cluster after losing its data. */
 export function etcd(survey: Survey): Answer {
   const voters = votersOf(survey);
   const of = (is: Voter['is']) => voters.filter((voter) => voter.is === is);

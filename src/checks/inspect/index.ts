@@ -48,7 +48,7 @@ export interface Inspection {
   hasAllMachines: boolean;
   certificates: readonly InspectedCertificate[];
   dropped: readonly DroppedSetting[];
-  /** The client certificates that keelson has used. Their keys were only in its memory. */
+  /** The client certificates that keelson has borrowed from the machines. keelson kept their private keys only in memory. */
   borrowed: Survey['borrowed'];
 }
 
@@ -62,7 +62,7 @@ export function inspectionOf(input: InspectInput): Inspection {
     const is = worst !== 'info' ? worst : unchecked.length > 0 ? 'unknown' : 'good';
     return { id, is, summary, findings: sorted, unchecked };
   };
-  // The other topics are about the future, and would make a cron job fail for months.
+  // Only these two topics decide `healthy`. The other topics concern future problems, and would make a cron job that runs this check fail for months.
   const urgent = [topic('certificates', certificates(input)), topic('availability', availability(input))];
   const { clusterName } = kubeadmConfigIn(survey);
   return {

@@ -5,8 +5,9 @@ import { type Fields, isMap } from '../../model/fields.ts';
 import { at } from '../../render/fields.ts';
 import type { NameValue } from '../../render/kubeadm-config.ts';
 
-// This file lists what kubeadm writes into a static pod's manifest, given its ClusterConfiguration from v1beta1 on. Source: cmd/kubeadm/app/phases/{controlplane,etcd} of
-// 1.36. Flags that only older versions wrote are listed too, because their loss is intended.
+// This file lists what kubeadm writes into a static pod's manifest for a given ClusterConfiguration (v1beta1 or later). Source:
+// cmd/kubeadm/app/phases/{controlplane,etcd} of 1.36. Flags that only older kubeadm versions wrote are listed too. An upgrade removes them on purpose, so they
+// must not be reported as settings that the user would lose.
 
 const SECTIONS = {
   'kube-apiserver': ['apiServer'],
@@ -34,7 +35,7 @@ function textAt(config: Fields, ...path: readonly string[]): string | undefined 
   return textOf(at(config, path)) || undefined;
 }
 
-/** Returns a value as a flag has it. A list is joined by commas, and a missing value is empty. */
+/** Formats a configuration value as the value of a command-line flag. A list is joined by commas, and a missing value becomes the empty string. */
 export function textOf(value: unknown): string {
   if (Array.isArray(value)) return value.map(textOf).join();
   return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean' ? String(value) : '';
@@ -52,7 +53,7 @@ export const ANY = Symbol('any value');
 
 type Flags = Readonly<Record<string, string | typeof ANY | undefined>>;
 
-/** Returns kubeadm's own flags. `address` is the machine's advertise address. */
+/** Returns the flags that kubeadm gives a static pod without any `extraArgs`. `address` is the machine's advertise address. */
 export function ownFlags(config: Fields, pod: StaticPod, address: string): Flags {
   const { pki, data } = directoriesOf(config);
   const [host, local] = address.includes(':') ? [`[${address}]`, '[::1]'] : [address, '127.0.0.1'];
@@ -168,7 +169,7 @@ export const ownRequests: Readonly<Record<StaticPod, Fields>> = {
   etcd: { cpu: '100m', memory: '100Mi', 'ephemeral-storage': '100Mi' },
 };
 
-/** The numbers that kubeadm's versions have given each probe. */
+/** The values that kubeadm sets in each probe. A field has several values if kubeadm's versions differ. */
 export const ownProbes: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>> = {
   livenessProbe: { failureThreshold: [8], initialDelaySeconds: [10, 15], periodSeconds: [10], timeoutSeconds: [15] },
   readinessProbe: { failureThreshold: [3], initialDelaySeconds: [0], periodSeconds: [1], timeoutSeconds: [15] },

@@ -29,7 +29,10 @@ const ACTIONS: Readonly<Record<string, string>> = {
   'limits.dns': 'Scale the Deployment of CoreDNS.',
 };
 
-/** The verdicts that cluster.yaml alone does not decide for such a cluster. Each returns null to leave the verdict to the usual check. */
+/**
+ * Checks that override the usual ones in `keelson inspect`, because cluster.yaml alone cannot decide these requirements for a cluster that keelson does not
+ * manage. If a function returns null, the usual check decides.
+ */
 const OWN: Readonly<Record<string, (input: ProductionInput) => Verdict | null>> = {
   'control-plane.version': ({ config: { spec } }) =>
     minorOf(spec.kubernetesVersion) < OLDEST_MINOR

@@ -9,9 +9,9 @@ import type { Finding } from '../../model/finding.ts';
 
 export interface InspectInput extends InspectionFacts {
   survey: Survey;
-  /** The arguments with which suggested commands reach the cluster, as words of a shell. */
+  /** The hosts and SSH flags to put into the commands that findings suggest. They are already quoted for a shell. */
   login: { hosts: readonly string[]; flags: readonly string[] };
-  /** The facts for the checks that managed clusters get too, or the reason why these checks cannot run. */
+  /** `keelson inspect` reuses some checks that keelson runs on the clusters it manages. This is their input, or the reason why they cannot run. */
   managed: AsManaged | Unread;
 }
 
@@ -23,9 +23,9 @@ export interface AsManaged {
   grants: readonly LiveGrant[] | null;
 }
 
-/** A finding of `keelson inspect`. One finding covers all machines that have the same problem. */
+/** Lines that are shown below the message, such as one line for each affected setting. */
 export interface InspectedFinding extends Finding {
-  /** The items that the message announces, one for each line. */
+  /** Lines to show below the message, such as each setting that would be lost. */
   details?: readonly string[];
 }
 

@@ -21,7 +21,7 @@ import { hostsOf, notChecked, serverVersions, unseenIn } from './common.ts';
 import { extraArgsIn, textOf } from './kubeadm-gives.ts';
 import type { Answer, AsManaged, InspectInput } from './types.ts';
 
-/** Replaces the advice that names cluster.yaml or keelson's commands. */
+/** Advice for a cluster that keelson does not manage. It replaces these findings' usual advice, which refers to cluster.yaml or keelson's commands. */
 const ACTIONS: Partial<Record<ErrorCode, string>> = {
   'drain.alone': 'Give these pods a controller, or save them and create them again after the drain.',
   'drain.budget': 'Add a replica, or change the budgets so that each pod has one, which allows an eviction.',
@@ -32,7 +32,7 @@ const ACTIONS: Partial<Record<ErrorCode, string>> = {
   'check.disk-space': 'Free disk space there first.',
 };
 
-/** Says what stands in the way of the next minor version, or of finishing an upgrade that has stopped halfway. */
+/** Reports what blocks an upgrade to the next minor version of Kubernetes. If an upgrade has stopped halfway, reports what blocks its completion. */
 export function upgrade({ survey, managed }: InspectInput): Answer {
   const [from] = serverVersions(survey);
   if (from === undefined || Number.isNaN(minorOf(from))) return notChecked('the API servers’ images have no version');
@@ -79,7 +79,8 @@ function ofManaged(
   isKnown: boolean,
 ): readonly Finding[] {
   const { config } = present.desired;
-  // The control plane's settings are left out, because the messages about them would name cluster.yaml.
+  // `controlPlane` is removed, because findings about its settings would refer to cluster.yaml. The caller checks these settings in kubeadm-config and the
+  // manifests instead.
   const spec = { ...config.spec, kubernetesVersion: change.to, controlPlane: undefined };
   const view = { ...present, desired: { ...present.desired, config: { ...config, spec } } };
   const input = { view, change, facts, now: Date.parse(survey.at) };
@@ -100,7 +101,10 @@ function ofManaged(
   }));
 }
 
-/** Returns the settings of the control plane. A manifest's flag counts only if kubeadm-config lacks it, so that each is reported once. */
+/**
+ * Returns the control plane's settings, grouped by where they are set: in kubeadm-config or in a static pod manifest. A flag that is in both places is listed
+ * only for kubeadm-config, so that it is reported once.
+ */
 function placesOf(survey: Survey): readonly Place[] {
   const config = kubeadmConfigIn(survey);
   const textOf = (flags: readonly NameValue[]): string => flags.map((f) => `--${f.name}=${f.value}`).join('\n');

@@ -32,7 +32,7 @@ export function rooms({ id, view, member, node, facts }: Subject): Room[] {
   const database = endpoint?.status.is === 'ok' ? endpoint.status.value.dbSizeBytes : 0;
   const growth = Math.max(etcdQuota(view, id) - database, 0);
   const found: Room[] = [
-    // etcd keeps five write-ahead logs of 64 MiB each, and also snapshots.
+    // A new member needs room for etcd's five write-ahead logs of 64 MiB each, and for snapshots. A member that already has data needs less.
     ...(member === null
       ? []
       : [
@@ -81,7 +81,7 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, n) => total + n, 0);
 }
 
-/** The kubelet's thresholds for the free share of a file system. Below them the kubelet first removes images, and then evicts pods. */
+/** The kubelet's thresholds for free disk space. With less than 15 % free, the kubelet removes unused images. With less than 10 % free, it evicts pods. */
 const THRESHOLDS = [
   { path: KUBELET_DIRECTORY, free: 0.1, effect: 'the kubelet reports disk pressure' },
   { path: RUNTIME_DIRECTORY, free: 0.15, effect: 'a kubelet with default settings removes images that no pod uses' },

@@ -15,7 +15,7 @@ export const kernel = ofEachHost('check.kernel', (subject, say) => {
     `the kernel of ${id} lacks cgroup controllers that Kubernetes needs: ${list(missing)}`,
     `Boot it with the kernel parameters ${missing.map((name) => `cgroup_enable=${name}`).join(' ')}, or with a kernel that has these controllers.`,
   );
-  // Other modules are only a warning, because other snapshotters of containerd may not need them.
+  // A missing module is an error only if the pod network needs it. `overlay` gives only a warning, because containerd may use another snapshotter.
   const stopsNetwork = view.desired.podNetwork.modules.some((name) => missingModules.includes(name));
   const modules = say(
     isNew && stopsNetwork ? 'error' : 'warning',

@@ -40,8 +40,8 @@ const WITH_APT = ['debian', 'ubuntu'];
 /** The package managers. They are not reported as missing tools: a machine needs only one of them, and the check `operatingSystem` verifies that. */
 const ONLY_FOR_PACKAGES = ['apt-get', 'dnf'];
 /**
- * The first release of each distribution on which the bundle's runc starts. That runc was built on Debian 12 and needs glibc 2.34. Source for the Red Hat
- * family: the base images of https://github.com/pypa/manylinux, which are named after their glibc.
+ * The oldest version of each Linux distribution that can run the bundle's runc. That runc was built on Debian 12 and needs glibc 2.34. The versions for the Red
+ * Hat family come from https://github.com/pypa/manylinux, whose base images are named after their glibc version.
  */
 const STARTS_RUNC: Readonly<Record<string, number>> = {
   debian: 12,

@@ -62,7 +62,7 @@ function isOurUnit(files: FilesFact | undefined): boolean {
   return files !== undefined && isMarked(files, paths.containerdUnit);
 }
 
-/** Finds a containerd configuration with which no node can work, and which keelson will not rewrite. */
+/** Reports a containerd configuration that is unusable for a Kubernetes node, unless keelson will rewrite that configuration. */
 function unfitConfig(subject: Subject): Finding | null {
   if (isLeftToPlan(subject)) return null;
   const lacks = containerdLacks(subject.view, subject.id).filter(({ code }) => code === 'check.runtime');
@@ -95,7 +95,7 @@ export const cgroupDriver = ofEachKubelet('check.cgroup-driver', (subject, say) 
 });
 
 /**
- * Whether the planner, and not a preflight check, handles containerd's configuration. It does on nodes that get containerd from a package: keelson either
+ * Whether the preflight checks leave containerd's configuration to the planner. This applies to nodes that get containerd from a package. There, either keelson
  * writes the configuration, or the plan reports what the user's own configuration lacks.
  */
 function isLeftToPlan({ id, node, view, facts }: Subject): boolean {

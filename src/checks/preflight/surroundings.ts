@@ -76,8 +76,8 @@ export const resolver = ofEachHost('check.resolver', (subject, say) => {
 });
 
 /**
- * Finds proxy variables in the machine's environment that do not exempt the cluster's addresses. containerd and its CNI plug-ins read these variables. keelson
- * removes them only for kubeadm and for a new kubelet.
+ * Finds machines whose environment sets a proxy, but does not exempt the cluster's addresses in `no_proxy`. containerd and its CNI plug-ins would use that
+ * proxy. keelson unsets the proxy variables only when it runs kubeadm, and for the kubelet of a new node.
  */
 export const proxies = ofEachHost('check.proxy', ({ id, machine, node, preflight, view }, say) => {
   const { proxies: found = [], noProxy = '' } = preflight.fitness ?? {};

@@ -176,7 +176,10 @@ const joinedByKeelson = ofCluster(({ nodes }, { view: { desired } }) => {
   return { is: 'yours', found: `${list(others)} joined without keelson`, next: 'check such machines yourself' };
 });
 
-/** For each production requirement that is judged from cluster.yaml, a check of the running cluster. Other requirements are judged from facts alone. */
+/**
+ * Some production requirements are first checked against cluster.yaml. This table gives each of them a second check, which confirms that the setting is in
+ * effect in the running cluster. All other requirements are checked against the running cluster alone.
+ */
 const doubts: Readonly<Record<string, Doubt>> = {
   'control-plane.apart': tainted,
   'control-plane.replicated': serversWork,

@@ -12,7 +12,7 @@ const confines = (level: string | undefined): boolean => level === 'baseline' ||
 export function podSecurity({ view: { desired }, use, grants }: ProductionInput): Verdict {
   if (use === null || grants === null) return NO_API;
   const { namespaces = [], controlPlane } = desired.config.spec;
-  // ServiceAccounts with cluster-wide permissions are skipped here. The requirement about known administrators covers them.
+  // ServiceAccounts with cluster-wide permissions are skipped here, because a separate check, `people.administrators`, reports them.
   const editors = ordinaryGrants(desired, grants).filter(
     ({ power, subject, namespace }) =>
       power !== 'less' && (namespace !== undefined || subject.kind !== 'ServiceAccount'),

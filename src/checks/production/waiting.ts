@@ -21,7 +21,10 @@ const hardens: Concerns = (step) =>
   (step.kind === 'node-kubelet-config' && addsLine(step, 'tlsCipherSuites')) ||
   adds('profiling', 'kubelet-certificate-authority')(step);
 
-/** For each production requirement, the steps of `apply` that put its setting into effect. Step kinds are never renamed. */
+/**
+ * Maps each production requirement to a function that recognises the `apply` steps that put it into effect. Step kinds can be written as plain strings here,
+ * because they are never renamed.
+ */
 const stepsOf: Readonly<Record<string, Concerns>> = {
   'control-plane.backups': ofKind('backup-schedule'),
   'control-plane.certificates': ofKind('upkeep-schedule'),

@@ -99,8 +99,8 @@ function servedIs(
   return reply?.reason === 'tls' && faulty ? false : null;
 }
 
-// A certificate is reported when its remaining time is below both `days` and the share `part` of its whole validity. `part` prevents a short-lived certificate
-// from being reported from its first day on.
+// A certificate is reported when it has fewer than `days` days left, and also less than the fraction `part` of its lifetime. Without `part`, a certificate that
+// is valid for only a week would be reported from its first day.
 const SOON = { days: 30, part: 1 / 3 };
 const VERY_SOON = { days: 7, part: 1 / 10 };
 // The kubelet renews its own certificate when 30% to 10% of the validity is left, so its thresholds are lower.
@@ -132,7 +132,7 @@ export const certificateAges: StatusCheck = ({ view, certificates, now }) => {
     const [first] = same;
     const age = key.split(' ')[0] as Age;
     if (first === undefined || age === 'good') return [];
-    // `apply` reissues a kubelet's certificate only after it has expired.
+    // `apply` reissues a kubelet's certificate only after it has expired. The finding then keeps its default advice, which is to run `apply`.
     const byApply = age === 'expired' && first.path === KUBELET_CERTIFICATE;
     return [ageFinding(age, first, same, now, byApply ? undefined : renewalOf(view, first))];
   });

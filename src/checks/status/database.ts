@@ -31,7 +31,7 @@ export const databaseSize: StatusCheck = ({ view }) => {
   });
 };
 
-/** Missing compaction is reported when etcd's data in use reaches this share of its storage quota. */
+/** `uncompacted` reports nothing until a member's data in use reaches this fraction of etcd's storage quota. */
 const GROWN = 0.1;
 
 /** Finds an etcd without Kubernetes that nobody compacts. In a Kubernetes cluster, the API servers compact etcd. */

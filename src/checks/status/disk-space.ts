@@ -3,7 +3,10 @@ import { diskSpace, fileSystem } from '../preflight/disk.ts';
 import { unknown } from '../preflight/unknown.ts';
 import type { StatusCheck, StatusInput } from './types.ts';
 
-/** If this share of a disk is free, a lack of space for etcd's database to grow is reported as `info`. A warning would never go away. */
+/**
+ * A disk may have too little room for etcd's database to grow. If at least this share of the disk is free, the finding is only `info`, because a warning would
+ * never go away.
+ */
 const PLENTY = 0.25;
 
 /**

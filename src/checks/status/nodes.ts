@@ -129,7 +129,7 @@ function issueAgain(name: string): string {
   return `Move ${name}.crt and ${name}.key in /etc/kubernetes/pki away, and run keelson apply.`;
 }
 
-/** The advice for a node that must join again, because its kubelet's certificate is missing too. */
+/** The advice for a node that has lost both kubelet.conf and the kubelet's certificate. Such a node must join again. */
 const JOIN_AGAIN =
   'Remove the machine from cluster.yaml and run keelson apply. Then add the machine again, and run keelson apply once more.';
 
@@ -189,7 +189,7 @@ export const nodes = ofCluster((input, kubernetes) => {
         const message = `${name} is still a node of the cluster, but cluster.yaml no longer lists it`;
         return [finding('status.node-leaving', 'warning', message, insteadOfApply(plan))];
       }
-      // A hold lists the other workers of an adopted cluster.
+      // In an adopted cluster, the hold (restriction) `unlisted-nodes` already reports workers that are missing from cluster.yaml.
       if (role === 'worker' && view.desired.cluster.adoptedAt !== undefined) return [];
       return [
         finding(
@@ -230,8 +230,8 @@ export const nodes = ofCluster((input, kubernetes) => {
 });
 
 /**
- * Returns a failing pod on the node that belongs to a controller. That pod may explain why the node is not Ready, because a node needs the pod network's pod to
- * become Ready.
+ * Returns a failing pod on this node. Only pods that belong to a controller count. The pod may explain why the node is not Ready: for example, a node becomes
+ * Ready only when the pod network's pod runs on it.
  */
 function blockingPod({ troubles }: StatusInput, node: string): PodTrouble | undefined {
   const own = troubles.filter((trouble) => trouble.node === node && trouble.owned);

@@ -44,7 +44,7 @@ export function observe(view: View): ObservedCluster {
   const having = (health: MemberHealth): number =>
     counted.filter((m) => m.role === 'voter' && m.health === health).length;
   const [healthy, unknown] = [having('healthy'), having('unknown')];
-  // During the bootstrap, it is normal that some etcd members do not run yet.
+  // The quorum is reported as lost only after the bootstrap. Until then, it is normal that some etcd members do not run yet.
   const founded = isBootstrapped(view.desired.cluster.phase);
   const asked = answered.length > 0 || (endpoints.size > 0 && outOfReach < needed);
   return {

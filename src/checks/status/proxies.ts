@@ -23,7 +23,7 @@ export const proxies = ofCluster(({ view }) => {
   );
 });
 
-/** Returns the addresses that each component calls, and where its environment comes from. */
+/** Returns, for each component, the addresses in the cluster that it calls, and advice on where to add them to its `NO_PROXY`. */
 function componentsOf({ config, nodes }: Desired): Record<string, { calls: readonly string[]; action: string }> {
   const endpoint = [parseEndpoint(controlPlaneEndpoint(config))?.host ?? ''];
   const { api } = serviceAddresses(config);

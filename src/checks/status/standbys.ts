@@ -59,7 +59,8 @@ function problemOf({ view, staticPods, now }: StatusInput, { host, name }: Node,
     const idle = LEADERS.some((leader) => leader === pod && notAtWork(view, leader).some((one) => one.host === host));
     return idle ? 'its kubelet has not created the pod from its manifest' : null;
   }
-  // After an outage, all pods of a machine are reported as not ready until the machine's kubelet has reported again.
+  // Nothing is reported while the machine's API server pod is not ready either. After an outage, all pods of a machine appear as not ready until its kubelet
+  // has reported again.
   if (own.ready || server?.ready === false) return null;
   const since = Math.max(Date.parse(own.since), Date.parse(server?.since ?? own.since));
   const lastsMs = now + machine.value.clockSkewMs - since;

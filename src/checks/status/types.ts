@@ -60,7 +60,10 @@ export interface QuorumReport {
 }
 
 export interface ObservedCluster {
-  /** Whether etcd's state is known. This is true when a member answered, or when the unreachable members are too few to form a quorum. */
+  /**
+   * Whether etcd's state is known. True if a member has answered. Also true if none has answered, but the members that keelson cannot reach are a minority:
+   * they cannot have a quorum among themselves.
+   */
   asked: boolean;
   /** The cluster ids that the etcd members have reported. */
   clusterIds: readonly string[];
@@ -167,7 +170,7 @@ export interface EndpointReport {
 export interface KubernetesReport {
   /** The address at which machines and people reach the API, `host:port`. */
   endpoint: string;
-  /** null when clients use the address of the only control plane. */
+  /** The result of testing the endpoint; null when the endpoint is simply the address of the only control plane. */
   reached: EndpointReport | null;
   /** Whether the Kubernetes cluster exists; null when this is unknown. */
   made: boolean | null;

@@ -73,7 +73,10 @@ interface Cause {
 
 const describe = (name: string): string => `Run kubectl describe namespace ${name}, which shows what is left.`;
 
-/** Returns why a namespace is stuck. Causes are checked in the order in which they must be fixed: the controller deletes the content first. */
+/**
+ * Returns why the deletion of a namespace is stuck. Causes are checked in the order in which they must be fixed. The namespace controller deletes the objects
+ * first, so the namespace's own finalizers come last.
+ */
 function causeOf(namespace: WaitingNamespace, dead: readonly DeadApiService[]): Cause {
   const { name, discovery, contentFinalizers, content, finalizers } = namespace;
   if (discovery !== null && dead.length > 0) {

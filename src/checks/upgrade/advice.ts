@@ -7,7 +7,7 @@ import type { UpgradeCheck } from './types.ts';
 export const advice: UpgradeCheck = ({ view: { desired }, change }) =>
   desired.nodes.length === 0 ? [] : upgradeNotes(change, JSON.stringify(desired.config.spec));
 
-/** Returns the notes that concern a cluster with these `settings`, which are JSON. */
+/** Returns Kubernetes' "Urgent Upgrade Notes" that concern this cluster. `settings` is the cluster's configuration as JSON. */
 export function upgradeNotes({ from, to }: { from: string; to: string }, settings: string): readonly Finding[] {
   return minorsUpTo(to)
     .filter(({ release }) => minorOf(release) > minorOf(from))

@@ -46,8 +46,8 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { from, to } }) => {
 };
 
 /**
- * Finds etcd members whose Raft log would crash the new etcd. This is only a warning in a resumed upgrade or after a restore, because `apply` may then have to
- * start stopped API servers.
+ * Finds etcd members whose Raft log would crash the new etcd. Normally this is an error. In a resumed upgrade or after a restore it is a warning, because
+ * `apply` may have to start stopped API servers and must not be blocked.
  */
 export const etcdLogs: UpgradeCheck = ({ view, change, facts }) => {
   const severity = mustGoOn(view, change) ? 'warning' : 'error';
@@ -63,13 +63,13 @@ export const etcdLogs: UpgradeCheck = ({ view, change, facts }) => {
 };
 
 /**
- * Finds etcd members that join or leave too early. Every member must run the patch version `stop` before etcd's next minor version. A new member would start
- * with that minor version while others are still below `stop`. A leaving member would never be upgraded to `stop`.
+ * Finds etcd members that would join or leave too early in an upgrade. `stop` is the patch version that every member must run before etcd moves to its next
+ * minor version. A joining member would start with that minor version while others are still below `stop`. A leaving member would never be upgraded to `stop`.
  */
 function changesTooEarly(view: View, stop: string, from: string): readonly Finding[] {
   const hosts = view.desired.members.map(({ host }) => host);
   const isExternal = view.desired.config.spec.etcd.topology === 'external';
-  // New control planes join only after the upgrade, unless they replace a lost one.
+  // With a stacked etcd, only control planes that replace a lost one count as joining. Other new control planes join only after the upgrade.
   const joining = isExternal
     ? hosts.filter((on) => isToJoin(view, on) || lossOf(view, on) !== null)
     : replacements(view);

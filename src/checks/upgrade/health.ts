@@ -12,8 +12,8 @@ import { pressureText } from '../status/nodes.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /**
- * Finds etcd members, control planes and nodes that do not work. They are only warnings once the upgrade has begun: the upgrade itself may have stopped them,
- * and it resumes with these machines. Machines that have yet to join are left out.
+ * Finds etcd members, control planes and nodes that do not work. Before the upgrade, each finding is an error. Once the upgrade has begun, it is only a
+ * warning: the upgrade itself may have stopped the component, and resumes with that machine. Machines that have yet to join are left out.
  */
 export const health: UpgradeCheck = ({ view, change }) => {
   const begun = mustGoOn(view, change);
@@ -42,7 +42,10 @@ export const health: UpgradeCheck = ({ view, change }) => {
   return [...members, ...servers, ...nodes, ...underPressure(view), ...unlisted(view, severity)];
 };
 
-/** Whether this apply may have to start components again: an interrupted upgrade or a restore has stopped them. */
+/**
+ * Whether this apply continues an interrupted upgrade or follows a restore. Either may have left components stopped, so the apply must run even if the cluster
+ * is unhealthy.
+ */
 export function mustGoOn(view: View, change: VersionChange): boolean {
   return hasBegun(view, change) || restoredOn(view) !== undefined;
 }

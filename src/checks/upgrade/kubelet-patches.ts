@@ -10,9 +10,9 @@ import { list } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /**
- * Warns about nodes whose kubelet configuration does not match their kubeadm patches. Either a patch has changed since the join, or an upgrade by an older
- * keelson has dropped its settings. An upgrade does not apply the patches, because the kubelet might not start, for example after a change of
- * `cpuManagerPolicy`.
+ * Warns about nodes whose kubelet configuration does not match their kubeadm patches. Either a patch has changed since the node joined, or an older keelson
+ * dropped the patched settings during an upgrade. An upgrade does not apply the patches, because the kubelet might then not start, for example after a change
+ * of `cpuManagerPolicy`.
  */
 export const kubeletPatches: UpgradeCheck = ({ view }) => {
   const lacking = view.desired.nodes.map(({ host }) => ({ host, fields: lackingOn(view, host).join(', ') }));

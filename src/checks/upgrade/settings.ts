@@ -73,7 +73,10 @@ function lockedGatesIn({ where, text, host, kinds }: Place, to: string): readonl
     });
 }
 
-/** Warns about the feature gate `AllAlpha=true`. The upgrade's trial run of the new binaries cannot detect its failure, because they parse it without error. */
+/**
+ * Warns about the feature gate `AllAlpha=true`, because it can make a component exit at startup. The upgrade's trial run of the new binaries cannot detect
+ * this, because they parse the setting without error.
+ */
 function allAlphaIn({ where, text, host, kinds }: Place, to: string): readonly Finding[] {
   const isOn = /\bAllAlpha["']?\s*[=:]\s*["']?true/i.test(text);
   if (!isOn || !kinds.includes('gate') || minorOf(to) < FIRST_WITH_GATE_DEPENDENCIES) return [];
@@ -134,7 +137,7 @@ function machinePlaces({ change, facts }: UpgradeInput): readonly Place[] {
   });
 }
 
-/** Returns the kubelet settings of groups and hosts. Their flags are found on the machines. */
+/** Returns the `kubelet` settings of the groups and hosts in cluster.yaml. Kubelet flags are left out: `machinePlaces` takes them from the machines. */
 function ofNodes({ desired: { config, nodes } }: View): readonly Place[] {
   const layers = nodes.flatMap(({ host }) => layersOf(config, host).slice(1));
   const texts = new Map(layers.map(({ path, fields }) => [formatPath([...path, 'kubelet']), fields.kubelet ?? {}]));
@@ -153,8 +156,9 @@ function patches({ desired }: View): readonly Place[] {
 }
 
 /**
- * Returns the ConfigMaps of the kubelets and of kube-proxy. kube-proxy and the kubelets of joining machines start with these ConfigMaps as they are now,
- * because changes in cluster.yaml are applied only after the upgrade. The upgrade itself repairs each node's config.yaml.
+ * Returns the ConfigMaps of the kubelets and of kube-proxy, to be checked for feature gates. kube-proxy and the kubelets of joining machines start with these
+ * ConfigMaps as they are now, because changes in cluster.yaml are applied only after the upgrade. The kubelets of existing nodes are not affected, because the
+ * upgrade corrects each node's config.yaml.
  */
 function configMaps(view: View): readonly Place[] {
   const cluster = clusterOf(view);

@@ -46,7 +46,7 @@ export const backupCreate: Handler = async (session, _args, options) => {
   return withTarget(session, create, { software: 'if-readable', leaving: false });
 };
 
-/** Refuses the flags of a cluster.yaml together with --host, and the flags of a login without it. */
+/** With --host, refuses the flags that need a cluster.yaml, such as --vault. Without --host, refuses --ssh-key and --jump. */
 function refuseMixed({ options }: Session, hasHost: boolean, own: Readonly<Record<string, unknown>>): void {
   const { file, isUsualFile, vault, kubeconfig, context } = options;
   const named = file !== DEFAULT_FILE && isUsualFile !== true;
@@ -91,7 +91,7 @@ async function backUpHosts(
   return 0;
 }
 
-/** Says what a backup of --host holds and lacks. */
+/** Returns the lines that say what a backup made with `--host` contains and lacks. */
 function keyLines({ out }: Session, report: Pick<BackupReport, 'machines' | 'gaps' | 'partial'>): string[] {
   const { machines, gaps = [], partial } = harmlessReport(report);
   if (machines === undefined) return [];

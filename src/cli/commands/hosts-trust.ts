@@ -64,7 +64,8 @@ async function scanAndRecord(session: Session, open: OpenOptions, request: Trust
     const taking = gone.filter((name) => !replaced.has(name) && isSeen(scan, name));
     await mayReplace(session, taking);
     if (fresh.length > 0) await mayRecord(session, fresh);
-    // The vault records that a machine was replaced before its new host key is saved. Otherwise the new key could be taken for the old machine's.
+    // The replacement is recorded in the vault first, and the new host key second. Otherwise, after an interruption, keelson could mistake the new machine for
+    // the old one.
     await recordReplacements(open, taking);
     for (const name of taking) replaced.add(name);
     if (fresh.length > 0) {
@@ -115,7 +116,10 @@ async function mayReplace(
     });
 }
 
-/** Returns the command to suggest next. A machine given as `NAME=ADDRESS` is not in the configuration, so the suggestion for it is `reset`. */
+/**
+ * Returns the command to suggest after `hosts trust`. A machine given as `NAME=ADDRESS` is not in cluster.yaml. It counts as a former machine of the cluster,
+ * so the suggestion is to `reset` it.
+ */
 function nextOf({ hosts }: TrustRequest, replaced: ReadonlySet<string>): string {
   const former = hosts.filter((host) => host.includes('='));
   if (former.length > 0) return `reset ${former.join(' ')}`;

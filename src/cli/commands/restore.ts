@@ -59,8 +59,8 @@ export const restore: Handler = async (session, [named], options) => {
 };
 
 /**
- * Returns a backup's local file, and downloads it from the targets if needed. If the user will be asked to confirm (`isAsked`), an unreadable target causes
- * only a warning.
+ * Returns the path of a backup on this computer, after downloading it from a backup target if needed. `isAsked` means that the user will be asked to confirm
+ * the restore. An unreadable target then causes only a warning, because the user can still decline.
  */
 async function localFile(session: Session, open: TargetOptions, named: string, isAsked: boolean): Promise<string> {
   const { backupToRestore } = await import('../../operations/backup/targets.ts');
@@ -82,8 +82,10 @@ async function unpack(session: Session, open: TargetOptions, file: string): Prom
 }
 
 /**
- * Asks the user to trust the host keys of new machines, because the vault has only the keys of the lost machines. `--yes` never answers this question. If the
- * vault was not just extracted from the backup, the user is asked only when no machine presents its recorded key.
+ * Asks the user to trust the SSH host keys of replacement machines, because the vault has only the keys of the lost machines. `--yes` never answers this
+ * question.
+ * `isUnpacked` means that the vault was just extracted from the backup. With any other vault, the question is skipped if at least one machine still presents
+ * its recorded key.
  */
 async function trustMachines(session: Session, open: TargetOptions, isUnpacked: boolean): Promise<void> {
   const { scanCluster } = await import('../../operations/machines/trust.ts');

@@ -4,7 +4,7 @@ import type { Session } from '../session.ts';
 import { count, harmless, wrap } from '../views/human/text.ts';
 import { checkBundle, checkVirtualIp, entrance, type Given, hostsOf, source, word } from './given.ts';
 
-/** Converts the file of `--from`. It asks no questions: the flags supply what the file lacks. */
+/** Converts another tool's file, given with `--from`, into a cluster.yaml. Asks no questions: the flags supply what the file lacks. */
 export async function imported(file: string, given: Given): Promise<Imported> {
   const other =
     given.kind === 'EtcdCluster'

@@ -75,7 +75,7 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
     else if (!has('worker')) await askMachines('worker', 'Workers: NAME=ADDRESS, separated by spaces, or nothing', '');
   }
 
-  // A later endpoint would change all kubeconfigs, so keelson asks for it now: a virtual IP, or an existing load balancer.
+  // keelson asks for the API endpoint now, because adding one later would change all kubeconfigs. The endpoint is a virtual IP or an existing load balancer.
   const controlPlanes = answers.hosts.filter(({ role }) => role === 'control-plane').length;
   if (controlPlanes > 0 && given.virtualIp === undefined)
     await ask('--virtual-ip', 'Virtual IP: an unused address of their subnet, or nothing for none', '', (virtualIp) => {

@@ -47,7 +47,7 @@ function unusableIpv6(bytes: Uint8Array): string | null {
 }
 
 export interface Endpoint {
-  /** A DNS name in lower case, or an address in Go's notation, without brackets. */
+  /** A lower-case DNS name, or an IP address as Go prints it: IPv6 is compressed, in lower case, and without brackets. */
   host: string;
   port: number | null;
 }

@@ -3,7 +3,8 @@ import { nearest } from '../../model/nearest.ts';
 import { readGoYaml } from '../yaml/go-yaml.ts';
 import { formatPath } from '../yaml/path.ts';
 
-// The fields and rules of audit.k8s.io/v1. Source: pkg/apis/audit/v1 and pkg/apis/audit/validation of k8s.io/apiserver. Go reads null as a missing field.
+// The fields and rules of audit.k8s.io/v1. Source: pkg/apis/audit/v1 and pkg/apis/audit/validation of k8s.io/apiserver. Optional fields also accept null here,
+// because the API server reads null as a missing field.
 
 function fields<S extends z.ZodRawShape>(shape: S) {
   const known = Object.keys(shape);
@@ -73,8 +74,8 @@ const Policy = fields({
 });
 
 /**
- * Returns the problems of an audit policy that is valid YAML, in the order of their lines. The API server drops an unknown field with only a warning, and the rule
- * then matches more requests than was meant.
+ * Returns the problems of an audit policy, in line order. `content` must be valid YAML. An unknown field counts as a problem, because the API server drops it
+ * with only a warning. A rule with a misspelt field would then match more requests than intended.
  */
 export function auditPolicyProblems(content: string): { line: number; text: string }[] {
   const [policy, second] = readGoYaml(content);

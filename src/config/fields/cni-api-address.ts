@@ -22,7 +22,10 @@ export function apiAddressProblems(manifests: readonly KubeManifest[], endpoint:
   ];
 }
 
-/** Finds a Cilium whose address of the API server is none of `known`, the first of which is the endpoint's host. With a DNS name there, any address may be right. */
+/**
+ * Returns a message if Cilium's `k8sServiceHost` is not among the `known` addresses of the API server. `known[0]` is the host of the control plane endpoint. If
+ * that host is a DNS name, nothing is reported, because the name may resolve to any address.
+ */
 export function wrongApiAddress(manifests: readonly KubeManifest[], known: readonly string[]): string[] {
   const [agent, host] = [named(manifests, 'DaemonSet', 'cilium'), apiAddressIn(manifests)];
   if (isIP(host) !== 4 || isIP(known[0] ?? '') === 0 || host.startsWith('127.') || known.includes(host)) return [];

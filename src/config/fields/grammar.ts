@@ -298,7 +298,7 @@ export const flagValue = text(
   1024,
 );
 
-/** An address at which other machines can reach this one. It is stored in Go's notation. */
+/** An IP address at which other machines can reach this one. It is normalised as Go prints it: IPv6 in lower case and compressed. */
 const addressOr = (action: string, neither = 'not an IPv4 or IPv6 address') =>
   z.string().transform((value, ctx) => {
     const unusable = parseIp(value) === null ? neither : unusableAddress(value);

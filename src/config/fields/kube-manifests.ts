@@ -131,7 +131,10 @@ function problemsIn(document: Document.Parsed): YamlProblem[] {
   return isMap(contents) ? repeatedFields(contents) : [{ offset: offsetOf(contents), text: 'is not an object' }];
 }
 
-/** Finds duplicate top-level keys, with which kubectl would silently lose an object. For nested duplicates the last key wins, as in kubectl. */
+/**
+ * Finds duplicate top-level keys. They suggest two objects without `---` between them, and kubectl would silently lose one of the objects. Nested duplicates
+ * are allowed: the last key wins, as in kubectl.
+ */
 function repeatedFields({ items }: YAMLMap): YamlProblem[] {
   const text = 'has a field twice; if another object begins here, put a line --- before it';
   return [...Map.groupBy(items, ({ key }) => String(key))]
@@ -183,7 +186,10 @@ function partOf(document: Document.Parsed, node: YAMLMap): Part {
   return { node: checked, value, offset: offsetOf(node), title };
 }
 
-/** Returns a copy of a map in which only the last of any duplicate keys remains, down to `levels` levels. Otherwise `get` would find the first. */
+/**
+ * Returns a copy of a map that keeps only the last of any duplicate keys, down to a depth of `levels`. The last value is the one that counts, but `YAMLMap.get`
+ * would return the first.
+ */
 function withLastKeys(node: YAMLMap, levels: number): YAMLMap {
   const last = new Map(node.items.map((pair) => [String(pair.key), pair]));
   const items = [...last.values()].map(

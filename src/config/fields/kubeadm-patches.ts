@@ -125,7 +125,7 @@ function pointed(pointer: string): string[] {
 }
 
 const ITEM = '[]';
-/** Fields that only identify the object or the list item that a patch changes, with their expected values. */
+/** A patch uses these fields to name its target: etcd's pod, or the container in it. A field with the value given here does not count as a change. */
 const NAMES: ReadonlyMap<string, unknown> = new Map([
   ['apiVersion', 'v1'],
   ['kind', 'Pod'],

@@ -3,7 +3,8 @@ import { parseVersion } from '../../model/version.ts';
 
 /**
  * Returns why keelson cannot create a cluster of this Kubernetes version; null when it can, or when the text is no version.
- * `hasReason` also accepts the next minor version, and the old ones that an adopted cluster may run.
+ * Set `hasReason` when untested versions are allowed, as with `spec.allowUntestedVersion`. The function then also accepts the minor version after the newest
+ * supported one, and the old versions that an adopted cluster may run.
  */
 export function unsupportedVersion(version: string, hasReason = false): string | null {
   const { major = 1, minor = NEWEST_MINOR } = parseVersion(version) ?? {};

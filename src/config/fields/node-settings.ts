@@ -4,7 +4,7 @@ import { dnsLabel, kubeletFields, labelKey, labelValue, operatorPath, refuse, te
 import { clusterWideKubeletFields, requiredSysctls, reservedKubeletFlags } from './reserved-fields.ts';
 import { Taint } from './taint.ts';
 
-/** Returns the schema of a value that becomes text, and that may also be written without quotes. */
+/** Returns a schema that accepts a string, a number or a boolean, and converts it to a string. So users need not quote values such as 4 or true. */
 function scalar(pattern: RegExp, action: string) {
   const wrong = 'is not a plain value';
   return z
@@ -57,7 +57,7 @@ export const machineSettings = {
   }),
 };
 
-/** The settings of a group that a host can have in the same form. */
+/** The settings that can be written in the same way for a group and for a single host. */
 export const ownSettings = {
   kubelet: kubeletFields
     .superRefine((fields, ctx) => {

@@ -39,7 +39,10 @@ function maskByte(bits: number, index: number): number {
 
 const privateBlocks = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7'];
 
-/** Returns the private address block, such as 10.0.0.0/8, that contains an address; null for a public address. A subnet never extends beyond its block. */
+/**
+ * Returns the private address block, such as 10.0.0.0/8, that contains an address; null for a public address. Two addresses in different blocks cannot be in
+ * the same subnet.
+ */
 export function privateBlock(address: string): string | null {
   const ip = parseIp(address);
   return privateBlocks.find((text) => ip !== null && holds(text, ip)) ?? null;

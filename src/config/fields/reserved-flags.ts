@@ -1,13 +1,13 @@
 interface ReservedFlags {
   /** The names of flags. A name that ends in `*` means all flags that begin with it. */
   flags: readonly string[];
-  /** The flags among these that an etcd on machines may have. */
+  /** Exceptions to `flags`. They are allowed when etcd runs on machines, but not when it runs on Kubernetes. */
   except?: readonly string[];
   code: 'config.reserved-argument' | 'config.unsafe-argument';
   /** The problem with the flag. The message puts this text after the flag's name. */
   why: string;
   action: string;
-  /** The advice for an etcd on Kubernetes, when it differs. */
+  /** The advice that replaces `action` when etcd runs on Kubernetes. */
   onKubernetes?: string;
 }
 

@@ -10,13 +10,13 @@ export interface Proposal {
   /** The path from the root of cluster.yaml. */
   path: Path;
   value: unknown;
-  /** The setting that the value comes from, or the flag; absent for keelson's own choice. */
+  /** The origin of the value: a setting in the imported file, or a command-line flag such as `--user`. Absent if keelson chose the value itself. */
   from?: Setting | string | undefined;
   /** The value to use if keelson refuses this one. */
   otherwise?: unknown;
 }
 
-/** A setting that is not in cluster.yaml as it was, and why. */
+/** An imported setting that cluster.yaml omits or has with another value, and the reason. */
 interface Left {
   setting: Setting;
   reason: string;
@@ -25,7 +25,9 @@ interface Left {
 const SECRET = 'may be a secret, which keelson neither copies nor shows';
 const NO_FIELD = 'has no counterpart that init knows; keelson explain spec lists all fields';
 
-/** Collects what a reader makes of another tool's files, and accounts for each of their settings. */
+/**
+ * Collects the values for cluster.yaml that an importer finds in another tool's files. Also records which of that tool's settings were not imported, and why.
+ */
 export class Draft {
   readonly proposals: Proposal[] = [];
   readonly left: Left[] = [];
@@ -37,7 +39,10 @@ export class Draft {
   readonly #byPath = new Map<string, Proposal>();
   readonly #used = new Set<string>();
 
-  /** Proposes a value. The first proposal for a field wins, so the command's flags come first. */
+  /**
+   * Proposes a value for a field of cluster.yaml. The first proposal for a field wins, so values from command-line flags must be proposed before values from
+   * files.
+   */
   propose(proposal: Proposal): void {
     const { path, from } = proposal;
     const first = path.includes(NEXT) ? undefined : this.proposalAt(path);
@@ -66,7 +71,7 @@ export class Draft {
     return path;
   }
 
-  /** Records that settings have had their effect, or are only the frame of the format. */
+  /** Marks settings of the imported file as handled. Such a setting has been converted, or needs no field in cluster.yaml (like `apiVersion` and `kind`). */
   use(...settings: readonly (Setting | undefined)[]): void {
     for (const setting of settings) if (setting !== undefined) this.#used.add(placeOf(setting));
   }
@@ -76,7 +81,7 @@ export class Draft {
     this.left.push({ setting, reason });
   }
 
-  /** Leaves every part of a setting that no rule has dealt with. A section of which nothing was used is named once. */
+  /** Records every unused part of `setting` as not imported. A completely unused section gets one entry, rather than one for each of its fields. */
   leaveRest(setting: Setting, reason = NO_FIELD): void {
     if (this.#used.has(placeOf(setting))) return;
     if (setting.path.length === 0 || this.#isTouched(setting)) {

@@ -45,8 +45,8 @@ export function complete(draft: Draft, name: string): void {
 }
 
 /**
- * Returns the text of a valid cluster.yaml. The draft records each refused value as a setting that was not imported. Throws if a machine, or the cluster as a
- * whole, is refused. `addresses` has the IP address of each machine that is listed by DNS name.
+ * Turns the draft into the text of a valid cluster.yaml. If validation refuses a value, that value is left out, and is recorded in `draft` as not imported.
+ * Throws if validation refuses a machine, or the cluster as a whole. `addresses` has the IP address of each machine that is listed by DNS name.
  */
 export function finish(draft: Draft, addresses: ReadonlyMap<string, string>): { text: string; config: ClusterConfig } {
   let proposals: readonly Proposal[] = draft.proposals;
@@ -85,7 +85,10 @@ export function finish(draft: Draft, addresses: ReadonlyMap<string, string>): { 
   }
 }
 
-/** Matches the fields without which the cluster would be another one, or none at all. */
+/**
+ * Matches the fields that identify the cluster and its machines. The import must not drop them, because the result would describe a different cluster, or no
+ * cluster.
+ */
 const ESSENTIAL =
   /^(?:metadata\.name|spec\.(?:kubernetesVersion|etcd\.topology|hosts\[\d+\]\.(?:name|address|roles)))$/;
 
@@ -93,7 +96,10 @@ function canGo({ path, from, otherwise }: Proposal): boolean {
   return typeof from !== 'string' && (otherwise !== undefined || !ESSENTIAL.test(formatPath(path)));
 }
 
-/** Returns the proposals that a problem concerns: the one that holds its field, or else all within its section. */
+/**
+ * Returns the proposed values for cluster.yaml that may have caused a validation problem. If one value contains the faulty field, returns only that value.
+ * Otherwise returns all values in the faulty section.
+ */
 function causesOf({ code, path }: ConfigProblem, paths: ReadonlyMap<Proposal, string>): Proposal[] {
   const isWithin = (inner: string, outer: string) =>
     inner.startsWith(outer) && /^(?:[.[]|$)/.test(inner.slice(outer.length));
@@ -134,9 +140,9 @@ function impossible(
 
 type Tree = Record<string | number, unknown>;
 
-/** Returns the values of cluster.yaml, and the path at which each proposal stands in it. */
+/** Builds the content of cluster.yaml from the proposed values. Also returns the field path of each proposed value. */
 function built(proposals: readonly Proposal[]): { file: Tree; paths: Map<Proposal, string> } {
-  // The sections have the order of the reference.
+  // Creates all keys of `spec` in advance, so that the sections appear in the schema's order.
   const spec = Object.fromEntries(Object.keys(ClusterFile.shape.spec.shape).map((key) => [key, undefined]));
   const file: Tree = { apiVersion: API_VERSION, kind: 'Cluster', metadata: {}, spec };
   const paths = new Map<Proposal, string>();
@@ -158,7 +164,7 @@ function built(proposals: readonly Proposal[]): { file: Tree; paths: Map<Proposa
   return { file, paths };
 }
 
-/** Values that say nothing, because they are the defaults. */
+/** Default values by field. An imported field is left out if it has its default value. */
 const DEFAULTS: Fields = {
   'ssh.port': defaults.sshPort,
   'etcd.dataDir': '/var/lib/etcd',

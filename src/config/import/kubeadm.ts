@@ -126,7 +126,7 @@ const node: Rule = (document, draft) => {
   carry(document, HOST, draft, host);
 };
 
-/** Copies a component's configuration, except for the fields that `own` deals with. */
+/** Returns a rule that copies a component's configuration to `spec.<field>`. Settings listed in `own` follow their own rules instead. */
 function configuration(field: string, own: Table): Rule {
   return (document, draft, base) => {
     carry(document, own, draft);

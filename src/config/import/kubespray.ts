@@ -96,13 +96,13 @@ const mirrors = each(
   })),
 );
 
-/** These variables are those of the first control plane. */
+/** Kubespray's cluster-wide variables. Their values are read from the first control plane. */
 const CLUSTER: Table = {
   kube_version: version,
   kube_pods_subnet: subnet('podSubnet'),
   kube_service_addresses: subnet('serviceSubnet'),
   kube_network_node_prefix: flag('controlPlane.controllerManager', 'node-cidr-mask-size'),
-  // The name of the cluster is its DNS domain, unless dns_domain says otherwise.
+  // Kubespray uses `cluster_name` as the cluster's DNS domain, unless `dns_domain` is set.
   dns_domain: 'network.dnsDomain',
   cluster_name: 'network.dnsDomain',
   enable_dual_stack_networks: ifOn(DUAL_STACK),
@@ -152,7 +152,7 @@ const CLUSTER: Table = {
   ),
 };
 
-/** These variables are those of the first member of etcd. */
+/** The rules for Kubespray's etcd variables. The values are read from the first etcd member only. */
 const ETCD: Table = {
   etcd_data_dir: 'etcd.dataDir',
   etcd_quota_backend_bytes: to('etcd.quotaBackendBytes', number),
@@ -317,7 +317,7 @@ function readCluster(variables: Setting, draft: Draft): void {
   if (hasKubeVip) carry(variables, kubeVip, draft);
   const address = at(balancer, 'address') ?? (hasKubeVip ? at(variables, 'kube_vip_address') : undefined);
   if (address === undefined) return;
-  // The address is the endpoint, because Kubespray writes the name into /etc/hosts, so DNS may not know it.
+  // The endpoint uses the load balancer's address instead of its domain name. Kubespray writes that name into /etc/hosts, so DNS may not know it.
   endpoint(port)(address, draft, ['spec']);
   carry(variables, { apiserver_loadbalancer_domain_name: to(`${API}.certSANs.+`) }, draft);
 }

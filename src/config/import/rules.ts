@@ -6,11 +6,14 @@ import type { Path } from '../yaml/path.ts';
 import { type Draft, NEXT } from './draft.ts';
 import { at, isEmpty, isOn, itemsOf, keyOf, type Setting, wordOf } from './setting.ts';
 
-// These are the building blocks of the readers' tables.
+// The importers (Kubespray, k0sctl and others) use these rules to map their settings to cluster.yaml.
 
-/** Deals with one setting. `base` is the path of the section to write to: `spec`, or the entry of a host. */
+/**
+ * Imports one setting from another tool's configuration into the draft of cluster.yaml. `base` is the path of the section to write to: `spec`, or the entry of
+ * a host.
+ */
 export type Rule = (setting: Setting, draft: Draft, base: Path) => void;
-/** Rules by the dotted path of their setting. A text names the field that takes the value unchanged. */
+/** Maps the dotted path of a setting to its rule. A string instead of a rule names the cluster.yaml field to which the value is copied unchanged. */
 export type Table = Readonly<Record<string, Rule | string>>;
 
 export function carry(section: Setting | undefined, table: Table, draft: Draft, base: Path = ['spec']): void {
@@ -38,20 +41,20 @@ export function why(reason: string): Rule {
   return (setting, draft) => draft.leave(setting, reason);
 }
 
-/** Accepts a setting that needs no field: it is the frame of the format, or another rule reads it. */
+/** Marks a setting as handled, and writes nothing to cluster.yaml. Used for boilerplate such as `apiVersion`, and for settings that another rule reads. */
 export const used: Rule = (setting, draft) => draft.use(setting);
 
-/** Applies a rule to a switch that is on. */
+/** Applies `rule` only if the boolean setting is true. Otherwise just marks it as used. */
 export function ifOn(rule: Rule): Rule {
   return (setting, ...rest) => (isOn(setting) ? rule : used)(setting, ...rest);
 }
 
-/** Writes a fixed value if a switch is on. */
+/** Returns a rule that writes `value` to `field` if the imported setting is true. */
 export function turnsOn(field: string, value: unknown): Rule {
   return ifOn(to(field, () => value));
 }
 
-/** Accepts the value with which keelson works anyway. */
+/** Accepts a setting only if it equals `value`, which keelson always uses. Other values are left out with `reason`. */
 export function only(value: unknown, reason: string): Rule {
   return (setting, ...rest) => (String(setting.value) === String(value) ? used : why(reason))(setting, ...rest);
 }
@@ -64,7 +67,7 @@ export function each(rule: Rule): Rule {
   };
 }
 
-/** Copies a mapping value by value, so that one refused value does not take the others with it. */
+/** Copies each value of a YAML mapping separately. If validation refuses one value, the other values are still imported. */
 export function fields(field: string, convert: (value: unknown) => unknown = (value) => value): Rule {
   const copy: Rule = (from, draft, path) => {
     // kubeadm prints every field, with Go's zero value where it is not set.
@@ -75,7 +78,7 @@ export function fields(field: string, convert: (value: unknown) => unknown = (va
   return (setting, draft, base) => copy(setting, draft, pathOf(base, field));
 }
 
-/** Copies the labels of a node, from a mapping or from `key=value` with commas. */
+/** Copies the labels of a node. They may be a mapping, or a string such as `disk=ssd,rack=2`. */
 export const labels: Rule = each((from, draft, base) => {
   const isWord = typeof from.path.at(-1) === 'number';
   const [key = '', value = ''] = isWord ? String(from.value).split('=') : [keyOf(from), wordOf(from.value)];
@@ -88,12 +91,14 @@ export function flag(component: string, name: string): Rule {
   return (setting, ...rest) => (isEmpty(setting) ? used : write)(setting, ...rest);
 }
 
-/** Copies the flags of a component, from a mapping or from a list of names and values. */
+/**
+ * Returns a rule that imports a component's flags into its `extraArgs`. The imported file may give the flags as a mapping, or as a list of names and values.
+ */
 export function flags(component: string): Rule {
   return each((item, draft, base) => {
     const name = wordOf(at(item, 'name')?.value, keyOf(item));
     const value = isMap(item.value) ? item.value.value : item.value;
-    // The flag's name becomes part of the path, where it shows whether the value may be a secret.
+    // Appends the flag's name to the setting's path, because `isSecret` looks there for words such as "token" or "password".
     const from = isMap(item.value) ? { ...item, path: [...item.path, name], value, parts: [] } : item;
     draft.use(item);
     to(`${component}.extraArgs.+`, () => ({ name, value: wordOf(value) }))(from, draft, base);
@@ -120,7 +125,7 @@ function proposeName(draft: Draft, path: Path, value: string, from: Setting): vo
 export const clusterName: Rule = (from, draft) => proposeName(draft, ['metadata'], String(from.value), from);
 export const hostName: Rule = (from, draft, base) => proposeName(draft, base, String(from.value), from);
 
-/** Writes a subnet. If keelson refuses a pair of them (dual stack), the first one takes its place. */
+/** Writes a subnet setting. If the value is a dual-stack pair and keelson refuses it, only the first subnet is written. */
 export function subnet(field: string): Rule {
   return (from, draft, base) => {
     const [first, second] = String(from.value).split(',');
@@ -129,7 +134,7 @@ export function subnet(field: string): Rule {
   };
 }
 
-/** Writes the endpoint from a host and the setting with its port. */
+/** Returns a rule that imports a host setting as `controlPlane.endpoint`. The port comes from `port`, or is 6443. */
 export function endpoint(port: Setting | undefined): Rule {
   return (setting, draft, base) => {
     draft.use(port);
@@ -141,14 +146,17 @@ export function endpoint(port: Setting | undefined): Rule {
   };
 }
 
-/** Sets `address` to the inner address, or else to the outer one. Sets `ssh.address` if the outer address differs. Either may be missing. */
+/**
+ * Imports a machine's private address (`inner`) and its address for SSH (`outer`); either may be missing. Sets `address` to `inner`, or else to `outer`. Sets
+ * `ssh.address` to `outer` if that differs from `address`.
+ */
 export function addresses(draft: Draft, host: Path, inner: Setting | undefined, outer: Setting | undefined): void {
   const own = inner ?? outer;
   if (own !== undefined) to('address')(own, draft, host);
   if (outer !== undefined) (outer.value === own?.value ? used : to('ssh.address'))(outer, draft, host);
 }
 
-/** Writes a jump host from the setting with its address, and those with its user and its port. */
+/** Returns a rule that imports a jump host's address as `ssh.proxyJump`. The rule adds the settings `user` and `port`, if given: `USER@ADDRESS:PORT`. */
 export function jumpHost(user: Setting | undefined, port: Setting | undefined): Rule {
   const [before, after] = [
     user === undefined ? '' : `${wordOf(user.value)}@`,
@@ -160,7 +168,7 @@ export function jumpHost(user: Setting | undefined, port: Setting | undefined): 
   };
 }
 
-/** Lets a control plane run ordinary pods. */
+/** Lets a control plane run ordinary pods: sets `taints: []`, unless it already has imported taints. */
 export function schedulable(draft: Draft, host: Path): void {
   if (draft.proposalAt([...host, 'taints', NEXT]) === undefined)
     draft.propose({ path: [...host, 'taints'], value: [] });

@@ -62,7 +62,7 @@ export function placeOf({ file, line, path }: Setting): string {
   return `${file}:${line}: ${formatPath(path)}`;
 }
 
-/** Returns the items of a list, or the words of a text with commas. */
+/** Returns the items of a list. A string such as `a, b` is split at its commas. */
 export function itemsOf(setting: Setting): readonly Setting[] {
   if (typeof setting.value !== 'string') return setting.parts;
   return setting.value
@@ -71,7 +71,7 @@ export function itemsOf(setting: Setting): readonly Setting[] {
     .filter(({ value }) => value !== '');
 }
 
-/** Whether a switch is on, in any of Ansible's spellings. */
+/** Whether a boolean setting is true, in any of Ansible's spellings: `true`, `yes`, `on` or `1`. */
 export function isOn(setting: Setting | undefined): boolean {
   return /^(?:true|yes|on|1)$/i.test(String(setting?.value));
 }
@@ -82,14 +82,17 @@ export function isEmpty({ value, parts }: Setting): boolean {
 
 /** Matches the name of a setting or a flag whose value may be a secret. */
 export const SECRET_NAME = /passw|_pass$|secret|token|credential|(?:api|access|certificate|private)[-_]?key$|header$/i;
-/** Matches what is no secret under any name: a switch, a duration, a file on a machine. */
+/** Matches values that are never secret, whatever the setting's name: a boolean, a duration, or a path in /etc, /var or /run. */
 const HARMLESS = /^(?:true|false|(?:\d+[hms])+|\/(?:etc|var|run)\/[\w./-]+)$/;
 const SECRET_TEXT = /PRIVATE KEY|\$ANSIBLE_VAULT|:\/\/[^/\s]*@|(?:passw(?:or)?d|secret|token)=/i;
 
-/** Whether a setting may hold a secret. `names` are further names under which its value would be written. */
+/**
+ * Whether an imported setting may hold a secret, judging by its value and its name. `names` is the value's future path in cluster.yaml; its parts are checked
+ * as names too.
+ */
 export function isSecret({ path, value }: Setting, names: Path = []): boolean {
   const key = path.findLast((part) => typeof part === 'string') ?? '';
-  // The value of a host in an inventory is its name.
+  // For a host in an Ansible inventory, both the key and the value are the host's name, which is no secret.
   if (typeof value === 'object' || value === key) return false;
   const isNamed = [key, ...names].some((name) => SECRET_NAME.test(String(name)));
   return SECRET_TEXT.test(wordOf(value)) || (isNamed && !HARMLESS.test(wordOf(value)));

@@ -1,4 +1,5 @@
-// The kubelet's rules for fields that depend on each other, with its defaults. The sources are those of values.ts.
+// The kubelet's validation rules for fields that depend on each other. An unset field counts as having the kubelet's default. The top of values.ts lists the
+// Kubernetes source files for these rules.
 
 import { type Fields, isMap } from '../../model/fields.ts';
 import { quantityText, quantityValue } from '../../model/quantity.ts';

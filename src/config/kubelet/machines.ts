@@ -7,8 +7,9 @@ import type { ClusterConfig } from '../schema.ts';
 export type PatchesByHost = Readonly<Record<string, readonly PatchFile[]>>;
 
 /**
- * Calls `find` for each machine's kubelet, and returns each distinct result once. `on` names the machines with that result, such as ` (on etcd-0 and 2
- * more)`, and is empty if all machines have it. An external etcd machine has no patches, so spec.kubelet alone must be valid for its kubelet.
+ * Calls `find` for each machine's kubelet, and returns each distinct result once, as `found`. The accompanying `on` names the machines with that result, such
+ * as ` (on etcd-0 and 2 more)`. It is empty if all machines have the result.
+ * Machines of an external etcd run a kubelet too, but get no patches. So `spec.kubelet` must be valid for them without any patch.
  */
 export function ofEachKubelet<T>(
   config: ClusterConfig,

@@ -26,8 +26,8 @@ export function patchFieldProblems(file: PatchFile, version: string): readonly (
 }
 
 /**
- * Finds settings that would make the kubelet exit, given a machine's patches and its `own` fields. Checks nothing for a Kubernetes version that keelson does
- * not know, because its rules may differ.
+ * Finds settings that would make a machine's kubelet exit. `own` has the kubelet settings from the machine's group and from its entry in cluster.yaml. Checks
+ * nothing if keelson does not know the Kubernetes version, because that version's rules may differ.
  */
 export function kubeletProblems(
   { spec }: ClusterConfig,

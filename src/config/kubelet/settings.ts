@@ -15,7 +15,7 @@ export interface KubeletEdit {
 /** The fields of KubeletConfiguration that spec.kubelet and the patches set for one machine. */
 export interface KubeletSettings {
   fields: Fields;
-  /** Whether `fields` has the value that the kubelet gets for this top-level field. */
+  /** Whether `fields` is reliable for this top-level field. False if a patch changes the field in a way that keelson cannot track. */
   isKnown: (name: string) => boolean;
   edits: readonly KubeletEdit[];
 }
@@ -31,7 +31,7 @@ export function kubeletSettings(common: Fields, patches: readonly PatchFile[]): 
   };
 }
 
-/** Returns the edits of a patch, in their order; none for a patch of another target. */
+/** Returns the edits that a kubeadm patch file makes to the KubeletConfiguration, in order. Returns none if the file patches something else. */
 export function kubeletEdits({ name: file, content }: PatchFile): KubeletEdit[] {
   if (parsePatchName(file)?.target !== 'kubeletconfiguration') return [];
   return readGoYaml(content)
@@ -56,7 +56,8 @@ function ofOperations(operations: readonly unknown[], document: GoDocument): Edi
     const lineOf = () => document.lineOf([index]);
     if (op === 'move' || op === 'copy' || keys.some((key) => /^(?:\d+|-)$/.test(key)))
       return [{ fields: {}, lineOf, unfollowed: [keys[0] ?? '*', ...keysOf(from).slice(0, 1)] }];
-    // A JSON patch operation replaces a map as a whole, so the old value is removed first.
+    // A JSON patch operation replaces a whole map, but these edits are merged. So a first edit deletes the old value with `null`, and a second sets the new
+    // one, if any.
     return [null, ...(op === 'remove' ? [] : [value])].map((leaf) => {
       const fields = keys.reduceRight<unknown>((inner, key) => ({ [key]: inner }), leaf);
       return { fields: isMap(fields) ? fields : {}, lineOf, unfollowed: [] };
@@ -80,7 +81,7 @@ export function patched(base: Fields, patch: Fields): Fields {
   return Object.fromEntries(fields);
 }
 
-/** Returns the entries of a map whose values are text; none for another value. */
+/** Returns the map's entries that have a string value. Returns an empty list if `value` is not a map. */
 export function textsOf(value: unknown): [string, string][] {
   return Object.entries(isMap(value) ? value : {}).filter(
     (entry): entry is [string, string] => typeof entry[1] === 'string',

@@ -234,7 +234,7 @@ const rules: Readonly<Record<string, Rule>> = {
   topologyManagerScope: oneOf('container', 'pod'),
 };
 
-/** Returns why the kubelet refuses the value of a top-level field. An empty text stands for the field's default. */
+/** Returns the reasons why the kubelet would refuse this value of a top-level field. An empty string is accepted, because it selects the field's default. */
 export function valueProblems(name: string, value: unknown): readonly KubeletProblem[] {
   const rule = Object.hasOwn(rules, name) && value !== '' ? rules[name] : undefined;
   return rule === undefined ? [] : each(rule)({ [name]: value });

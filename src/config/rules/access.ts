@@ -10,8 +10,9 @@ const roles = ['admins', 'editors', 'viewers'] as const;
 export const OWN_LOGIN = /^(?:oidc-issuer-url|authentication-.*config.*)$/;
 
 /**
- * Whether `access.login` reaches the API servers as an AuthenticationConfiguration. Earlier versions of keelson used the `--oidc-*` flags. A cluster.yaml that
- * such a version could read keeps the flags, because otherwise its API servers would restart, and its saved plans would be stale.
+ * Whether the API servers get `access.login` as an AuthenticationConfiguration file instead of `--oidc-*` flags. The file is used only if `hardening`,
+ * `login.ca` or `login.requiredClaims` is set. Earlier versions of keelson had none of these fields, and always used the flags. Switching their clusters to the
+ * file would restart the API servers and make saved plans stale.
  */
 export function usesLoginFile(spec: {
   hardening?: unknown;

@@ -7,12 +7,15 @@ import type { FieldProblem } from '../yaml/issues.ts';
 import { quote } from '../yaml/path.ts';
 import type { ConfigRule } from './types.ts';
 
-// These rules refuse flags that do not fit their machine, or other fields of cluster.yaml.
+// These rules refuse flags in `extraArgs` that are wrong for their machine, or that conflict with other fields of cluster.yaml.
 
 /** The flags that all API servers must share, because each must read the objects and accept the tokens of the others. */
 const SHARED = /^(?:encryption-provider-config|service-account-issuer)$/;
 
-/** Refuses a host's flags for a component that does not run there, and flags that must be the same on all machines. */
+/**
+ * Refuses two mistakes in a host's own `extraArgs`. One is a flag for a component that does not run on that host. The other is a flag that must be the same on
+ * all API servers (`SHARED`).
+ */
 export const hostArguments: ConfigRule = (draft) => {
   const members = draft.spec?.etcd?.topology === 'stacked' ? 'control-plane' : 'etcd';
   const idle = (draft.spec?.hosts ?? []).flatMap((host, index) =>

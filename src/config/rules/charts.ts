@@ -8,7 +8,7 @@ const CNI = ['spec', 'network', 'cni'];
 /** Checks that the pod network has the fields of a chart if, and only if, its kind is `chart`. */
 export const cniChart: ConfigRule = ({ spec }) => {
   const cni = spec?.network?.cni;
-  // A draft has an invalid value as undefined. That value has its own message.
+  // If the schema has refused the value of `cni` or `cni.kind`, that value is undefined here. The schema reports the error, so this rule adds none.
   if (cni === undefined || ('kind' in cni && cni.kind === undefined)) return [];
   if (cni.kind !== 'chart')
     return Object.keys(ChartEntry.shape)

@@ -69,7 +69,7 @@ const required: readonly Required[] = [
   },
 ];
 
-/** Further flags of kubeadm that may have another value, but without which the component does not work. */
+/** Flags that kubeadm sets and that the component cannot work without. Users may change their values, but may not remove them. */
 const essential: Partial<Record<ArgumentOwner, readonly string[]>> = {
   apiServer: ['service-account-issuer', 'service-account-key-file'],
   controllerManager: ['use-service-account-credentials'],
@@ -89,7 +89,7 @@ export function wrongValue(
     return isEssential ? { message: 'would keep the component from working', action: 'remove the entry' } : undefined;
   }
   const words = value.split(',').map((word) => word.trim());
-  // An empty list of names allows every certificate of the front proxy's CA.
+  // An empty value is accepted, because the API server then allows every client certificate from the front proxy's CA, whatever its name.
   if (name === 'requestheader-allowed-names' && value === '') return undefined;
   if (of === 'etcd' && name === 'feature-gates') {
     const gates = words.filter((gate) => /^InitialCorruptCheck\s*=/.test(gate));

@@ -58,7 +58,10 @@ export const ownVolumes: ConfigRule = ({ spec }) =>
     );
   });
 
-/** Refuses a flag that names a file which `controlPlane.files` does not list, or which must not be listed there. */
+/**
+ * Refuses a flag that refers to a file missing from `controlPlane.files`. Also refuses an `encryption-provider-config` that comes from `controlPlane.files`,
+ * because backups would lack its keys.
+ */
 export const listedFiles: ConfigRule = ({ spec }) => {
   const files = valueOr(spec?.controlPlane, 'files', null);
   if (files === null || files === undefined) return [];

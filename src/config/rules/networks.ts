@@ -27,7 +27,10 @@ export const networkOverlap: ConfigRule = (draft) => {
   });
 };
 
-/** The first networks of pods and Services must have the machines' address family, because the machines' network transports their packets. */
+/**
+ * Requires that `podSubnet` and `serviceSubnet` each begin with a network of the machines' address family (IPv4 or IPv6). The reason is that the machines'
+ * network carries the packets of pods and Services.
+ */
 export const networkFamily: ConfigRule = (draft) => {
   if (!hasNodes(draft)) return [];
   const [machine] = hostsOf(draft).flatMap(({ address }) => (address === undefined ? [] : [address]));

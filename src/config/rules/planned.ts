@@ -8,7 +8,10 @@ import type { FieldProblem } from '../yaml/issues.ts';
 
 type PlannedRule = (config: ClusterConfig, patches: PatchesByHost) => readonly FieldProblem[];
 
-/** Refuses values that would make a kubelet exit. Values that a patch sets are reported with their patch. */
+/**
+ * Refuses values in cluster.yaml that would make a kubelet exit. Values from a kubeadm patch are skipped here, because another check reports them with the
+ * patch's file and line.
+ */
 const kubeletValues: PlannedRule = (config, patches) =>
   ofEachKubelet(config, patches, (files, own, host) =>
     kubeletProblems(config, files, own)

@@ -48,7 +48,10 @@ export const registries: ConfigRule = ({ spec }) => {
   });
 };
 
-/** Returns the mirror that is this host with a port (`HOST:PORT`). Returns undefined if there is none, or if the host is also a mirror without a port. */
+/**
+ * Finds a mirror with the same host name plus a port, such as `example.com:5000` for `example.com`. Returns undefined if there is none, or if `mirrors` also
+ * contains `host` without a port.
+ */
 function withPort(host: string, mirrors: readonly (string | undefined)[]): string | undefined {
   return mirrors.includes(host) ? undefined : mirrors.find((mirror) => mirror?.startsWith(`${host}:`) === true);
 }

@@ -2,7 +2,10 @@ import { isUnknown } from '../../model/kubernetes/minors.ts';
 import { supportedVersions, unsupportedVersion } from '../fields/kubernetes-policy.ts';
 import type { ConfigRule } from './types.ts';
 
-/** Refuses a version of Kubernetes that keelson does not know. With `spec.allowUntestedVersion`, the next minor version and those of old adopted clusters are accepted too. */
+/**
+ * Refuses a version of Kubernetes that keelson does not know. `spec.allowUntestedVersion` widens the accepted range: it adds the next minor version, and the
+ * older versions that an adopted cluster may run.
+ */
 export const supportedVersion: ConfigRule = ({ spec = {} }) => {
   const { kubernetesVersion = '' } = spec;
   const why = unsupportedVersion(kubernetesVersion, 'allowUntestedVersion' in spec);

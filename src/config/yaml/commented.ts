@@ -23,7 +23,7 @@ export function fieldLines(section: JsonSchema, given: Given | undefined, indent
     if (value !== undefined) return [...prose, header, ...fieldLines(field, value as Given, inner)];
     const [deadAt, from] = dead === '' ? [`${indent}#`, '  '] : [dead, inner];
     if (field.required !== undefined) {
-      // Removing the section's # also activates its required fields. Each optional field has a second #.
+      // Every line of the section gets a `#`, and each optional field gets a second one. Removing one `#` from every line thus sets only the required fields.
       const needed = fieldLines(field, field.examples?.[0] as Given, from);
       return [...prose, header, ...needed.map((line) => `${deadAt}${line}`)];
     }

@@ -35,7 +35,8 @@ export interface ConfigDocument {
 // alias repeats it.
 const MAX_VALUES = 100_000;
 const MAX_DEPTH = 32;
-// The limit for the number of tokens. A real file with 5,000 machines has up to 400,000, but a single wrong character can produce far more.
+// The limit for the number of YAML tokens. It bounds the parser's work, because even a one-character syntax error can be costly to parse. A real file with
+// 5,000 machines has up to 400,000 tokens.
 const MAX_TOKENS = 500_000;
 const MAX_SCALAR = 8192;
 const MAX_KEY = 256;

@@ -30,7 +30,10 @@ function nextMultiline(text: string, from: number): { start: number; end: number
   return null;
 }
 
-/** Returns the end of the value at `from`. It is read as a document of its own, in which no line needs to be indented. */
+/**
+ * Returns the end offset of the flow collection or quoted string that starts at `from`. The text from there is read as a separate YAML document, so that its
+ * lines need no indentation.
+ */
 function endOf(text: string, from: number): number | null {
   let depth = 0;
   for (const { type, end } of tokens(text, from)) {

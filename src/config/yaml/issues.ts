@@ -71,7 +71,8 @@ function knownInstead(key: string, known: readonly string[], schema: JsonSchema)
   return `the fields here are ${known.join(', ')}`;
 }
 
-// Field names that occur in many sections. The advice does not list these sections, because the list would be too long to help.
+// For a field in the wrong section, the error message normally lists the sections that have such a field. These names are exceptions, because they occur in too
+// many sections for a list to help.
 const commonWords = new Set(['key', 'name', 'value', 'url', 'certificate', 'hosts']);
 
 function missing(path: Path, root: JsonSchema): FieldProblem {
@@ -120,8 +121,8 @@ function wrongType(path: Path, given: unknown, issue: z.core.$ZodIssue, schema: 
   const [typical] = schema?.examples ?? [];
   // If a list is expected and the file has a single value, the value is probably correct, and only the brackets are missing.
   const example = Array.isArray(typical) && isScalar(typical[0]) && isScalar(given) ? [given] : typical;
-  // A field whose example has several words takes free text, such as a reason. A user who writes a boolean there took the field for a switch, so the advice
-  // does not suggest quotes.
+  // A field takes free text, such as a reason, if its example has more than three words. A user who writes `true` or `false` there has mistaken it for a
+  // boolean field. Quotes would not fix that, so the advice does not suggest them.
   const isSwitch = typeof given === 'boolean' && typeof typical === 'string' && typical.split(' ').length > 3;
   const needsQuotes = expected === 'string' && isScalar(given) && !isSwitch && fits(String(given), schema);
   const key = path.at(-1);

@@ -18,8 +18,8 @@ export interface SecretFact {
 export type SecretFacts = ReadonlyMap<string, SecretFact | null>;
 
 /**
- * A CA bundle in PEM, in its current and its wanted state; null means no bundle. If a bundle exists, members trust it instead of the CA in their certificate
- * Secrets.
+ * The members' bundle of trusted CAs, in PEM. `now` is the current bundle, and `wanted` is the one that they should have; null means no bundle. If a bundle
+ * exists, members trust it instead of the CA in their certificate Secrets.
  */
 export interface TrustFact {
   now: string | null;
@@ -61,8 +61,8 @@ export function isCaNew(config: EtcdClusterConfig, secrets: SecretFacts): boolea
 }
 
 /**
- * Whether keelson's CA in cert-manager has changed its key since it issued `otherCertificate`. Before a change of issuer, members learn the CA from that
- * certificate's Secret.
+ * Whether keelson's CA in cert-manager has changed its key since it issued `otherCertificate`. If so, the Secret of that certificate holds an outdated CA. This
+ * matters before a change of issuer, when the members load the next CA from that Secret.
  */
 export function isOtherOutdated(config: EtcdClusterConfig, secrets: SecretFacts): boolean {
   return hasOtherSigner(config, secrets, [namesOf(config).otherCertificate]);

@@ -10,7 +10,10 @@ import { etcdSetObjects } from '../render/index.ts';
 import { isOurs, labelledAs, namesOf } from '../render/names.ts';
 import type { TlsForm } from '../render/tls-form.ts';
 
-/** `live` is an object's current state, and `would` is what the API server would store after the change. */
+/**
+ * The result of a dry run that applies one object. `live` is the object as it is in the cluster now. `would` is what the API server would store after a real
+ * apply.
+ */
 export type ObjectFact =
   | {
       is: 'known';

@@ -38,7 +38,8 @@ export async function readSetRotation(
   { config, rotation, pods }: { config: EtcdClusterConfig; rotation: Rotation; pods: readonly KubeObject[] },
   signal: AbortSignal,
 ): Promise<SetRotation> {
-  // A port forward of kubectl ends when its pod is replaced or resets a connection. The next connection fails, and the one after it gets a new forward.
+  // Retries a failed request, because a kubectl port forward ends when its pod is replaced or resets a connection. The next connection then fails, and only the
+  // one after it gets a new port forward.
   async function answer<T>(ask: () => Promise<Reply<T>>): Promise<Reply<T>> {
     for (let n = 1; ; n += 1) {
       const reply = await ask();
@@ -61,8 +62,8 @@ export async function readSetRotation(
 }
 
 /**
- * Returns the members that must restart to trust the right CAs in this pass of a CA rotation. Returns none in the pass `issue`, because that pass does not
- * change the trusted CAs.
+ * Returns the members that must restart because they trust the wrong CAs for the current pass of a CA rotation. In the pass `trust`, a member must accept both
+ * CAs. In the pass `drop`, it must refuse the old one. The pass `issue` does not change the trusted CAs, so no member is returned for it.
  */
 export function laggingIn({ pass }: RotationState, known: readonly PortFact[]): readonly OldTrust[] {
   if (pass === 'issue') return [];

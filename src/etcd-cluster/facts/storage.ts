@@ -92,7 +92,7 @@ function gapOf(
   const [size, wanted] = [resources?.requests?.storage ?? '', template.spec.resources.requests.storage];
   if ((parseQuantity(size) ?? Number.POSITIVE_INFINITY) >= (parseQuantity(wanted) ?? 0)) {
     const late = whyNotGrown(claim);
-    // An earlier expansion to a larger size may have failed. If the volume has at least the size that is configured now, nothing is wrong.
+    // A failed expansion is no problem if the volume already has the configured size: that expansion may have asked for a larger size that is no longer wanted.
     return late === null || isAsLarge(claim, wanted) ? null : gap(pod, name, `${name}: ${late.why}`, true);
   }
   return gap(pod, name, `${name} has ${size}, and ${wanted} are wanted`, true);

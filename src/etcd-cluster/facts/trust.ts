@@ -51,7 +51,8 @@ export async function readOldTrust(
   const read = pods.map(async (pod): Promise<OldTrust[]> => {
     const { name } = pod.metadata;
     const start = startOf(pod);
-    // While the issuer changes, members load a bundle of CAs, so a recent start does not prove that they trust the current CA.
+    // A member that started after the CA's renewal normally trusts the current CA, and is not probed. During a change of issuer, members load a bundle of CAs
+    // instead, so every running member is probed.
     const isFresh = other === undefined ? start > Math.max(issuedAt, renewedAt) : !Number.isFinite(start);
     if (isFresh) return [];
     const endpoint = memberEndpoint(config, name);
@@ -62,7 +63,7 @@ export async function readOldTrust(
       ...(isRefused ? ['clients' as const] : []),
       ...(refusesPeers ? ['peers' as const] : []),
     ];
-    // While the issuer changes, all members are restarted anyway.
+    // Whether etcd started before the CA was renewed. This is ignored during a change of issuer, which restarts all members anyway.
     const isOld = other === undefined && start < renewedAt - CLOCKS_MS;
     return isOld || refuses.length > 0 ? [{ pod: name, refuses }] : [];
   });
@@ -79,7 +80,10 @@ function isRefusal(reply: Reply<unknown>): boolean {
   return reply.is === 'failed' && reply.reason === 'tls';
 }
 
-/** Returns when etcd started in a pod. Returns infinity if etcd is not running, because it will load the current CA when it starts. */
+/**
+ * Returns the time at which etcd started in a pod, or infinity if etcd is not running. A stopped etcd thus counts as started after any CA renewal, because it
+ * will load the current CA at its next start.
+ */
 function startOf({ status }: KubeObject): number {
   const { containerStatuses = [] } = (status ?? {}) as Status;
   const { startedAt } = containerStatuses.find(({ name }) => name === ETCD)?.state?.running ?? {};

@@ -40,7 +40,10 @@ export interface SetFacts {
   secrets: SecretFacts;
   /** The CA in the vault, in PEM; null when there is none, or when no certificate needs it. During a rotation: all trusted CAs, the signing one first. */
   ca: string | null;
-  /** Why the vault with the members' CA cannot be decrypted; null when it can. In that case keelson cannot see whether a CA rotation is in progress. */
+  /**
+   * Why the vault with the members' CA cannot be decrypted; null when it can. While the vault cannot be decrypted, keelson cannot see whether a CA rotation is
+   * in progress.
+   */
   sealed: Pick<Extract<VaultState, { is: 'sealed' }>, 'code' | 'because'> | null;
   /** The rotation of the CA in the vault; null when none is in progress. */
   rotation: SetRotation | null;
@@ -59,7 +62,10 @@ export interface SetFacts {
   members: readonly EtcdMember[] | null;
   /** How far an interrupted restore got; null when no restore is pending. No member can start while this is set. */
   halt: Halt | null;
-  /** The etcd versions that the members run. Empty unless they may differ from the configured minor version. */
+  /**
+   * The etcd versions that the members run. The list is empty if all members are known to run the minor version in etcd.yaml, because keelson then does not ask
+   * them.
+   */
   versions: readonly string[];
   /** The members that started before the CA was renewed or rotated, and so still trust the CAs of that time. */
   oldTrust: readonly OldTrust[];
@@ -75,7 +81,10 @@ export interface SetDesired {
   text: string;
   /** Whether the bootstrap is complete: all members have formed one cluster. After the bootstrap, a member without data cannot start. */
   founded: boolean;
-  /** The number of replicas that gives every current member a pod. It may exceed the StatefulSet's number, if somebody else has scaled that down. */
+  /**
+   * How many replicas the StatefulSet needs so that every current member has a pod. The StatefulSet may actually have fewer, if somebody else has scaled it
+   * down.
+   */
   standing: number;
   /** The members' TLS settings after this run. If they still differ from the configuration, another run follows. */
   tls: TlsForm;
@@ -255,8 +264,8 @@ export function isClaimOf({ metadata }: EtcdClusterConfig, claim: string): boole
 export { hasLatest, isObserved, isReady, isTrue, revisionOf } from './conditions.ts';
 
 /**
- * Returns the etcd versions that the members run, such as `v3.6.8`. Queries the members only if they may not run the configured minor version. That is the
- * case when the StatefulSet has a different minor version, or when a pod lacks the StatefulSet's latest settings (`isBehind`).
+ * Returns the etcd versions that the members run, such as `v3.6.8`. The members are queried only if their minor version might differ from the configured one:
+ * either the StatefulSet has another minor version, or a pod lacks the StatefulSet's latest settings (`isBehind`). Otherwise the list is empty.
  */
 async function runningVersions(
   etcd: Pick<EtcdAdmin, 'status'>,

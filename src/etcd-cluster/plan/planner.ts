@@ -70,7 +70,7 @@ function candidates(view: SetView): Candidate[] {
 /** Returns the steps that apply the StatefulSet and what it needs. They restart no member of a running etcd. */
 function objectSteps(view: SetView): Candidate[] {
   const { desired } = view;
-  // Backups come last, because they need the members' final TLS settings.
+  // The backup CronJob is left out here. It is applied last, because it needs the members' final TLS settings.
   const objects = desired.objects.filter(({ kind }) => kind !== 'CronJob').map(keyOf);
   const set = `StatefulSet ${desired.config.metadata.name}`;
   const object = (name: string, why: string): Candidate => ({ step: setObject, params: { object: name }, why });
@@ -97,16 +97,17 @@ function memberSteps(view: SetView): Candidate[] {
   const { desired } = view;
   const pods = podNames(desired.config);
   const standing = statefulSetIn(view).live === null ? 0 : desired.standing;
-  // Whether a pod that is recreated for new volumes also gets the new settings. It does not if the StatefulSet's template is updated in place: in that case the
-  // pod is recreated with the previous settings.
+  // Whether moving a member to new volumes also gives it the new settings, so that it needs no second restart. This is false if the StatefulSet's template is
+  // updated in place, because the member's pod then comes back with the previous settings.
   const getsSettings = isRecreated(view) || !hasNewSettings(view);
   const joins = (pod: string): Candidate => ({ step: setMemberJoins, params: { pod }, why: 'one member at a time' });
   const moves = (pod: string): Candidate => ({ step: setMemberMoves, params: { pod }, why: 'one member at a time' });
   const learners = pods.filter((pod) => memberOf(view, pod)?.isLearner === true);
   return [
-    // Members that have lost their data come first, because no other member may be stopped until they have the data again.
+    // First, any member that has lost its data joins again. No other member may be stopped until that member has a new copy of the data.
     ...pods.slice(0, standing).map(joins),
-    // A learner that needs new volumes was not promoted by the steps above. It gets its new volumes first, because all other changes wait until it is ready.
+    // `joins` above does not promote a learner that needs new volumes. Such a learner gets its volumes here, before the remaining changes, because they all
+    // wait until it is ready.
     ...learners.map(moves),
     ...leavingPods(view).map((pod) => ({ step: setMemberLeaves, params: { pod }, why: 'the last one first' })),
     ...setFacts(view).storage.map(({ claim }) => ({
@@ -122,7 +123,7 @@ function memberSteps(view: SetView): Candidate[] {
           ? []
           : [{ step: setMemberRenewed, params: { pod }, why: 'one member at a time' }]),
       ]),
-    // Members trust a new CA only after a restart. Members that get new settings are restarted anyway.
+    // Members trust a new CA only after a restart. The filter skips members with outdated settings, because the steps above restart them anyway.
     ...setFacts(view)
       .oldTrust.filter(({ pod }) => isCurrent(view, pod))
       .toReversed()
@@ -167,7 +168,8 @@ function trustBack(view: SetView): Candidate[] {
       params: { pod },
       why: 'members must accept the current certificates',
     })),
-    // The final wait for readiness is planned only if all members restart. A member that has lost its data is not ready until the next plan replaces it.
+    // `restFollows` waits until all members are ready, so it is left out if a member has lost its data. Such a member is not restarted, and is not ready until
+    // the next plan replaces it.
     ...(restarts.length === desired.standing ? [restFollows(view)] : []),
   ];
 }
@@ -176,7 +178,10 @@ function issued({ name }: SetLeaf): Candidate {
   return { step: setCertificate, params: { certificate: name }, why: 'the members do not start without it' };
 }
 
-/** Returns the pods to remove in a scale-down, highest ordinal first. Includes pods of which only a volume claim is left after an interrupted run. */
+/**
+ * Returns the names of the pods to remove in a scale-down, highest ordinal first. A deleted pod is included if an interrupted run has left its volume claim
+ * behind.
+ */
 function leavingPods(view: SetView): string[] {
   const { config } = view.desired;
   const { claims, pods } = setFacts(view);

@@ -57,8 +57,8 @@ const volumesGone: Refusal = (view) => {
 };
 
 /**
- * Refuses when so many members have lost their nodes that they cannot be replaced. This applies if all have, or if too few are left for a quorum during the
- * bootstrap.
+ * Refuses when too many members have their volumes on deleted nodes, so that these members cannot be replaced. After the bootstrap, that means all members.
+ * During the bootstrap, it means that the remaining members are too few for a quorum.
  */
 const nodesGone: Refusal = (view) => {
   const { claims, pods, stranded } = setFacts(view);
@@ -89,8 +89,8 @@ const storageClass: Refusal = (view) =>
  * earlier one.
  */
 const version: Refusal = (view) => {
-  // The oldest running version counts, because the StatefulSet may already have the new one. A rollback is possible while one member still runs the old
-  // version.
+  // The wanted version is compared with the oldest running member's version, because the StatefulSet may already have the new one. This allows a rollback as
+  // long as one member still runs the old version.
   const [lowest] = setFacts(view).versions.toSorted(compareVersions);
   const now = lowest ?? statefulSetIn(view).live?.metadata.annotations?.[VERSION];
   const { version: wanted } = view.desired.config.spec;

@@ -14,8 +14,8 @@ export interface SetRestore {
   /** The time at which the restore was requested. It distinguishes this restore from an interrupted one. */
   at: string;
   /**
-   * The directory in which `keelson reset` would have archived the vault of the backup's cluster. If it exists (`isThere`), this etcd is that cluster's
-   * successor and may restore its backups.
+   * `keelson reset` archives a cluster's vault in a directory. `folder` is the path of that directory for the cluster that made the backup. If the directory
+   * exists (`isThere`), this etcd counts as that cluster's successor, and may restore its backups.
    */
   retired?: { folder: string; isThere: boolean };
 }

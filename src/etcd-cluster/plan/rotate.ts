@@ -22,8 +22,8 @@ import { neededFirst } from './planner.ts';
 import { setRefusals } from './refusals.ts';
 
 /**
- * Plans one pass (stage) of a rotation of the CA in the vault. The `ca.crt` of each Secret lists the CAs that are trusted in that pass, so the StatefulSet
- * never changes. An interrupted pass is finished before the next one begins.
+ * Plans one pass (stage) of a rotation of the CA in the vault. A pass changes the list of trusted CAs in the `ca.crt` of each certificate's Secret. The members
+ * read the CAs from there, so the StatefulSet needs no change. An interrupted pass is finished before the next one begins.
  */
 export function planSetRotation(view: SetView, config: Digest, now: string, intent: IntentOf<'rotate'>): PlanResult {
   const { rotation, ca } = setFacts(view);
@@ -62,13 +62,13 @@ function pass(view: SetView): Candidate[] {
   ].map((candidate) => ({ ...candidate, view }));
 }
 
-/** Returns the expected state of the etcd once the vault has recorded the CA rotation's pass `to`. */
+/** Predicts the view after the CA rotation has moved to the state `to` and the vault has recorded this. */
 function viewAt(view: SetView, to: RotationState): SetView {
   const { kube } = view.facts;
   if (kube.is !== 'known') return view;
   const { ca, rotation: now } = kube.value;
   const { caCertificate, rotation } = authorityAt({ caCertificate: ca, rotation: now ?? undefined }, to);
-  // Before a rotation begins, the new CA does not exist, so all members will have to restart to trust it.
+  // If the rotation has not begun (`now` is null), no member can trust the new CA yet. So every member will need a restart.
   const all = podNames(view.desired.config).map((pod) => ({ pod, refuses: [] }));
   const oldTrust = now === null ? all : laggingIn(to, now.ports);
   const value = { ...kube.value, ca: caCertificate, rotation: { ...rotation, ports: [] }, oldTrust };

@@ -71,8 +71,8 @@ function speaksTls({ spec }: EtcdClusterConfig, { clients }: Pick<TlsForm, 'clie
 }
 
 function cronText({ minutes, hours, days, months, weekdays, eitherDay }: Schedule): string {
-  // If `eitherDay` is set, a day matches if its day of the month or its weekday does. cron applies this rule only if neither field is `*`, so the values are
-  // listed instead.
+  // If `eitherDay` is set, the job must run when either the day of the month or the weekday matches. cron does this only if neither field is `*`. So both
+  // fields list every value, even where `*` would be shorter.
   const day = (values: readonly number[], all: number) => (eitherDay ? values.join(',') : listed(values, all));
   return [listed(minutes, 60), listed(hours, 24), day(days, 31), listed(months, 12), day(weekdays, 7)].join(' ');
 }

@@ -27,7 +27,8 @@ export function guardObjects(config: EtcdClusterConfig): KubeObject[] {
         ingress: [
           { ports: [{ port: ports.client }] },
           { ports: [{ port: ports.peer }], from: [members] },
-          // Metrics are not encrypted. The kubelet's probes also use this port, and no policy blocks the kubelet.
+          // Metrics are not encrypted, so only pods in this namespace and in those of `metricsFrom` may read them. The kubelet's probes also use this port, but
+          // no NetworkPolicy blocks them.
           { ports: [{ port: ports.metrics }], from: [{ podSelector: {} }, ...readers] },
         ],
       },

@@ -101,14 +101,14 @@ export function isOurs({ metadata: { name } }: EtcdClusterConfig, { metadata: { 
   return owner === undefined ? by === 'keelson' && instance === name : owner === name;
 }
 
-/** Returns the object with keelson's own label. */
+/** Returns a copy of the object with the label `keelson.dev/etcd` added. */
 export function owned({ metadata: { name } }: EtcdClusterConfig, object: KubeObject): KubeObject {
   return { ...object, metadata: { ...object.metadata, labels: { ...object.metadata.labels, [OWNER]: name } } };
 }
 
 /**
- * Returns `object` with its ownership labels adapted to the live object. This avoids updating an object from an earlier keelson version only to add keelson's
- * own label.
+ * Returns `object` with the live object's `INSTANCE` label, and without the `OWNER` label if the live object lacks it. This avoids updating an object from an
+ * earlier keelson version only to add `OWNER`.
  */
 export function labelledAs(live: KubeObject | null, object: KubeObject): KubeObject {
   const { [OWNER]: owner, ...labels } = object.metadata.labels ?? {};

@@ -40,8 +40,9 @@ interface Tasks {
 }
 
 /**
- * Returns a pod that replaces the data on the volumes of one member. etcdutl writes the new data beside the old data, which is removed only afterwards. The
- * volumes have space for two databases, and the snapshot is stored on the node's disk.
+ * Returns a pod that restores a snapshot onto the volumes of one etcd member. etcdutl writes the new data beside the old data, and the old data is removed only
+ * afterwards. The volumes have enough space for these two databases. The snapshot itself takes no space there, because it is stored in an `emptyDir` on the
+ * node.
  */
 export function restorePod(config: EtcdClusterConfig, member: RestoredMember): KubeObject {
   const { pod, all, peers, hasLogVolume, token, bump } = member;

@@ -36,7 +36,7 @@ interface Pod {
   spec?: { containers?: readonly { name?: string; args?: readonly string[] }[] };
 }
 
-/** Whether the CA of the issuer has changed, and members trust both the old and the new one. */
+/** Whether the issuer's CA is being replaced. `issuers` then lists that issuer twice, and members trust both the old and the new CA. */
 export function isSameIssuerTwice({ issuers: [issuer, other] }: TlsForm): boolean {
   return issuer !== undefined && issuer === other;
 }
@@ -98,22 +98,22 @@ export function presentForm(ofSet: TlsForm, ofPods: readonly TlsForm[]): TlsForm
 /** Whether members with these two TLS settings can connect to each other, and serve the same clients. */
 function areCompatible(one: TlsForm, other: TlsForm): boolean {
   const speak = (a: TlsMode, b: TlsMode) => a === b || a === 'both' || b === 'both';
-  // Whether the first member trusts the second member's certificate. A member trusts all issuers in its list, and has its own certificate from the first of
-  // them.
+  // Whether one member trusts the certificate of another. A member trusts every issuer in its `issuers`. Its own certificate comes from `issuers[0]`.
   const trusts = ({ issuers }: TlsForm, { issuers: [issuer] }: TlsForm) =>
     issuers.length === 0 || issuer === undefined || issuers.includes(issuer);
   return speak(one.clients, other.clients) && speak(one.peers, other.peers) && trusts(one, other) && trusts(other, one);
 }
 
-/** Returns the pods' annotation with the issuers; none without TLS. */
+/** Returns the pod annotation that lists the certificate issuers. Without TLS, the result is empty. */
 export function issuersNote({ issuers }: TlsForm): Readonly<Record<string, string>> {
   return issuers.length === 0 ? {} : { [ISSUERS]: issuers.join(AND) };
 }
 
 /**
- * Returns the next stage of the change from the current TLS settings to the configured ones. All members complete one stage before the next begins. A port
- * passes through `both`, because members without TLS and members that require TLS cannot connect to each other. `isCaNew` says that the issuer's CA has changed
- * since it issued the members' certificates.
+ * Returns the next stage of the change from the current TLS settings to the configured ones. All members complete one stage before the next begins.
+ * To switch TLS on or off, a port first gets the intermediate mode `both`. A direct switch would fail, because members without TLS and members that require TLS
+ * cannot connect to each other.
+ * `isCaNew` says that the issuer's CA has changed since it issued the members' certificates.
  */
 export function nextForm(now: TlsForm, wanted: TlsForm, isCaNew: boolean): TlsForm {
   const clients = between(now.clients, wanted.clients);

@@ -10,7 +10,7 @@ const TOGETHER_MS = 60_000;
 interface FailedBootstrap {
   /** The PersistentVolumeClaims of the failed bootstrap whose volumes have never had data. Unbound claims come last. */
   empty: readonly KubeObject[];
-  /** Whether members may already have data, although etcd.yaml now describes a different set of members. */
+  /** Whether the members may have stored data that no longer fits etcd.yaml, for example because `spec.replicas` has changed since the bootstrap began. */
   mayHoldData: boolean;
 }
 

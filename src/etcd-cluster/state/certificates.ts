@@ -36,7 +36,7 @@ export function leafProblem(view: SetView, { secret, dnsNames, ipAddresses = [] 
  */
 export function replacedLeaves(view: SetView): readonly SetLeaf[] {
   const { others, pods } = setFacts(view);
-  // A certificate from cert-manager is not a problem before any member exists, or during a change of issuer.
+  // Nothing counts as overwritten while no member exists yet, or while the issuer is being changed. A certificate from cert-manager is harmless in both cases.
   if (pods.length === 0 || view.desired.tls.issuers.length > 1) return [];
   const managed = others.map(keyOf);
   return ownLeaves(view).filter(
@@ -68,7 +68,10 @@ export function haveFormerCa(view: SetView): boolean {
   return tls.issuers[0] === `Issuer/${namesOf(config).ca.name}` && isCaNew(config, setFacts(view).secrets);
 }
 
-/** Returns the certificates that the old CA has issued, while members trust both CAs. Returns none if the issuer now has a third, untrusted CA. */
+/**
+ * While the issuer changes its CA, members trust both the old and the new CA. Returns the certificates that still come from the old CA. Returns none if the
+ * issuer's CA has changed yet again, because members do not trust that third CA.
+ */
 export function outdatedLeaves(view: SetView): readonly SetLeaf[] {
   const { config, tls } = view.desired;
   const { secrets } = setFacts(view);

@@ -55,8 +55,8 @@ export function findsItsLog(view: SetView, { spec }: KubeObject): boolean {
 }
 
 /**
- * Returns why the StatefulSet's latest settings may stop members from starting during an unfinished rolling update; otherwise null. If etcd has no quorum,
- * only a missing image is blamed on the settings, because members may then have stopped for any reason.
+ * During an unfinished rolling update, returns a reason to suspect that members cannot start with the StatefulSet's latest settings; otherwise null. Without a
+ * quorum, members may have stopped for any cause, so only a missing image counts as such a reason.
  */
 export function doubtAboutSettings(view: SetView): string | null {
   const { live } = statefulSetIn(view);

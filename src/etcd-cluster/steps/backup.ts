@@ -164,7 +164,7 @@ function settingsOf({ config }: SetDesired, vault: OfVault): string {
   return `${settings}service=${namesOf(config).service}\n`;
 }
 
-/** Returns the vault with the key for SSH targets. Creates the vault and the key if they are missing. */
+/** Returns the open vault, and creates it if it is missing. If backups go to an SSH target, also creates the SSH key for them, unless the vault has one. */
 async function vaultFor(world: World, desired: SetDesired): Promise<OpenVault> {
   const { vault, pki } = world;
   if ((await vault.read()).is === 'absent') await makeVault(world, desired.config.metadata.name);

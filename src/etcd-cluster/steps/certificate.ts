@@ -89,7 +89,8 @@ function leafIn(view: SetView, { certificate }: { certificate: string }): SetLea
 }
 
 /**
- * Whether the running members trust another CA, and so would reject a certificate from the vault's CA. False during a change of issuer or a rotation, when both are trusted.
+ * Whether the running members would reject a certificate from the vault's CA, because they trust a different CA. False during a change of issuer or a CA
+ * rotation, because members then trust both the old and the new CA.
  */
 function isOfOthers(view: SetView, { name, secret }: SetLeaf): boolean {
   const { pods, secrets, ca, rotation } = setFacts(view);
@@ -99,7 +100,10 @@ function isOfOthers(view: SetView, { name, secret }: SetLeaf): boolean {
   return pods.length > 0 && !isChange && known !== null && ca !== null && known !== publicKeySha256(ca);
 }
 
-/** Whether members are starting to switch to keelson's CA. An existing Secret is then a leftover of an earlier switch, not a sign of a lost vault. */
+/**
+ * Whether the members are starting to switch from another issuer to keelson's CA. If so, an existing certificate Secret is left over from an earlier switch. It
+ * does not mean that a vault with the CA was lost.
+ */
 function isFirstUse(view: SetView): boolean {
   const { pods } = setFacts(view);
   const isUnknown = pods.length > 0 && pods.every((pod) => !formOfPod(pod).issuers.includes(KEELSON));

@@ -58,7 +58,7 @@ export const setMemberJoins = defineStep<{ pod: string }, { pod: string }, SetVi
       for (const member of members)
         if (member.isLearner || isOwn(member) || lost.some((name) => isReachedBy(config, name, member.peerUrls)))
           await removeMember(world, through, pod, member.id);
-      // The pod gets new volumes unless its volumes are already empty, because the data of a removed member can never be used again.
+      // The data of a removed member can never be used again. So the pod gets new volumes, unless its volumes are already empty.
       await join(world, view, on, pod, { through, newVolumes: lossOf(view, pod) !== 'data' });
     }
   },

@@ -39,7 +39,10 @@ export const setMemberMoves = defineStep<{ pod: string }, { pod: string }, SetVi
   },
 });
 
-/** Returns what the user must do first if the member would have the only copy of the data when it moves to new volumes; otherwise null. */
+/**
+ * A member cannot move to new volumes while it has the only copy of the data. Returns advice for the user if etcd has only one replica, now or in etcd.yaml;
+ * otherwise null.
+ */
 function neededBefore(view: SetView, pod: string): string | null {
   if (statefulSetIn(view).live?.spec.replicas === 1)
     return `${pod} has the only copy of the data: first run keelson apply with more replicas and the old storage settings`;

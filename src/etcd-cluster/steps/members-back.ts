@@ -6,8 +6,8 @@ import { areTakenAway, leftByRestore, RESTORING, statefulSetIn } from '../state/
 import { admit, changeSet } from './membership.ts';
 
 /**
- * Starts members that are still voters but have no pod. This happens after somebody has applied older manifests, or after a restore was interrupted before it
- * replaced any data.
+ * Starts members that are still voters but have no pod. This happens in two cases: somebody has applied an older manifest of the StatefulSet with fewer
+ * replicas, or a restore was interrupted before it replaced any data.
  */
 export const setMembersBack = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
   kind: 'set-members-back',
@@ -36,7 +36,8 @@ export const setMembersBack = defineStep<Record<string, never>, Readonly<Record<
   apply: async (_params, world, view, on) => {
     if (leftByRestore(view) === 'whole') await admit(world, view, on, 'none');
     const { standing: replicas } = view.desired;
-    // The partition is set above all pods, so that the recreated pods get the settings of the existing members, not those of the older manifests.
+    // Somebody may have applied an outdated pod template to the StatefulSet. With the partition above all ordinals, the recreated pods ignore that template and
+    // get the settings of the existing members.
     const spec = { replicas, updateStrategy: { rollingUpdate: { partition: replicas } } };
     await changeSet(world, view, on, { metadata: { annotations: { [RESTORING]: null } }, spec });
   },

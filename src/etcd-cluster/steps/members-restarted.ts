@@ -26,10 +26,11 @@ import { recreate } from './object.ts';
 import { removeObject } from './writes.ts';
 
 /**
- * Gives the new settings to stopped members that a rolling update would never reach. `pods` is a comma-separated list. No serving member is stopped.
+ * Restarts stopped members with the new settings, because a rolling update would wait for these members for ever. `pods` is a comma-separated list. No serving
+ * member is stopped.
  *
- * Lowering the partition would also restart the members with higher ordinals. So the StatefulSet is recreated: the controller then forgets the old settings,
- * and creates every missing pod with the new ones.
+ * Lowering the StatefulSet's partition would also restart the members with higher ordinals. So the StatefulSet is recreated instead. The controller then
+ * forgets the old settings, and creates every missing pod with the new ones.
  */
 export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }, SetView>({
   kind: 'set-members-restarted',
@@ -73,7 +74,10 @@ export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }
   },
 });
 
-/** Returns the pods that still have old settings and are not ready. The container's state is ignored, because a crash-looping one runs briefly. */
+/**
+ * Returns the pods that still have old settings and are not ready. Whether the container is running is ignored, because a crash-looping container also runs for
+ * a moment after each start.
+ */
 function outdatedAmong(pods: string, view: SetView): KubeObject[] {
   const outdated = pods.split(',').filter((pod) => !isCurrent(view, pod));
   return outdated.flatMap((pod) => podIn(view, pod) ?? []).filter((pod) => !isReady(pod));

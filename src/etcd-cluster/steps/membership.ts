@@ -56,7 +56,10 @@ export async function haltMembers(world: World, view: SetView, on: HostId, halt:
   await applyObject(world, on, haltedObject(view.desired.config, halt));
 }
 
-/** Returns the peer URL that the member would use if it started now. If its pod exists, the pod is recreated with its current settings and keeps its URL. */
+/**
+ * Returns the peer URL that the member would use if it started now. The URL depends on whether peers use TLS. An existing pod keeps its own TLS setting when it
+ * is recreated, so its URL stays the same. A new pod gets the desired setting.
+ */
 export function ownUrl(view: SetView, pod: string): string {
   const { config, tls } = view.desired;
   const there = podIn(view, pod);

@@ -113,7 +113,7 @@ function votingPods(view: SetView): string[] {
   return podNames(config, standing).filter(isListed);
 }
 
-/** Returns the members whose node was removed together with their volume. */
+/** Returns the members whose volume is lost, because it is on a node that was removed from the cluster. */
 function lostMembers(view: SetView): string[] {
   const restored = membersToRestore(view);
   return withVolumes(view).filter((pod) => !restored.includes(pod));
@@ -139,7 +139,10 @@ function restoredMembers(view: SetView, { revision, token }: Params): RestoredMe
   }));
 }
 
-/** Waits until no member runs. If somebody applies the manifests again in the meantime, the pods are recreated, but their containers cannot start. */
+/**
+ * Waits until no etcd member runs. Somebody may apply the manifests again in the meantime, which recreates the pods. Their containers still cannot start,
+ * because the caller has blocked them with `haltMembers`.
+ */
 async function untilEnded(world: World, view: SetView, on: HostId): Promise<void> {
   const wait = { withinMs: ENDS_MS, everyMs: POLL_MS, mayStop: false, tells: true };
   const why = await waitUntil(world, wait, async () => {
@@ -155,7 +158,10 @@ async function untilEnded(world: World, view: SetView, on: HostId): Promise<void
     });
 }
 
-/** Scales the StatefulSet back to zero if somebody has scaled it up. Otherwise new member pods could mount the volumes on other nodes. */
+/**
+ * Scales the StatefulSet back to zero if somebody has scaled it up during the restore. Otherwise its new pods could start on other nodes, and mount the
+ * members' volumes there.
+ */
 async function scaleToZero(world: World, view: SetView, on: HostId): Promise<void> {
   const { apiVersion, kind, metadata } = statefulSetIn(view).live ?? {};
   if (apiVersion === undefined || kind === undefined || metadata === undefined) return;
@@ -171,7 +177,8 @@ async function scaleToZero(world: World, view: SetView, on: HostId): Promise<voi
  */
 async function untilPlaced(world: World, view: SetView, on: HostId): Promise<void> {
   const restored = membersToRestore(view);
-  // Every member that is not restored counts as lost, because an interrupted restore may already have removed the volumes of the lost members.
+  // Every member that is not restored counts as lost. `lostMembers` is not used here, because it finds members by their volume claims, and an interrupted
+  // restore may already have deleted those claims.
   const lost = podNames(view.desired.config, view.desired.standing).filter((pod) => !restored.includes(pod));
   const wait = { withinMs: PLACED_MS, everyMs: POLL_MS, mayStop: true, tells: true };
   await waitUntil(world, wait, async () => {
@@ -180,7 +187,8 @@ async function untilPlaced(world: World, view: SetView, on: HostId): Promise<voi
     const waiting = restored.filter((pod) => !placed.some(({ metadata }) => metadata.name === pod));
     if (waiting.length === 0) return null;
     for (const pod of placed.filter(({ metadata }) => lost.includes(metadata.name))) {
-      // The controller has created these claims since the facts were read, so their names are derived from the claim templates.
+      // The volume claims of this pod are not in the facts, because the StatefulSet controller has created them later. Their names are therefore built from the
+      // claim templates.
       for (const { metadata } of claimTemplates(view.desired.config)) {
         const claim = {
           name: `${metadata.name}-${pod.metadata.name}`,

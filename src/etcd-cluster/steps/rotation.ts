@@ -65,7 +65,7 @@ export const setRotationProved = defineStep<None, Readonly<None>, SetView>({
   kind: 'set-rotation-proved',
   risk: 'safe',
   attempts: 1,
-  // A kubelet updates mounted Secrets about once a minute.
+  // The wait is long, because a kubelet updates the Secrets in a member's pod only about once a minute.
   settleMs: 300_000,
   parse: noParams,
   title: () => 'verify this pass on every member',

@@ -36,7 +36,7 @@ export const setTrustRenewed = defineStep<{ pod: string }, { pod: string }, SetV
         finding: refusal('rotate.not-proved', `${pod} does not report which CAs it trusts: ${silent}`),
       };
     const now = podIn(view, pod);
-    // The member cannot be ready as long as others reject its certificate, so it is enough that it runs.
+    // While the members reject each other's certificates (`isCut`), this member cannot become ready. So a running pod is enough in that case.
     if (isReady(now) || (isCut && isRunning(now))) return { is: 'satisfied' };
     return { is: 'needed', ...title, changes: [{ summary: `${pod} is not ready: ${whyNotReady(now)}` }] };
   },

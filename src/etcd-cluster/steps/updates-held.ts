@@ -5,7 +5,7 @@ import { podNames } from '../render/names.ts';
 import { isCurrent, statefulSetIn } from '../state/set.ts';
 import { updateFrom } from './membership.ts';
 
-/** Sets the partition above all members again, so that the controller does not restart any member by itself. */
+/** Sets the StatefulSet's rolling update partition back to the number of replicas, so that the StatefulSet controller restarts no member by itself. */
 export const setUpdatesHeld = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
   kind: 'set-updates-held',
   risk: 'safe',
@@ -18,7 +18,8 @@ export const setUpdatesHeld = defineStep<Record<string, never>, Readonly<Record<
     const { live } = statefulSetIn(view);
     const { config } = view.desired;
     const held = live?.spec.updateStrategy?.rollingUpdate?.partition === config.spec.replicas;
-    // The step is also needed while members still have to restart, because their restarts will lower the partition.
+    // A correct partition is not enough while members still have to restart. keelson lowers the partition to restart them, so this step must raise it again
+    // afterwards.
     if (live === null || (held && podNames(config).every((pod) => isCurrent(view, pod)))) return { is: 'satisfied' };
     return {
       is: 'needed',

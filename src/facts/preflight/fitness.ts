@@ -20,7 +20,7 @@ export const fitnessProbe = defineProbe<FitnessFact>({
       addresses: pairs('address').map(([name, cidr]) => ({ interface: name, cidr })),
       ...(found.has('leased') ? { leased: found.get('leased') ?? [] } : {}),
       routes: pairs('route').map(([destination, name]) => ({ destination, interface: name })),
-      // The default routes are unknown if the machine lacks the program `ip`.
+      // No `address` line means that the machine lacks the program `ip`, so its default routes are unknown.
       ...(found.has('address') ? { defaultRoutes: found.get('default') ?? [] } : {}),
       cniFiles: found.get('cni') ?? [],
       kubeletArguments: pairs('kubelet').map(([file, text]) => ({ file, text })),

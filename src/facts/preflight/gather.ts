@@ -50,7 +50,10 @@ export async function gatherPreflight(
   return new Map(await Promise.all(asked));
 }
 
-/** Returns the probes in which machines test each other. All machines share them, so that the participants are listed only once. */
+/**
+ * Returns the probes in which machines test their connections to each other. The probes are created once for all machines, so the set of participating machines
+ * is computed only once.
+ */
 function probesBetween(view: View, reached: ReadonlySet<HostId>) {
   return { peers: peersProbe(view, reached), ways: waysProbe(view, reached), overlay: overlayProbe(view, reached) };
 }

@@ -8,8 +8,8 @@ import type { View } from '../types.ts';
 import type { OverlayFact } from './types.ts';
 
 /**
- * Each new node sends datagrams to this many neighbours on each side of it in the list of new nodes. That is enough to detect a network partition, because some
- * neighbours are then on different sides of it.
+ * Each new node sends datagrams to this many nodes before it in the list of new nodes, and to as many after it. That is enough to detect a network partition,
+ * because the partition always separates some of these neighbours.
  */
 const NEIGHBOURS = 5;
 

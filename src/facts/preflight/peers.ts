@@ -43,11 +43,13 @@ export function peersProbe(view: View, takingPart: ReadonlySet<HostId>): Probe<P
 }
 
 /**
- * Whether the machine has a manifest of etcd, or the service of an adopted one. If so, the test does not listen on the port, even if etcd is down, because etcd may be starting at this moment.
+ * Whether the machine has etcd's static pod manifest or, in an adopted cluster, etcd's systemd service. If so, keelson's connection test does not listen on
+ * etcd's peer port. This holds even while etcd is down, because etcd may be starting and need the port.
  */
 export function belongsToEtcd(view: View, on: HostId): boolean {
   const { files, units } = view.facts.hosts.get(on) ?? {};
-  // Only an adopted cluster has this fact. A service on a machine that has yet to join is somebody else's.
+  // keelson reads the state of etcd.service only in an adopted cluster. If the machine has not joined the cluster yet, its etcd.service belongs to somebody
+  // else.
   const isKnown = inventoryIn(view)?.hosts.some(({ name }) => name === on) === true;
   if (isKnown && units?.is === 'known' && units.value.get(ETCD_SERVICE)?.loaded === true) return true;
   const manifest = files?.is === 'known' ? files.value.at.get(paths.manifest) : undefined;

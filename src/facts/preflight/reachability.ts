@@ -78,8 +78,8 @@ export function waysProbe(view: View, takingPart: ReadonlySet<HostId>): Probe<Re
         const reach: Reach = state === 'ok' ? { is: 'reached' } : { is: 'failed', why: why || 'no answer' };
         found.set(Number(port), (found.get(Number(port)) ?? new Map()).set(address, reach));
       }
-      // An empty result means that the test did not run. Every node has a target: a control plane connects to itself, and a worker connects to each control
-      // plane.
+      // An empty result means that the test did not run, because every node tests at least one connection. A control plane connects to itself, and a worker
+      // connects to each control plane.
       if (found.size === 0)
         throw new UnreadableFact(
           result.stderr.trim().split('\n').at(-1) || 'the machine did not run the connection test',
@@ -102,7 +102,8 @@ function hasKubelet(view: View, on: HostId): boolean {
 }
 
 /**
- * Whether the machine has a control plane, or is getting one. If so, the test does not listen on the control plane's ports, even if the control plane is down.
+ * Whether the machine has a control plane, or is getting one. If so, the connection test (`waysProbe`) leaves the control plane's ports free, and opens no
+ * listeners of its own on them. This holds even if the control plane is down.
  */
 function isTaken(view: View, on: HostId): boolean {
   const node = view.facts.hosts.get(on)?.node;

@@ -34,7 +34,7 @@ export interface PeersFact {
   others: ReadonlyMap<string, Reach>;
 }
 
-/** The properties of a machine on which a Kubernetes node depends. */
+/** The properties that decide whether a machine can be a Kubernetes node. */
 export interface FitnessFact {
   cpus: number;
   memoryKiB: number;
@@ -110,10 +110,10 @@ export interface PreflightFacts {
   forwarding: Fact<ForwardingFact>;
   /** Whether the nodes reach each other. The key is the port. */
   ways: Fact<ReadonlyMap<number, PeersFact>>;
-  /** The result of the datagram test on flannel's port; null when no other new node takes part. */
+  /** Whether UDP datagrams from other new nodes reach this machine on flannel's port. Null when there is no other new node to test with. */
   overlay: Fact<OverlayFact | null>;
   fitness: Fact<FitnessFact>;
-  /** The virtual routers that a machine detects before it joins a load balancer. */
+  /** The VRRP routers that already send adverts on the machine's network. Read only on a machine that will run keepalived for a new cluster. */
   routers: Fact<readonly HeardRouter[]>;
   /** The response of a user-provided endpoint. Null when keelson provides the endpoint, and on machines that are not control planes. */
   usersEndpoint: Fact<EndpointFact | null>;

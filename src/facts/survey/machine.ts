@@ -44,7 +44,10 @@ export const installerMarks = {
   sealos: '/etc/image-cri-shim.yaml',
 } as const;
 
-/** Reads a machine in two round trips, and writes nothing there. The second trip reads the files that the first one has found in flags. */
+/**
+ * Reads a machine in two round trips, and writes nothing there. The first trip reads the flags of the components. The second trip reads the files that these
+ * flags name.
+ */
 export async function surveyMachine(host: ReadHost, clock: Clock, signal: AbortSignal): Promise<SeenMachine> {
   const sentAt = clock.now().getTime();
   const asked = [machine(), readFiles([paths.record]), nodeState([]), units([KUBELET]), versions([], { holds: true })];
@@ -88,7 +91,10 @@ export async function surveyMachine(host: ReadHost, clock: Clock, signal: AbortS
   };
 }
 
-/** Returns where kubeadm and Kubespray keep the key of a CA. No flag names most of these keys. */
+/**
+ * Returns the paths at which kubeadm and Kubespray keep a CA's key, beside its certificate. The paths have to be guessed, because most CA keys appear in no
+ * component's flags.
+ */
 export function keysBeside(certificate: string): readonly string[] {
   const stem = certificate.replace(/\.(?:crt|pem)$/, '');
   return stem === '' ? [] : [`${stem}.key`, `${stem}-key.pem`];

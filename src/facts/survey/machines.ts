@@ -8,7 +8,7 @@ import { flagsOf, flagValue } from '../../render/flags.ts';
 import { flagsOn, isLoopback, nodeAddress, placesIn, seenIn } from './cluster.ts';
 import type { SeenMachine, Survey, SurveyedMachine } from './types.ts';
 
-/** A machine that the cluster names, before keelson has logged in there. */
+/** A machine as keelson knows it before logging in, for example from a Node or from etcd's member list. */
 export type Mention = Omit<SurveyedMachine, 'seen'>;
 
 /** Returns the name, address and role that a machine's own files give it. `reachedAt` is the address or name of the login. */
@@ -32,7 +32,10 @@ export function describeMachine(seen: SeenMachine, reachedAt: string): Mention {
   return { id: hostId(name ?? seen.machine.hostname.toLowerCase()), address, role };
 }
 
-/** Returns the machines that Nodes, etcd's member list and flags name, and that the survey does not have yet. */
+/**
+ * Returns the machines that the survey has not covered yet. They are found in the Node objects, in etcd's member list, and in the flags of etcd and the API
+ * servers.
+ */
 export function furtherMachines(survey: Pick<Survey, 'machines' | 'api' | 'members'>): readonly Mention[] {
   const seen = seenIn(survey);
   const nodes = survey.api.is === 'known' ? survey.api.value.nodes : [];
@@ -43,7 +46,7 @@ export function furtherMachines(survey: Pick<Survey, 'machines' | 'api' | 'membe
     : 'etcd';
   const listed = survey.members.flatMap(({ members }) => members);
   const stored = seen.flatMap((one) => one.seen.storedMembers ?? []);
-  // `--initial-cluster` may name members that have left long ago, so it comes last.
+  // `--initial-cluster` is used only if no other member list is available, because it may name members that left long ago.
   const unasked = stored.length > 0 ? stored : flags('etcd', 'initial-cluster').flatMap((list) => list.split(','));
   const initial = listed.length > 0 ? [] : unasked;
   const member = (name: string, urls: string): Mention[] =>
@@ -61,7 +64,7 @@ export function furtherMachines(survey: Pick<Survey, 'machines' | 'api' | 'membe
     ...seen.flatMap((one) => [...(one.seen.node.addresses ?? []), one.seen.machine.hostname]),
   ]);
   return mentions.filter(({ id, address, node }) => {
-    // A Node is known by its name alone, because a deleted machine's address may belong to another one now.
+    // A Node is matched to a machine by name only, not by address. The Node of a deleted machine may show an address that another machine has now.
     if (node === undefined ? taken.has(id) || taken.has(address) || isLoopback(address) : hasMachine(survey, id))
       return false;
     taken.add(id).add(address);

@@ -13,7 +13,7 @@ export interface Survey {
   api: Fact<ApiSurvey>;
   /** The members of etcd that were asked, and their answers. */
   members: readonly SurveyedMember[];
-  /** The client certificates that keelson has borrowed. Their keys stay in memory. */
+  /** The client certificates that keelson has read from the machines to log in to the API and to etcd. Their private keys are kept only in memory. */
   borrowed: readonly { host: HostId; path: string }[];
 }
 
@@ -40,11 +40,14 @@ export interface SeenMachine {
   manifests: ReadonlyMap<string, string>;
   /** The configuration file that the kubelet's process names. */
   kubeletConfig: { path: string; text: string } | null;
-  /** The server URL in kubelet.conf and admin.conf, by `kubelet` and `admin`. */
+  /** The API server URLs in kubelet.conf and admin.conf. The map's keys are `kubelet` and `admin`. */
   servers: ReadonlyMap<string, string>;
   /** The first certificate of each file (PEM), by its path: kubeadm's files, kubeconfigs, the kubelet's files, and the files that flags name. */
   certificates: ReadonlyMap<string, string>;
-  /** The existing files among the CAs' keys, the marks and directories of installers, and the files that flags name. Their content is not read. */
+  /**
+   * Which of these files exist, by path: the private keys of the CAs, the files and directories that identify an installer such as Kubespray, and the files
+   * named in the components' flags. Their content is not read.
+   */
   files: ReadonlyMap<string, FileFact>;
   /** The running etcd; null if there is none. */
   etcd: EtcdProcess | null;

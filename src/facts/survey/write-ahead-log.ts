@@ -3,7 +3,10 @@
 
 const METADATA = 1n;
 
-/** Returns the cluster id in the first bytes of a log file, in hexadecimal; null if they have none. This works while etcd refuses all clients. */
+/**
+ * Reads etcd's cluster id from the first bytes of a write-ahead log file. Returns it in hexadecimal, or null if the bytes contain no id. Unlike a request to
+ * etcd, this works even when etcd refuses all clients.
+ */
 export function clusterIdInLog(start: Uint8Array): string | null {
   const second = 8 + Math.ceil((start[0] ?? 0) / 8) * 8;
   const record = fieldsOf(start.subarray(second + 8, second + 8 + (start[second] ?? 0)));

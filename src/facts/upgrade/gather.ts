@@ -62,7 +62,7 @@ async function readLogs(
   return asked.filter((_, n) => answers[n]).map(([on]) => on);
 }
 
-/** Reads what decides whether nodes can be drained, or the reason why that cannot be read. */
+/** Reads the pods, PodDisruptionBudgets and other objects that can block a drain. If they cannot be read, returns the reason in `unread`. */
 export async function gatherWorkloads(view: View, kube: KubeApi, signal: AbortSignal): Promise<Workloads | Unread> {
   const cluster = view.facts.kube.is === 'known' ? view.facts.kube.value.cluster : null;
   if (cluster === null) return { unread: 'no API server answers' };
@@ -92,7 +92,7 @@ async function readDeprecated(
   }
 }
 
-/** Reads the disks and the node requirements of all reachable nodes. */
+/** Reads from each reachable node its disks, and properties such as CPUs, memory and kernel modules. */
 async function readMachines(
   { desired, facts }: View,
   { hosts, clock }: Pick<UpgradeSources, 'hosts' | 'clock'>,

@@ -49,7 +49,7 @@ export interface PlacedPod extends KubePodFact {
   hasEmptyDir: boolean;
   /** The controller that creates the pod's replacement. */
   owner?: PodOwner;
-  /** Set if the pod's replacement may fit on no other node, although these have free resources. */
+  /** Set if the pod may be unable to move to another node, even to one with free resources. For example, its volume may exist only on its current node. */
   mayBePinned?: true;
   /** Set if the pod does a job and then completes: its `restartPolicy` is not `Always`. */
   completes?: true;

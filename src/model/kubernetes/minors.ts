@@ -9,13 +9,16 @@ import { record as v136 } from './v1-36.ts';
 import { record as v137 } from './v1-37.ts';
 import { record as v138 } from './v1-38.ts';
 
-/** A minor version of Kubernetes: its generated record, and the facts that a maintainer adds by hand. */
+/**
+ * Kubelet flags that an older kubeadm has written, and that this version's kubelet refuses. kubeadm removes them during the upgrade to this version, but not
+ * during later upgrades.
+ */
 export interface Minor extends MinorRecord {
   /** The day on which the Kubernetes project stops supporting this minor version. Source: kubernetes.io/releases. */
   readonly supportedUntil: string;
   /** Flags that an older kubeadm has written for the kubelet. kubeadm removes them only in the upgrade to exactly this version. */
   readonly kubeadmDrops?: readonly string[];
-  /** The oldest etcd that accepts the arguments that this version's kubeadm writes. Later versions inherit it. */
+  /** The oldest etcd version that accepts the flags from this version's kubeadm. Later Kubernetes versions inherit the value. */
   readonly oldestEtcd?: string;
   /**
    * The oldest containerd that is supported with this Kubernetes version, according to containerd's RELEASES.md. Later Kubernetes versions inherit the value.

@@ -13,12 +13,13 @@ export interface SavedBefore {
 }
 
 /**
- * Saves the cluster's data to the working directory before a restore replaces it. Returns null if no member answers. `restore --undo` restores this backup
- * instead of reusing the old data directory. The reason is that only a restore raises etcd's revision, and watchers ignore revisions older than those they
- * have seen.
+ * Backs up the cluster's data to the working directory before a restore replaces the data. Returns null if no member answers.
  *
- * The current data may itself come from a restore: during an undo, or when an unfinished restore is repeated. Such data is saved under another name, which
- * `--undo` ignores. So `--undo` always finds the same file, however often a command is interrupted.
+ * `restore --undo` restores this backup instead of reusing the old data directory. Watchers ignore revisions older than those they have seen, and only a
+ * restore raises etcd's revision.
+ *
+ * During an undo, or when an unfinished restore is repeated, the current data itself comes from a restore. The backup is then named `after-restore` instead of
+ * `before-restore`, and `--undo` ignores it. So `--undo` still finds the original data, however often a command is interrupted.
  */
 export async function saveBefore(
   context: BackupContext,
@@ -38,8 +39,8 @@ export async function saveBefore(
 }
 
 /**
- * Returns the file name for the backup that is made before a restore. The name contains `before-restore` if `--undo` may use the file, and `after-restore`
- * otherwise.
+ * Returns the file name for the backup that is made before a restore. The name contains `before-restore` if `--undo` may use the file (`isWayBack`). If the
+ * saved data itself comes from an earlier restore, the name contains `after-restore`, and `--undo` ignores the file.
  */
 export function savedName(cluster: string, now: Date, isWayBack: boolean): string {
   const time = now.toISOString().slice(0, 19).replace(/\D/g, '');

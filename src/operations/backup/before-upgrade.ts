@@ -21,8 +21,9 @@ export function needsBackup({ steps }: Pick<Plan, 'steps'>, view: View): boolean
 }
 
 /**
- * Saves the cluster's data to `folder` before an upgrade or etcd's conversion, and verifies the file. Returns null if no member answers in an upgrade that has already
- * begun. That upgrade must continue without a backup, because the members may only work again when it has finished.
+ * Backs up the cluster's data to `folder`, and verifies the file. This happens before an upgrade, and before etcd is converted from a service to a static pod.
+ * Returns null if the upgrade or conversion has already begun and no etcd member answers. The run must then continue without a backup, because the members may
+ * stay down until it has finished.
  */
 export async function saveBeforeUpgrade(
   context: BackupContext,
@@ -49,7 +50,10 @@ export function nameBeforeUpgrade(cluster: string, to: string, now: Date): strin
   return `${savedBeforeUpgrade(cluster, to)}${now.toISOString().slice(0, 19).replace(/\D/g, '')}.backup`;
 }
 
-/** Waits for a backup before an upgrade, and reads its file again. An error also tells how to upgrade without a backup. */
+/**
+ * Waits until the backup before an upgrade is written, and then verifies the backup file. If either part fails, the error's advice also mentions
+ * `--skip-backup`.
+ */
 export async function verifiedBackup(backup: Promise<BackupReport>, identityFile: string): Promise<BackupReport> {
   try {
     const report = await backup;

@@ -137,7 +137,9 @@ export function writeBackup(
   return writeArchive(named, parts, entries, signal);
 }
 
-/** Writes a backup of any format: the note, then `contents` by their paths, then the snapshot. */
+/**
+ * Writes a backup of any format as an encrypted tar archive. The archive contains `note` as backup.json, then the files in `contents`, then the etcd snapshot.
+ */
 export async function writeArchive(
   named: string,
   { note, snapshot, recipients, onProgress }: Omit<BackupParts, 'configuration' | 'files' | 'vault'>,

@@ -26,7 +26,7 @@ export interface BackupList {
   cluster: string;
   /** The backups, newest first. */
   backups: readonly StoredBackup[];
-  /** The backups that `latest` never selects. Absent if there are none. */
+  /** Backups from another cluster, or dated in the future. `latest` never selects them. Absent if there are none. */
   odd?: readonly OddBackup[];
   /** Targets that this computer cannot read. */
   unseen: readonly { target: string; why: string; action?: string }[];
@@ -97,7 +97,7 @@ const MOST_MS = 1_800_000;
 /** A warning that a target cannot be read, so that the newest listed backup may not be the latest. */
 export interface Doubt {
   says: string;
-  /** Whether a later backup may exist, according to the schedule. */
+  /** Whether a backup was due after the newest listed one, so that an unreadable target may hold a newer backup. */
   mayBeLater: boolean;
 }
 

@@ -7,13 +7,19 @@ import { cannotWrite } from '../../model/file-error.ts';
 import { backupFiles, backupTexts, CONFIG_MAPS, DATABASE, MACHINES, NOTE, RESTORE } from '../../vault/backup.ts';
 import { verifyBackup } from './verify.ts';
 
-/** Whether a file belongs to the format. Others are ignored, because the backup may come from an untrusted source. */
+/**
+ * Whether `path` is one of the files that a backup normally contains. Other files in the archive are ignored, because the backup may come from an untrusted
+ * source.
+ */
 function isExpected(path: string): boolean {
   const isBelow = [MACHINES, CONFIG_MAPS].some((folder) => path.startsWith(`${folder}/`));
   return [NOTE, RESTORE, DATABASE].includes(path) || (isBelow && normalize(path) === path);
 }
 
-/** Verifies a backup of `backup create --host`, and extracts it so that only the user can read it. Returns the files' paths. Never replaces a file. */
+/**
+ * Verifies a backup that `keelson backup create --host` has made, and extracts it into `folder`. Only the user can read the extracted files. Returns their
+ * paths. Never replaces a file.
+ */
 export async function openWithKeys(file: string, folder: string, identityFile: string): Promise<readonly string[]> {
   await verifyBackup(file, identityFile);
   for (const path of [...(await backupTexts(file, identityFile)).keys(), DATABASE].filter(isExpected))
@@ -30,7 +36,7 @@ export async function openWithKeys(file: string, folder: string, identityFile: s
       const stream = createWriteStream(place, { flags: 'wx', mode: 0o600 }).once('open', () => written.push(place));
       await pipeline(pieces, stream);
     } catch (error) {
-      // Nobody must take a part of the backup for all of it.
+      // Removes the files written so far, so that nobody mistakes them for the complete backup.
       await Promise.all(written.map((one) => rm(one, { force: true })));
       const action = 'Choose a directory with --to where you may write, and that has enough space.';
       throw new KeelsonError('backup.unwritten', cannotWrite(place, error), { where: place, action, cause: error });
@@ -47,7 +53,10 @@ export async function mustBeFree(place: string): Promise<void> {
     });
 }
 
-/** Returns the error for `keelson restore` of such a backup. It has no vault, so keelson cannot tell whether its data and keys fit the machines. */
+/**
+ * Returns the error for `keelson restore` of a backup that was made with `--host`. Such a backup contains no vault, so keelson cannot tell whether its data and
+ * keys fit the machines.
+ */
 export function restoredByHand(file: string): KeelsonError {
   return new KeelsonError('usage', `${file} was made with --host, and keelson restore does not take such a backup`, {
     where: file,

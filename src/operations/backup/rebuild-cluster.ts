@@ -81,7 +81,8 @@ export async function planRebirth(
     if (stolen.length > 0) await ports.vault.recordTheft({ at: ports.clock.now().toISOString(), keys: stolen });
     if (off !== null) await ports.vault.storeEncryption(off, new Map());
     await ports.vault.beginAnew(seed, token);
-    // Records the machines that still have files of the cluster. If one is removed from cluster.yaml before `apply` finishes, it still leaves properly.
+    // Records the machines that still have files of the cluster. The user may delete one of them from cluster.yaml before `apply` finishes. With this record,
+    // keelson still knows that machine and removes it properly.
     if (staying.length > 0) await ports.vault.saveJoining(staying);
   };
   return { plan, seed, former: hosts, warnings: theftWarnings(view, intent), begin };

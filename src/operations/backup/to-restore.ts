@@ -18,16 +18,16 @@ export async function backupToRestore(
   named: string,
   signal: AbortSignal,
   /**
-   * Receives a warning if a target is unreadable, so that the user can decide whether to continue. Without this callback, the function rejects if a newer
-   * backup may exist.
+   * Receives a warning if one of the backup targets in `spec.backup` cannot be read, so that the user can decide whether to continue. Without this callback,
+   * `backupToRestore` rejects if the unreadable target may hold a newer backup.
    */
   onDoubt?: (doubt: string) => void,
 ): Promise<string> {
   if (named !== 'latest') {
     if (!isNameOnTarget(named)) return named;
     if (await isHere(named)) {
-      // An interrupted restore may have downloaded this file already. It is used if it is intact. Without targets it is used in any case, and the restore
-      // reports any damage.
+      // An interrupted restore may have downloaded this backup already, so an intact local file is used. If no backup targets are configured, there is no other
+      // copy to download. Even a damaged file is then returned, and the restore reports the damage.
       const isAlone = backupTargets((await locateBackups(options)).config).length === 0;
       if (isAlone || !((await contentsOf(named, identityFileOf(options))) instanceof KeelsonError)) return named;
     }
@@ -52,7 +52,7 @@ async function newestOfOurs(opened: OpenTargets, list: BackupList, signal: Abort
   for (const { name } of list.backups) {
     const wasHere = await isHere(name);
     const found = await wholeBackup(opened, name, signal).catch((error: unknown) => {
-      // If the backup belongs to another cluster, it may be encrypted for another identity.
+      // A backup is skipped if our age identity cannot decrypt it and its name has no cluster uid. It may belong to another cluster.
       if (asKeelsonError(error).code === 'vault.identity-wrong' && !namesUid(name)) return null;
       throw error;
     });

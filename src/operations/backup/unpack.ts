@@ -24,12 +24,13 @@ export interface Unpacked {
  */
 export async function unpackBackup(file: string, options: OpenOptions): Promise<Unpacked> {
   const identityFile = identityFileOf(options);
-  // A file that cannot be read is reported later, because the restore may find an intact copy on a target.
+  // An unreadable backup file is no error yet, because the restore may find an intact copy on a backup target. The restore reports the problem later.
   const isLater = await backupTexts(file, identityFile).then(isLaterFormat, () => false);
   if (isLater && (await verifyBackup(file, identityFile)).holdsKeys === true) throw restoredByHand(file);
   const isMissing = options.text === undefined && basename(options.file) === CONFIGURATION && !existsSync(options.file);
   const files = isMissing ? await openBackup(file, dirname(options.file), identityFile) : [];
-  // cluster.yaml may describe an EtcdCluster, or be invalid for this version of keelson. The caller reports that.
+  // `locate` fails if cluster.yaml describes an EtcdCluster, or is invalid for this version of keelson. The error is ignored so that the vault is still
+  // extracted. Reporting it is left to the caller.
   const located = await locate(options).catch(() => null);
   const vault = await takeVault(file, options, located);
   if (located !== null) await learnThefts(located, dirname(file));

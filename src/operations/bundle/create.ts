@@ -117,7 +117,10 @@ function mirrorsOf({ mirrors, images }: BundleRequest): Mirrors {
   return parseMirrors(mirrors, [...new Set([...HOSTS, ...further])]);
 }
 
-/** Makes the bundle for one version of Kubernetes. In a multi-minor upgrade, `whole` is the directory of the final version's bundle. */
+/**
+ * Makes the bundle for one version of Kubernetes. An upgrade across several minor versions needs one bundle for each. `whole` is then the directory of the
+ * final version's bundle, which contains the others. Files from these bundles are reused.
+ */
 async function makeBundle(
   request: BundleRequest,
   signal: AbortSignal,

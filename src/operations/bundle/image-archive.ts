@@ -17,7 +17,8 @@ export async function writeImage(
 ): Promise<FileDigest> {
   const { reference, architecture, manifest } = image;
   const digestOf = ({ bytes }: { bytes: Buffer }): string => `sha256:${sha256(bytes)}`;
-  // The index comes along if the image is named by its digest. It may list platforms that the archive lacks.
+  // If the image is referenced by the digest of a multi-platform index, the archive includes that index too. The index may list platforms that the archive
+  // lacks.
   const named = manifest.index ?? manifest;
   const index = {
     schemaVersion: 2,

@@ -16,7 +16,7 @@ export function together(signal: AbortSignal): Together {
       } catch (error) {
         failed.abort(error);
         await Promise.allSettled(works);
-        // `error` may be only a consequence of the first failure, which another call of `all` has caught.
+        // Throws the first failure, which is not always `error`. A task in another call of `all` may have failed earlier, and so aborted these tasks.
         throw failed.signal.reason;
       }
     },

@@ -37,7 +37,7 @@ const github = 'https://github.com';
 const programs = '/usr/local/bin';
 const plugins = '/opt/cni/bin';
 
-/** Returns the release files for etcd machines, or for whole clusters. */
+/** Returns the files to download for a bundle. A bundle for a whole cluster needs more than one for etcd machines only. */
 export function releasesFor(
   kubernetesVersion: string,
   architecture: Architecture,

@@ -20,7 +20,7 @@ export interface WayRequest {
   readonly kubernetesVersion: string;
   /** The version that the cluster has now. */
   readonly from?: string | undefined;
-  /** Intermediate versions to use instead of the newest release of their minor version. */
+  /** The exact versions for the intermediate stages of the upgrade. By default each minor version in between uses its newest patch release. */
   readonly through?: readonly string[] | undefined;
 }
 
@@ -51,8 +51,8 @@ export function checkVersion(version: string): void {
 }
 
 /**
- * Returns the intermediate versions of a multi-minor upgrade. If a complete or partial bundle exists for a minor version, its patch version is kept. Otherwise
- * a new release would make an interrupted download start again.
+ * Returns the intermediate versions of an upgrade across several minor versions. If a bundle for a minor version is already downloaded, even in part, that
+ * bundle's patch version is used instead of the newest. This lets an interrupted download resume even after a new patch release has appeared.
  */
 export async function stopsOf(
   request: WayRequest & { folder: string },

@@ -76,7 +76,7 @@ export async function openKubeconfig(options: OpenOptions, request: KubeconfigRe
   const clock = systemClock;
   const sources = { config: located.config, vault: openVault(located), issuer: createIssuer({ clock }), clock };
   const report = await makeKubeconfig(sources, request);
-  // The kubeconfig is written, so a failure of this check must not fail the command.
+  // The kubeconfig has already been written. So an error while asking the API server is ignored, and does not fail the command.
   if (request.warn !== undefined && (await refusesVault(report.server, sources).catch(() => false)))
     request.warn(
       `Warning: ${report.server} refuses certificates of this vault’s Kubernetes CA, so this kubeconfig will not work. The vault may be an old copy: run keelson status.`,

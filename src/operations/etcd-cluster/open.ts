@@ -144,8 +144,8 @@ function clientOfVault(vault: Vault, proxy: KubectlProxy, namespace: string) {
 }
 
 /**
- * Returns the client credentials for etcd, which etcdctl in the pods also uses. Returns null if any pod serves clients without TLS, because all pods then
- * accept plain connections.
+ * Returns the client credentials for etcd, which etcdctl in the pods also uses. Returns null if any pod has TLS switched off for clients. No credentials are
+ * needed then: during a switch to or from TLS, the other pods accept plain connections too.
  */
 async function clientCredentials(config: EtcdClusterConfig, kube: KubeApi) {
   const call = { on: KUBERNETES, signal: AbortSignal.timeout(TIMEOUT_MS) };

@@ -41,7 +41,7 @@ export interface EtcdClusterStatus {
   healthy: boolean;
   /** Whether any object of this etcd exists. */
   exists: boolean;
-  /** Whether the bootstrap has finished. After the bootstrap, a member without data cannot start. */
+  /** Whether the members have finished forming the etcd cluster. From then on, a member cannot start with an empty data directory. */
   founded: boolean;
   /** The numbers of voting members (including future voters), of ready members, and of members needed for a quorum. */
   quorum: { members: number; ready: number; needed: number };

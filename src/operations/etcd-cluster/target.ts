@@ -78,7 +78,8 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
   if (wanted.kind === 'rotate') mustHaveOwnCa(context.config);
   const intent = wanted.kind === 'rotate' ? wanted : wanted.kind;
   const { result, view } = await planEtcdCluster(context, signal, intent);
-  // To detect an upgrade, only the versions of members that answer are compared, so that the backup before an upgrade never blocks a repair.
+  // An upgrade begins with a backup, and a failing backup must not block the repair of members that are down. So the plan counts as an upgrade only if a member
+  // answers and reports an older minor version.
   const wantedMinor = minorOf(context.config.spec.version);
   const isUpgrade = intent === 'apply' && setFacts(view).versions.some((version) => minorOf(version) < wantedMinor);
   const saveFirst: Planned['saveFirst'] = async (asked, note) =>

@@ -95,7 +95,10 @@ function passBeganAt({ desired, facts }: View): number {
   return Math.max(...times);
 }
 
-/** Lists the extension API servers that fail. API servers call each one with the current front proxy certificate, and publish the result in its APIService. */
+/**
+ * Lists the extension API servers whose APIService is not Available. kube-apiserver sets that condition by calling each of them with its current front proxy
+ * certificate. So the list includes servers that reject this certificate.
+ */
 async function failingExtensions(kube: KubeApi, call: KubeCall): Promise<readonly string[]> {
   const listed = await listFacts(
     kube,

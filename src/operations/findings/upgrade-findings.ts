@@ -30,8 +30,9 @@ export interface CheckedPlan {
 }
 
 /**
- * Runs the checks before a Kubernetes upgrade. Once a control plane has been upgraded, an error may block only some nodes. If other work is left, the plan
- * then skips those nodes instead of being refused. The next plan is refused.
+ * Runs the checks before a Kubernetes upgrade. At first, any error makes `apply` refuse the plan. Once a control plane has been upgraded, an error may concern
+ * only some nodes. The plan then skips those nodes and does the remaining work, if there is any. The next plan has only those nodes left, so the error makes
+ * `apply` refuse it.
  */
 export async function checkUpgrade(
   made: MadePlan,
@@ -42,7 +43,8 @@ export async function checkUpgrade(
 ): Promise<CheckedPlan> {
   const { result, view } = made;
   if (intent.kind === 'prepare') {
-    // Only a full disk is a reason to bring no files. Users can remove the other obstacles until the upgrade.
+    // `prepare` only brings files to the machines, so only a lack of disk space blocks it. Other problems become warnings, because the user can fix them before
+    // the upgrade.
     const later = result.ok ? await runChecks(made, { kind: 'apply' }, ports, signal) : [];
     return { result, found: later.map((one) => (one.code === 'check.disk-space' ? one : asWarning(one))) };
   }
@@ -123,7 +125,7 @@ function blockedBy(errors: readonly Finding[], view: View): readonly HostId[] | 
       for (const on of change === null ? workers : drained) blocked.add(on);
     else return null;
   }
-  // A broken control plane is not blocked, because only finishing its upgrade can repair it.
+  // A broken control plane is left out of the result, so that its upgrade continues. Only finishing the upgrade can repair it.
   return [...blocked].filter((on) => !controlPlanes.has(on) || !isBroken(view, on));
 }
 
@@ -137,8 +139,8 @@ export function errorsIn(found: readonly Finding[]): readonly Finding[] {
 }
 
 /**
- * Adds the upgrade findings to a plan result. Warnings are always added. Errors are added only to a refused plan: for a valid plan, `apply` gets them from
- * `unfit`.
+ * Adds the findings of the upgrade checks to a plan result. Warnings are always added. Errors are added only if the plan is already refused. Otherwise `apply`
+ * reports them later, when it calls the plan's `unfit` function before the run.
  */
 export function withFindings(result: PlanResult, found: readonly Finding[]): PlanResult {
   const errors = errorsIn(found);

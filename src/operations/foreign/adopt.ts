@@ -29,7 +29,7 @@ export interface AdoptRequest {
   signal: AbortSignal;
 }
 
-/** The parts of an adoption that the simulation replaces. */
+/** The dependencies of `keelson adopt`. Tests replace them with simulated ones. */
 export interface AdoptionMeans {
   reach: Pick<OpenReach, 'clock' | 'given' | 'logIn' | 'kube' | 'etcd' | 'targetOf' | 'hostKeys'>;
   open: (options: OpenOptions) => Promise<Context>;
@@ -79,7 +79,7 @@ export async function adoptWith(
     configuration: resolve(file),
     patches: described.patches.size === 0 ? null : join(folder, 'patches'),
     vault: vaultFolderOf(options, folder, name),
-    // etcd refuses every client while its certificates are expired.
+    // No backup is made if etcd's certificates have expired, because etcd then refuses every client.
     backup: hasExpired(survey) ? null : join(folder, `${name}-before-adoption.backup`),
   };
   const paths = Object.values(files).flatMap((path) => path ?? []);
@@ -104,7 +104,7 @@ async function write(
   { surveyed, described, files }: { surveyed: Surveyed; described: Description; files: AdoptionProposal['files'] },
   { signal, note }: AdoptRequest,
 ): Promise<Omit<AdoptionReport, keyof AdoptionProposal>> {
-  // A patch may have the value of an environment variable.
+  // Only the owner may read the patches, because they may contain secret environment variables.
   for (const [path, content] of described.patches)
     await writeNew(join(dirname(files.configuration), path), content, 0o600);
   await writeNew(files.configuration, described.text, 0o644);
@@ -115,7 +115,7 @@ async function write(
     const { identityMade } = await writeVault(context, await adoptedVault(subject, ports, surveyed.survey, signal));
     if (files.backup !== null) {
       note?.('Saving the data of etcd.');
-      // This kind of backup has the user's own encryption keys, and needs neither the vault nor keelson for a restore.
+      // This backup includes the cluster's existing keys for encryption at rest. It can be restored without the vault and without keelson.
       const wanted = {
         out: files.backup,
         force: false,
@@ -135,7 +135,10 @@ async function write(
   }
 }
 
-/** Removes the files of an adoption that was killed while it wrote them. Refuses to begin while another adoption waits for its end. */
+/**
+ * Cleans up after an earlier `keelson adopt` that was killed while it wrote its local files. Throws if an earlier adoption has written all its files, but is
+ * not finished yet.
+ */
 async function clearInterrupted(file: string): Promise<void> {
   if (file === '-')
     throw new KeelsonError('usage', 'keelson adopt cannot write to standard output', {
@@ -163,7 +166,10 @@ function checkedName(name: string): string {
   });
 }
 
-/** Returns the SSH settings for cluster.yaml: those of the first login for all machines, and the differences of the others. */
+/**
+ * Returns the SSH settings for cluster.yaml. `ssh` has the defaults, which come from the first machine that the user has named. `sshOf` returns the settings in
+ * which one machine differs.
+ */
 function loginsOf({ reach }: AdoptionMeans, { places }: Surveyed): Pick<DraftOptions, 'ssh' | 'sshOf'> {
   const { user, port, identityFile, proxyJump } = reach.targetOf(reach.given[0] ?? '');
   const other = <T>(value: T, usual: T): T | undefined => (value === usual ? undefined : value);

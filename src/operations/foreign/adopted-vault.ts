@@ -41,7 +41,7 @@ function severalKeys(view: View, host: HostId): readonly Finding[] {
   return files.flatMap((path) => severalIn(textOn(view, host, path) ?? '', path, host));
 }
 
-/** Returns the CA of etcd's services; undefined if etcd runs as static pods. */
+/** Returns etcd's CA if etcd runs as a systemd service; undefined if etcd runs as static pods. */
 async function serviceCa(survey: Survey, ports: Ports, signal: AbortSignal): Promise<FoundKey | undefined> {
   for (const machine of servicesIn(survey)) {
     const { path, key } = serviceCaOn(machine);
@@ -55,7 +55,10 @@ async function serviceCa(survey: Survey, ports: Ports, signal: AbortSignal): Pro
   return undefined;
 }
 
-/** Returns the vault of a cluster that cluster.yaml describes already. Its keys come from the machines, as in a recovery. */
+/**
+ * Returns the contents of a new vault for a cluster that is being adopted. cluster.yaml must have been written already. The keys are read from the machines, as
+ * in the recovery of a lost vault.
+ */
 export async function adoptedVault(
   subject: Subject,
   ports: Ports,
@@ -91,7 +94,8 @@ export async function adoptedVault(
   const bundles = own.flatMap((host) => severalKeys(view, host));
   if (bundles.length > 0) throw refused(bundles);
   const now = ports.clock.now().toISOString();
-  // A shutdown delay of an adopted API server is one of its extraArgs. etcd's keys may be of another kind than the API servers' keys.
+  // `drains: false` stops keelson from adding a shutdown delay: an adopted API server that has one keeps it in `extraArgs`. The key algorithm comes from
+  // cluster.yaml, because `runningSettings` reads etcd's, which may differ from the API servers'.
   const running = { ...runningSettings(view, own), drains: false, algorithm: subject.config.spec.pki.algorithm };
   const [clusterId = ''] = seenIn(survey).flatMap(
     ({ id, seen }) => (view.desired.hosts.has(id) && seen.etcdClusterId) || [],

@@ -8,9 +8,12 @@ import { KeelsonError } from '../../model/errors.ts';
 import { parseJson } from '../../model/fields.ts';
 import { cannotWrite } from '../../model/file-error.ts';
 
-/** The list of what an adoption writes on this computer. It lies beside cluster.yaml from before the first file until the adoption is finished or undone. */
+/**
+ * The list of files that an adoption writes on this computer. The list is saved beside cluster.yaml before any of these files is written. It stays until the
+ * adoption is finished or undone.
+ */
 const AdoptionFiles = z.object({
-  /** `writing` is left by an interrupted run. From `finishing` on, machines may have keelson's records. */
+  /** `writing` stays in the file if a run is interrupted while it writes `paths`. In the state `finishing`, the machines may already have keelson's records. */
   state: z.enum(['writing', 'written', 'finishing']),
   /** Files and directories, relative to cluster.yaml. None of them existed before. */
   paths: z.array(z.string()),
@@ -19,7 +22,7 @@ export type AdoptionFiles = z.output<typeof AdoptionFiles>;
 
 const listOf = (file: string): string => `${file}.adopting`;
 
-/** Returns the list beside this cluster.yaml, with absolute paths; null if there is none. */
+/** Reads the list of files that an adoption writes, from `<file>.adopting`, and makes its paths absolute. Returns null if there is no list. */
 export async function readAdoptionFiles(file: string): Promise<AdoptionFiles | null> {
   if (!existsSync(listOf(file))) return null;
   const { data } = AdoptionFiles.safeParse(parseJson(await readFile(listOf(file), 'utf8')));
@@ -44,7 +47,7 @@ export async function writeNew(path: string, content: string, mode: number): Pro
   }
 }
 
-/** Removes the paths, and then the list. Without paths, it only removes the list. */
+/** Removes `paths`, which an adoption has written, and then the file that lists them (`<file>.adopting`). `paths` may be empty. */
 export async function removeAdoptionFiles(file: string, paths: readonly string[]): Promise<void> {
   for (const path of paths) await rm(path, { recursive: true, force: true });
   await rm(listOf(file), { force: true });

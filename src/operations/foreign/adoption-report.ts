@@ -11,16 +11,19 @@ export interface AdoptionProposal {
   cluster: string;
   kubernetesVersion: string;
   topology: 'stacked' | 'external';
-  /** The installer that has left its marks; null if none has. */
+  /** The installer found in the cluster, such as Kubespray or KubeOne; null if none was found. */
   installer: string | null;
   hosts: readonly { name: string; role: string }[];
   /** The Nodes that cluster.yaml does not list. keelson leaves them alone. */
   leftOut: readonly { name: string; because: string }[];
-  /** False if no API server has answered, so that only the named workers are known. */
+  /** Whether an API server has answered. If not, keelson knows only the workers that the user has named. */
   sawNodes: boolean;
-  /** The settings that differ from kubeadm's own, and where cluster.yaml or a patch has them. `host` is absent for a setting of all machines. */
+  /**
+   * The settings that differ from kubeadm's defaults, and are kept in cluster.yaml or in a patch. `what` names a group of them, such as `flags of etcd`. `host`
+   * is absent if they apply to all machines.
+   */
   kept: readonly { what: string; host?: string; names: readonly string[] }[];
-  /** The number of running manifests that kubeadm's dry run has reproduced. */
+  /** The number of static pod manifests on the machines that a kubeadm dry run has reproduced from the new configuration files. */
   proven: number;
   files: { configuration: string; patches: string | null; vault: string; backup: string | null };
 }

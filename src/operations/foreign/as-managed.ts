@@ -22,10 +22,13 @@ import { flagValue } from '../../render/flags.ts';
 import { manifestMounts } from '../../render/manifest.ts';
 import type { Surveyed } from './survey.ts';
 
-/** The facts that are read besides the survey's. `manifests` and `components` must never be among them, because kubeadm's dry run writes to /run. */
+/**
+ * The facts to read from each machine, in addition to those in `survey`. Never add `manifests` or `components`. Reading them starts a dry run of kubeadm, which
+ * writes to /run, and `keelson inspect` must write nothing.
+ */
 const READ: readonly HostFactName[] = ['files', 'units', 'etcdData', 'traits'];
 const NOT_READ = { is: 'unknown', because: 'keelson inspect does not read it' } as const;
-/** The API servers' flags that the requirements for production ask for. */
+/** Matches the API server flags that the production checks look for: encryption at rest, auditing and authentication. */
 const OF_PRODUCTION = /^(?:encryption-provider-config|audit-policy-file|oidc-issuer-url|authentication-.*config.*)$/;
 
 /** Reads the cluster as keelson would see it after an adoption, with a configuration and a vault that exist only in memory. It writes nothing. */
@@ -63,7 +66,10 @@ export async function readAsManaged(
   return { view, upgrade, use, grants };
 }
 
-/** Returns the draft of cluster.yaml as a configuration. The rules for new clusters are skipped, and so are the fields that no check needs. */
+/**
+ * Drafts a cluster.yaml for the surveyed cluster, and parses it into a `ClusterConfig`. The validation rules for new clusters are not applied. Fields that no
+ * check needs are left out.
+ */
 function configOf(survey: Survey): ClusterConfig | Unread {
   const { spec, ...draft } = draftOf(survey, { name: 'inspected' });
   const hosts = spec.hosts.map(({ address, roles, taints }, n) => ({ name: `host-${n}`, address, roles, taints }));
@@ -99,7 +105,10 @@ function configOf(survey: Survey): ClusterConfig | Unread {
   };
 }
 
-/** Returns a component's volumes, and its flags that name files or meet a requirement on all control planes. Other values may be secrets, and are left out. */
+/**
+ * Returns a component's volumes and some of its flags. A flag is included if all control planes have it, and if it either names a file or matches
+ * `OF_PRODUCTION`. Other flags are left out, because their values may be secrets.
+ */
 function filesOf(survey: Survey, pod: Component): Fields {
   const [first, ...others] = seenIn(survey, 'control-plane').map(({ seen }) => seen);
   const flags = first === undefined ? [] : flagsOn(first, pod);

@@ -26,7 +26,7 @@ export interface MachineFiles {
 
 /** A file that a program needs. */
 interface Named {
-  /** The flag or the file that names it. */
+  /** The flag or the other file that refers to this file. */
   by: string;
   /** The path as the program sees it. */
   inside: string;
@@ -34,7 +34,7 @@ interface Named {
   manifest: string | undefined;
 }
 
-/** These are saved where they exist. A path that ends with a slash stands for the files in this directory. */
+/** The usual files of a machine, which the backup includes if they exist. A path that ends with a slash stands for the files in that directory. */
 const USUAL = [
   ...['', 'manifests/', 'patches/', 'pki/', 'pki/etcd/'].map((name) => `/etc/kubernetes/${name}`),
   '/var/lib/kubelet/pki/',
@@ -48,13 +48,18 @@ const USUAL = [
   '/etc/ssl/etcd/ssl/',
 ];
 const CA_FLAG = /^--(?:(?:requestheader-)?client-ca-file|etcd-cafile|(?:peer-)?trusted-ca-file)$/;
-/** The flags of the kubelet whose files it needs. Others name files of the system, or a kubeconfig that kubeadm removes after the join. */
+/**
+ * Matches the kubelet flags that name files for the backup. The kubelet's other flags name only files of the operating system, or the bootstrap kubeconfig,
+ * which kubeadm removes after the join.
+ */
 const KUBELET_FLAG = /^(?:config|kubeconfig|client-ca-file|tls-.*-file|image-credential-provider-config)$/;
 /** The fields of kubeconfigs and of the components' configuration files that name further files. */
 const FILE_FIELD =
   /^(?:certificate-authority|client-(?:certificate|key)|(?:token|kubeConfig|clientCA|tlsCert|tlsPrivateKey)File|kubeconfig|path|caBundle|client(?:Cert|Key))$/;
 
-/** Reads the keys and the configuration of a control plane or an etcd machine. Each file that is needed and cannot be saved becomes a gap. */
+/**
+ * Reads the keys and the configuration of a control plane or an etcd machine. If a needed file cannot be saved, the result lists it in `gaps`, with the reason.
+ */
 export async function readMachineFiles(machine: Seen, host: ReadHost, signal: AbortSignal): Promise<MachineFiles> {
   const { id } = machine;
   const folder = `${MACHINES}/${id.replace(/^\.|[^\w.-]/g, '_')}`;
@@ -134,7 +139,7 @@ function namedByFlags({ seen }: Seen): readonly Named[] {
     { flags: kubelet, manifest: undefined },
   ].flatMap(({ flags, manifest }) =>
     flags
-      // `--etcd-prefix` and `--etcd-servers-overrides` begin with a slash, too.
+      // The values of `--etcd-prefix` and `--etcd-servers-overrides` begin with a slash, but they are not file paths.
       .filter((flag) => isPath(flag) && !/^etcd-(?:prefix|servers)/.test(flag.name))
       .map(({ name, value }) => ({ by: `--${name}`, inside: value, manifest })),
   );
@@ -176,7 +181,7 @@ function namedIn(text: string, { inside, manifest }: Named): readonly Named[] {
       manifest,
     }));
   } catch {
-    // A file that is not YAML names no others.
+    // The file is not valid YAML, so it is taken to refer to no other files.
     return [];
   }
 }

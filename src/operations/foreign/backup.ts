@@ -32,8 +32,8 @@ export interface ForeignBackupReport extends BackupReport {
 }
 
 /**
- * An older keelson opens a backup without a look at its format, and would write an empty cluster.yaml. It stops before that if files.json is not JSON, and
- * its error quotes a text as short as this one.
+ * This text is written to the backup's files.json, to stop older versions of keelson. They do not check a backup's format, and would write an empty
+ * cluster.yaml from this backup. The text is invalid JSON, so they fail before that. It is short enough to appear in full in their error message.
  */
 const FOR_OLDER = 'Needs newer keelson';
 

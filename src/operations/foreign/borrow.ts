@@ -40,7 +40,10 @@ export async function borrowAdmin(
   return key === '' ? null : { host: id, path, credentials: { ca, cert, key: new Secret(key) } };
 }
 
-/** Borrows the certificate with which an API server reaches etcd, or else that of a member's health check; null if there is no valid one. */
+/**
+ * Borrows a client certificate for etcd from the machine. The API server's certificate is tried first, then `healthcheck-client.crt`. Returns null if neither
+ * is valid.
+ */
 export async function borrowEtcdClient(
   { id, seen }: Seen,
   host: ReadHost,

@@ -12,7 +12,7 @@ import { ask } from '../../ports/answer.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import type { VaultState } from '../../ports/vault.ts';
 
-/** The state of an adopted cluster's vault, as far as manifests depend on it. */
+/** A stand-in for the vault of an adopted cluster, used to render manifests. Only the values that affect manifests are realistic. */
 const ADOPTED: VaultState = {
   is: 'open',
   identity: { clusterUid: '', clusterToken: 'adopted', createdAt: '', etcd: { phase: 'handed-over' } },
@@ -21,7 +21,10 @@ const ADOPTED: VaultState = {
   reseal: null,
 };
 
-/** Renders manifests with the same commands as a plan. A machine of a half-upgraded cluster renders those of its own version. */
+/**
+ * Returns a function that lets kubeadm on a machine render the static pod manifests, with the same commands that planning uses. Each machine uses the
+ * Kubernetes version that it runs, because a cluster may be half upgraded.
+ */
 export function dryRuns(hosts: ReadonlyMap<HostId, ReadHost>, signal: AbortSignal): Render {
   return async (machine, config, patches) => {
     const { id } = machine;

@@ -36,13 +36,16 @@ export async function finishAdoption(target: Target, request: FinishRequest): Pr
   return report;
 }
 
-/** Removes the files of an unfinished adoption. It asks no machine. Returns their paths, or null if the user did not confirm. */
+/**
+ * Removes the local files of an unfinished `keelson adopt`, without connecting to any machine. Returns the paths of the removed files, or null if the user did
+ * not confirm.
+ */
 export async function undoAdoption(
   options: OpenOptions,
   confirm: (paths: readonly string[]) => Promise<boolean>,
 ): Promise<readonly string[] | null> {
   const files = await readAdoptionFiles(options.file);
-  // A colleague may have finished the adoption with a shared copy of the vault.
+  // The vault is checked as well as the local files, because a colleague may have finished the adoption with a shared copy of the vault.
   const vault = await locate(options)
     .then((located) => openVault(located).read())
     .catch(() => null);

@@ -14,7 +14,8 @@ export type { InspectedFinding, Topic } from '../../checks/inspect/types.ts';
 
 /**
  * Reports on a kubeadm cluster of any version, without cluster.yaml and without a vault. It changes nothing. Rejects only if none of `login.hosts` answers as a
- * control plane. `during` gets the running work, and a function that returns the machines that have not answered yet.
+ * control plane.
+ * `during` lets the caller show progress. It receives `whom`, which lists the machines that have not answered yet, and `work`, the promise of the report.
  */
 export async function inspect(
   login: Login,
@@ -42,7 +43,7 @@ export async function inspectThrough(
   const surveyed = await surveyCluster(reach, signal);
   const [facts, managed] = await Promise.all([
     gatherInspection(surveyed.survey, surveyed, signal),
-    // A layout that keelson does not expect must not cost the user the rest of the report.
+    // This read may fail on a cluster that is set up in an unexpected way. The user still gets the rest of the report.
     readAsManaged(surveyed, reach.clock, signal).catch((error: unknown) => {
       signal.throwIfAborted();
       return { unread: said(asKeelsonError(error).message.split('\n')[0] ?? '') };

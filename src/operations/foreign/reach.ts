@@ -17,9 +17,9 @@ import { operatorName, systemClock } from '../open/local.ts';
 import { resolvePath } from '../open/paths.ts';
 import type { Place, Reach } from './survey.ts';
 
-/** How the user logs in to the machines of a cluster that has no cluster.yaml. The user's ssh_config decides what is absent. */
+/** How the user logs in to the machines of a cluster that has no cluster.yaml. Settings that are not given here come from the user's ssh_config. */
 export interface Login {
-  /** Machines as `[USER@]ADDRESS[:PORT]`. The others are reached with the user and the port of the first one. */
+  /** The machines that the user has named, as `[USER@]ADDRESS[:PORT]`. keelson reaches any unlisted machine with the user and the port of the first entry. */
   hosts: readonly string[];
   identityFile?: string;
   proxyJump?: string;
@@ -29,14 +29,14 @@ export interface Login {
 }
 
 export interface NewMachine extends Pick<Mention, 'id' | 'address'> {
-  /** Absent for a machine that the user has named. */
+  /** The role of a machine that keelson has discovered. Absent if the user has named the machine. */
   role?: Mention['role'];
   /** The fingerprint of a host key that is not in the user's known_hosts files. */
   newKey?: string;
 }
 
 export interface OpenReach extends Reach, AsyncDisposable {
-  /** Returns the SSH settings of a login. */
+  /** Returns the SSH settings for a machine. `login` is the machine's SSH address. */
   readonly targetOf: (login: string) => SshTarget;
   /** Returns the host keys of the machines as lines of a known_hosts file. */
   readonly hostKeys: () => Promise<readonly string[]>;
@@ -58,7 +58,10 @@ function parseHost(text: string): Omit<SshTarget, 'id'> {
   return { address, ...(user !== undefined && { user }), ...(port !== undefined && { port: Number(port) }) };
 }
 
-/** Opens the real adapters for a survey. They keep new host keys in a temporary directory, and never change the user's known_hosts. */
+/**
+ * Creates the SSH, Kubernetes and etcd clients for reading a real cluster that has no cluster.yaml. New SSH host keys are kept in a temporary directory, so the
+ * user's known_hosts never changes.
+ */
 export async function openReach({ hosts, allow, askPassword, ...ssh }: Login): Promise<OpenReach> {
   const given = await Promise.all(hosts.map((host) => withUsualLogin(parseHost(host))));
   if (ssh.identityFile !== undefined) ssh.identityFile = resolvePath(ssh.identityFile, process.cwd());
@@ -146,7 +149,10 @@ export async function openReach({ hosts, allow, askPassword, ...ssh }: Login): P
   };
 }
 
-/** Returns the host keys that a login accepts. The user's own records win, so ssh refuses a machine whose key has changed. */
+/**
+ * Returns the host keys that ssh may accept from a scanned machine. If the user's known_hosts files list the machine, their keys are used instead of the
+ * scanned ones. ssh then refuses a machine whose key has changed.
+ */
 async function trustedLines({ result }: ScannedHost): Promise<readonly string[]> {
   if (result.is === 'failed') return [];
   const known = await keysKnownToUser(result.keys);

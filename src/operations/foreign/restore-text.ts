@@ -10,7 +10,10 @@ import type { MachineFiles } from './backup-files.ts';
 
 const STOPPED = '/etc/kubernetes/stopped';
 
-/** Returns the instructions for a restore without keelson. `voters` is etcd's member list without the learners, and `asked` says which machine runs which. */
+/**
+ * Returns the instructions for a restore without keelson. `voters` is etcd's member list without the learners. `asked` has the status of the member on each
+ * machine, and is used to find each voter's machine.
+ */
 export function restoreText(
   note: BackupNote,
   machines: readonly MachineFiles[],

@@ -20,7 +20,10 @@ import type { KubeApi } from '../../ports/kube-api.ts';
 import { flagValue } from '../../render/flags.ts';
 import { type Borrowed, borrowAdmin, borrowEtcdClient } from './borrow.ts';
 
-/** The ways to a cluster that has no cluster.yaml. `reach.ts` has the real ones, and the simulation has its own. */
+/**
+ * The means of connecting to the machines, the API servers and etcd of a cluster that has no cluster.yaml. `reach.ts` has the real implementation, and the
+ * simulation has its own.
+ */
 export interface Reach {
   readonly clock: Clock;
   /** The addresses or names that the user has given. */
@@ -34,7 +37,10 @@ export interface Reach {
     named: boolean,
     signal: AbortSignal,
   ) => Promise<ReadonlyMap<string, ReadHost>>;
-  /** Returns the clients. `places` has the address of each machine's login, and the address and port of its API server. It grows during the survey. */
+  /**
+   * `kube` and `etcd` each return an API client that uses a machine's certificate. `places` has each machine's SSH address, and the address and port of its API
+   * server. The survey adds to `places` as it finds more machines.
+   */
   readonly kube: (borrowed: Borrowed, places: ReadonlyMap<HostId, Place>) => KubeApi;
   readonly etcd: (borrowed: Borrowed, places: ReadonlyMap<HostId, Place>) => EtcdAdmin;
 }
@@ -45,13 +51,13 @@ export interface Place {
   port: number;
 }
 
-/** A survey, with the access that was used for it. */
+/** A survey of a cluster, with the connections and clients through which it was read. */
 export interface Surveyed {
   survey: Survey;
-  /** The machines that have answered. */
+  /** The clients for the Kubernetes API and for etcd. Each uses a client certificate from one of the machines, and is null if no machine has a valid one. */
   hosts: ReadonlyMap<HostId, ReadHost>;
   places: ReadonlyMap<HostId, Place>;
-  /** The clients with borrowed certificates; null if no machine has a valid one. */
+  /** `kube` and `etcd` log in with client certificates read from the machines. Each is null if no machine has a valid certificate. */
   kube: KubeApi | null;
   etcd: EtcdAdmin | null;
 }
@@ -130,7 +136,8 @@ async function visit(
         ...mention,
         seen: { is: 'unknown', because: `its address ${mention.address} leads to the machine ${own.id}` },
       };
-    // A worker's address is the one that its Node reports, and a control plane stays one when it has lost a manifest.
+    // If the machine's files suggest a worker, its Node takes precedence. The Node reports a worker's address. It also still identifies a control plane that
+    // has lost its API server manifest.
     const known = own.role === 'worker' && mention.node !== undefined ? mention : own;
     return { ...known, seen: { is: 'known', value, at: clock.now().toISOString() } };
   } catch (error) {
@@ -155,7 +162,7 @@ function mustHaveControlPlane(survey: Survey): void {
   throw new KeelsonError('adopt.no-cluster', message, { action: `Name a control plane of the cluster.${hint}` });
 }
 
-/** Borrows a certificate from the first machine that has a valid one. */
+/** Reads an existing client certificate and its key from the first machine that has a valid one. Returns null if no machine has one. */
 async function lend(
   { survey, hosts }: Surveyed,
   borrow: typeof borrowAdmin,
@@ -195,7 +202,10 @@ async function askEtcd(found: Surveyed, reach: Reach, signal: AbortSignal): Prom
   survey.members = [...survey.members, ...asked].toSorted((a, b) => a.host.localeCompare(b.host));
 }
 
-/** Returns where a machine's etcd member serves clients; undefined if it has none. The member of a machine that refuses the login is asked through the others. */
+/**
+ * Returns the client endpoint of a machine's etcd member; undefined if the machine has no member. If the SSH login to the machine has failed, the endpoint is
+ * looked up in the other members' member lists, and in the API servers' `--etcd-servers`.
+ */
 export function memberEndpoint(
   survey: Pick<Survey, 'machines' | 'members'>,
   { id, address, seen }: SurveyedMachine,

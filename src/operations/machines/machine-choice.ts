@@ -31,8 +31,8 @@ export function isChosen({ only = [], except = [] }: MachineChoice): boolean {
 }
 
 /**
- * Returns the machines that the choice leaves out. An upgrade chooses among nodes, and a reboot among all machines.
- * Rejects an entry that matches no machine, because that is probably a typing mistake.
+ * Returns the machines that `only` and `except` exclude. `among` says which machines are considered: nodes for an upgrade, all machines for a reboot. Rejects
+ * if an entry matches no machine, because that is probably a typing mistake.
  */
 export async function heldBy(
   { only = [], except = [] }: MachineChoice,

@@ -5,8 +5,8 @@ import type { Inventory, InventoryHost, Vault } from '../../ports/vault.ts';
 import { locate, type OpenOptions } from '../open/context.ts';
 
 /**
- * Returns those of `names` that are in the inventory, and that new machines can therefore replace. Other names only need a new host key. Rejects if a machine
- * cannot be replaced. Records nothing.
+ * Returns those of `names` that the vault's inventory lists as machines of the cluster. Only these have to be recorded as replaced. For any other name, it is
+ * enough to save the new SSH host key. Rejects if a machine cannot be replaced. Records nothing.
  */
 export async function replaceable(options: OpenOptions, names: readonly string[]): Promise<readonly string[]> {
   if (names.length === 0) return [];
@@ -51,8 +51,8 @@ export async function recordReplacements(options: OpenOptions, names: readonly s
 }
 
 /**
- * Cancels the recorded replacement of these machines, because the user has trusted their current host keys. Returns the names of the machines that were
- * affected.
+ * Undoes `recordReplacements` for these machines, so that they no longer count as lost and replaced. Called when the user has trusted their current host keys.
+ * Returns the names of the machines whose record has changed.
  */
 export async function keepMachines(options: OpenOptions, names: readonly string[]): Promise<readonly string[]> {
   const [{ vaultFolder }, { readInventory }] = await Promise.all([locate(options), import('../../vault/inventory.ts')]);

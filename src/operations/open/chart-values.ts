@@ -44,10 +44,11 @@ export function valuesError(message: string, chart: string, { file, documents: [
   if (file === undefined || values === undefined || !message.includes('specifications of the schema')) return message;
   let below: string[] = [];
   const lines = message.split('\n').flatMap((line) => {
-    // helm lists the violations under the name of each chart. The values of a subchart stand under its name.
+    // helm groups the violations under a heading with each chart's name. In the values file, a subchart's values are nested under a key with the subchart's
+    // name.
     const heading = /^([\w.-]+):$/.exec(line)?.[1];
     if (heading !== undefined) below = heading === chart ? [] : [heading];
-    // The first form is that of Helm 3.18.5 and later.
+    // Helm 3.18.5 and later print `- at '/a/b': text`. Older versions print `- a.b: text`.
     const [, pointer, dotted, text] = /^\s*- (?:at '([^']*)'|(\S+)): (.+)$/.exec(line) ?? [];
     if (text === undefined || text === 'validation failed') return [];
     const keys = (pointer?.split('/') ?? dotted?.split('.') ?? []).filter((key) => key !== '' && key !== '(root)');

@@ -17,7 +17,7 @@ const IN_CRDS = /^[^/]+(?:\/charts\/[^/]+)*\/crds\//;
 
 export interface ReadCharts {
   charts: Readonly<Record<string, Chart>>;
-  /** The problems of the entries in cluster.yaml. */
+  /** The problems with the chart entries in cluster.yaml, such as an unreadable values file. */
   problems: readonly FieldProblem[];
 }
 
@@ -86,7 +86,7 @@ async function readChart(release: Release, config: ClusterConfig, folder: string
     sha256,
     values: values.text,
     settings: new Map(documents.flatMap((value) => settingsOf(value))),
-    // A label's value has at most 63 characters.
+    // Shortened, because the digest is stored in a label, whose value is limited to 63 characters.
     digest: digestOf([sha256, documents]).slice(-32),
     manifests: all.manifests ?? [],
     crds: all.crds ?? [],

@@ -55,7 +55,7 @@ function mustBePolicy(text: string, path: string): void {
 }
 
 function mustBeYaml(text: string, path: string): void {
-  // An ABAC policy has one JSON object on each line, whatever the file's name is.
+  // A file with one JSON object on each line is accepted without parsing. An ABAC policy has this format, even if it is named .yaml or .json.
   if (text.split('\n').every((line) => /^\s*(?:\{.*\}|#.*)?\s*$/.test(line))) return;
   const lineCounter = new LineCounter();
   const documents = parseAllDocuments(text, { logLevel: 'silent', prettyErrors: false, lineCounter });

@@ -36,7 +36,10 @@ export interface OpenOptions {
   vault?: string;
   /** The path of the age identity file. */
   identity?: string;
-  /** Used for a reset. If set, keelson also connects to the machines in this list (`NAME=ADDRESS`), and to machines that were removed from the configuration. */
+  /**
+   * The machines that a reset names, as `NAME` or `NAME=ADDRESS`. If this field is set, keelson also connects to these machines, and to those that were removed
+   * from cluster.yaml.
+   */
   former?: readonly string[];
   /** Whether to also connect to machines that leave the cluster. These machines are in the inventory, but no longer in the configuration. */
   leaving?: boolean;
@@ -55,8 +58,8 @@ export interface OpenOptions {
    */
   software?: 'required' | 'if-readable' | 'unread';
   /**
-   * Whether to accept settings that a component would refuse or ignore. Commands that do not change settings use it, so that an old cluster.yaml needs no edit
-   * during an outage.
+   * Whether to accept a cluster.yaml with settings that a component would refuse or ignore. Commands such as `restore` and `reboot` set this, because they
+   * change no settings. So nobody has to correct an old cluster.yaml during an outage.
    */
   lenient?: boolean;
   /** Whether to avoid all requests to package repositories. A signing key that is not in a file is then empty, so the context serves only for rendering. */
@@ -67,9 +70,9 @@ export interface OpenOptions {
 
 export interface Located {
   config: ClusterConfig;
-  /** The configuration's text, which backups hold. If `spec.hosts` names a file, this text has the machines instead. */
+  /** The text of cluster.yaml, as stored in backups. If `spec.hosts` names a separate file, that file's list of machines is inlined in this text. */
   text: string;
-  /** Both files as they were read; absent unless `spec.hosts` names a file. */
+  /** The unchanged texts of cluster.yaml and of the hosts file; absent unless `spec.hosts` names a file. */
   original?: { text: string; hosts: HostsFile };
   /** The directory to which paths in the configuration are relative. */
   folder: string;
@@ -120,7 +123,10 @@ export async function readConfig(
   return { config: parsed.config, folder, text: withHostsInline(text, listed.text), original: { text, hosts: listed } };
 }
 
-/** Reads the file that `spec.hosts` names, if any. `name` is the configuration's path; for standard input, its directory is the working directory. */
+/**
+ * Reads the file that `spec.hosts` names, if any. A relative path starts at the directory of the configuration file `name`. If the configuration comes from
+ * standard input, the path starts at the working directory.
+ */
 async function readHostsFile(text: string, name: string): Promise<HostsFile | undefined> {
   const named = hostsFileIn(text);
   if (named === null) return undefined;
@@ -251,24 +257,29 @@ function renewalOf(names: readonly string[], known: readonly HostId[]): Renewal 
     throw new KeelsonError('usage', `${unknown} is not a machine of this cluster`, {
       action: `Name one of ${known.join(', ')}.`,
     });
-  // The cut-off is one hour in the past, to allow for clock skew. Otherwise a certificate that was just renewed could be renewed again.
+  // Only certificates issued more than an hour ago are renewed. The hour allows for clock skew, which could otherwise cause a certificate that was just renewed
+  // to be renewed again.
   return { issuedBefore: new Date(systemClock.now().getTime() - 3_600_000).toISOString(), hosts };
 }
 
-/** Returns a digest of the configuration and of the files that it refers to. So a change of the programs or of the CA also invalidates an approved plan. */
+/**
+ * Returns a digest of the configuration and of the files that it refers to. So an approved plan also becomes invalid when the software bundle, the package
+ * repository or the configured CA changes.
+ */
 function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | 'software' | 'configuredCa'>): Digest {
   const { software, configuredCa } = named;
   // The text of cluster.yaml is left out, because comments and formatting must not change the digest.
   const { configuration: _text, named: _texts, placeOf: _placeOf, charts = {}, ...files } = named.files;
   const some = files.manifests.length > 0 || Object.keys(files.patches).length > 0 || files.certificates !== undefined;
   const contents = {
-    // The digest leaves out secret content. Changes to the components' files still count, because each file also has a SHA-256 field.
+    // The content of secret files is not part of the digest. Editing a control plane component's file still changes the digest, because `files` also has the
+    // SHA-256 of that file.
     ...(some || (files.forComponents ?? files.addons ?? files.containerd) !== undefined ? { files } : {}),
     ...(software.source === 'bundle' ? { software: software.bundle.manifest } : {}),
     ...(software.source === 'packages' ? { software: software.repository } : {}),
     ...(software.source === 'packages' && software.runtime !== undefined ? { runtime: software.runtime.manifest } : {}),
     ...(configuredCa === null ? {} : { configuredCa }),
-    // Charts count by their digests, because their rendered objects may have new keys each time.
+    // For a Helm chart, only the digest of its files and values is included. Its rendered objects are left out, because each rendering may generate new keys.
     ...(Object.keys(charts).length === 0 ? {} : { charts: Object.values(charts).map(({ digest }) => digest) }),
   };
   return Object.keys(contents).length === 0 ? configDigest(config) : configDigest(config, contents);
@@ -310,7 +321,10 @@ async function leavingOf({ config, vaultFolder }: Located, { leaving }: OpenOpti
   return leavingHosts(config, await readMachines(vaultFolder));
 }
 
-/** Returns recorded machines that the configuration no longer lists, and machines that the user has named with their address. */
+/**
+ * Returns the machines that cluster.yaml does not list, but that keelson must still connect to. They come from the vault's records, or from the user's
+ * `NAME=ADDRESS` arguments in `named`.
+ */
 export async function formerOf({ config, vaultFolder }: Located, named: readonly string[]): Promise<FormerHost[]> {
   const [{ readMachines }, { formerHosts }] = await Promise.all([
     import('../../vault/inventory.ts'),

@@ -51,7 +51,8 @@ export function dialMember(
 }
 
 /**
- * Returns the result of `own`. Also tries `others` when `own` takes too long, or fails because its machine cannot be reached. When all fail, the error of `own` is reported.
+ * Returns the first successful result of `own` and `others`. `own` is the attempt through the etcd member's own machine. `others` tries other machines, and
+ * starts only if `own` takes longer than `patienceMs` or cannot reach its machine. If both fail, the error of `own` is thrown.
  */
 async function firstOf<T>(
   own: Promise<T>,

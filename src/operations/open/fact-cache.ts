@@ -12,8 +12,8 @@ interface Place {
 }
 
 /**
- * Returns the path of the fact cache, in the user's cache directory. Each vault has its own file. The directory must be private to the user, because it also contains
- * Node's compile cache.
+ * Returns the path of the fact cache, in the user's cache directory. Each vault has its own file. keelson's cache directory must be private to the user,
+ * because Node.js also caches keelson's compiled code there.
  */
 export function factCacheFile(vaultFolder: string, from: Place = here()): string {
   const name = createHash('sha256').update(vaultFolder).digest('hex').slice(0, 16);

@@ -10,7 +10,10 @@ import type { OperatorFiles } from '../../desired/operator-files.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 
-/** Refuses a chart that has an object of another entry, or a Cilium that cannot reach the API server. */
+/**
+ * Refuses a Helm chart if one of its objects is also defined elsewhere, for example by another add-on. Also refuses a Cilium chart if Cilium could not reach
+ * the API server.
+ */
 export function checkCharts(config: ClusterConfig, files: OperatorFiles): void {
   const others = addonEntries(config.spec.addons).flatMap((entry) => addonManifests(config, entry, files.addons));
   const earlier = [...files.manifests, ...others].filter(({ object }) => object.kind !== 'Namespace');
@@ -37,8 +40,8 @@ export function withoutProxyProblems(manifests: readonly KubeManifest[], config:
 }
 
 /**
- * Returns warnings for chart problems that cannot be confirmed without the cluster. A chart may choose its APIs to suit the cluster, and a running pod
- * network keeps its subnet.
+ * Returns the problems in Helm charts as warnings, because only the cluster can show whether they are real. A chart may choose other API versions when it sees
+ * the cluster. And a pod network with an unexpected subnet may already be running, and then keeps that subnet.
  */
 export function chartWarnings(config: ClusterConfig, { charts }: OperatorFiles): readonly Finding[] {
   return releasesOf(config, charts).flatMap(({ id, isPodNetwork, chart: { manifests = [] } = {} }) =>

@@ -50,7 +50,8 @@ export async function filesOf(
   read: ReadConfig,
   file: string,
 ): Promise<ReadFiles> {
-  // No `filesUnread` finding is needed here. With `unread` the software source is not read either, and its finding already makes every plan fail.
+  // The empty `files` must not be used for a plan, but `filesUnread` is not needed to prevent that. With `unread`, keelson does not read the software source
+  // (bundle or repository key) either, and that already makes every plan fail.
   if (need === 'unread') return { files: noFiles };
   if (need === 'required') return { files: await readForPlans(read, file) };
   try {
@@ -73,7 +74,7 @@ export async function readForPlans(
     const [one] = placed([{ code: 'config.invalid-value', path, message: '', action: '' }]);
     return `${one?.file}:${one?.line}:${one?.column}`;
   };
-  // A plan names the line of a sysctl or a module that a kernel lacks.
+  // If a machine's kernel lacks a configured sysctl or module, the plan uses `placeOf` to report that entry's line in cluster.yaml.
   const layers = config.spec.hosts.flatMap(({ name }) => layersOf(config, name));
   const hasKernel = layers.some(({ fields }) => (fields.sysctls ?? fields.modules) !== undefined);
   const files = {

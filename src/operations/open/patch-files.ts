@@ -109,8 +109,8 @@ function notOfCluster(file: PatchFile, stacked: boolean): string | null {
 }
 
 /**
- * Finds a patch that binds the scheduler or controller manager to a non-loopback address. At the next boot, a systemd socket for `spec.monitoring` would take
- * the component's port.
+ * Finds a patch that binds the scheduler or controller manager to a non-loopback address. With `spec.monitoring`, a systemd socket listens on the component's
+ * port at the machine's address. At the next boot, this socket would take the port before the component does.
  */
 function takesMetricsPort(file: PatchFile): string | null {
   if (targetOf(file) !== 'kube-controller-manager' && targetOf(file) !== 'kube-scheduler') return null;

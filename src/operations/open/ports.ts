@@ -35,7 +35,7 @@ export function vaultOptions({ config, vaultFolder, identityFile }: Located): Va
   };
 }
 
-/** The timeout of one request to one member. A linearizable read waits for a quorum; etcd itself gives up after about 7 s. */
+/** The timeout of one request to one etcd member. It is shorter than etcd's own limit: etcd lets a linearizable read wait about 7 s for a quorum. */
 const ETCD_TIMEOUT_MS = 5_000;
 const KUBE_TIMEOUT_MS = 10_000;
 /** The timeout for connecting to a server. On a busy computer, opening the vault and the SSH login may take this long. */

@@ -11,8 +11,9 @@ export interface TypedPath {
 }
 
 /**
- * Expands `~` in a path from the command line or the environment, because shells do not expand it in `--vault=~/lab`. Earlier versions of keelson created a
- * directory literally named `~` instead. If `kept` is true and the path exists in that directory, the path is not expanded.
+ * Expands `~` in a path from the command line or the environment, because shells do not expand it in `--vault=~/lab`.
+ * Earlier versions of keelson did not expand it, and so created a directory literally named `~`. Set `kept` to keep using that directory: if `./~/lab` exists,
+ * it is used instead of `lab` in the home directory.
  */
 export function typedPath(typed: string, kept: boolean): TypedPath {
   const [first = ''] = typed.split('/');

@@ -6,8 +6,9 @@ import { quorumOf } from '../../model/quorum.ts';
 import type { Clock } from '../../ports/clock.ts';
 
 /**
- * How often a problem must be seen in a row before it is reported, as with kubelet probes. Some problems disappear within seconds, such as a leader election or
- * one slow answer from etcd. A slow answer makes the API server unready until its next health check, and the load balancer avoids that server a little longer.
+ * The number of consecutive readings that must show a problem before it is reported, like `failureThreshold` in a kubelet probe. Some problems disappear within
+ * seconds, such as a leader election or one slow answer from etcd. A slow answer makes the API server unready until its next health check, and the load
+ * balancer avoids that server a little longer.
  */
 const LOOKS = 3;
 const PAUSE_MS = 1_000;

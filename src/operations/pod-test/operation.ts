@@ -17,7 +17,7 @@ import { type TestPod, withTestPods } from './pods.ts';
 export interface TestedNode {
   host: HostId;
   starts: boolean | null;
-  /** Whether the DNS address that pods get has resolved `kubernetes.default`. */
+  /** Whether the DNS server that pods use could resolve `kubernetes.default`. */
   dns: boolean | null;
   /** Whether the CoreDNS pods on up to two other nodes have answered. */
   otherNodes: boolean | null;
@@ -42,11 +42,14 @@ interface Opened {
  * network may still be starting.
  */
 const LIMIT_MS = { asked: 30_000, afterRun: 120_000 };
-/** A network policy may be the cause of a warning, and then waiting does not help. */
+/** How long to repeat a network test that gives only warnings. The time is short, because waiting does not help if a NetworkPolicy is the cause. */
 const WARNING_MS = 10_000;
 const PAUSE_MS = 1_000;
 
-/** Starts a pod on each node, or on the named ones, tests its DNS and its way to other nodes, and deletes it. */
+/**
+ * Starts a test pod on each node, or only on the nodes in `hosts`. Tests whether each pod can resolve DNS names and reach pods on other nodes. Then deletes the
+ * pods.
+ */
 export async function testPods(
   { subject, ports }: Opened,
   { hosts = [], signal }: { hosts?: readonly string[]; signal: AbortSignal },
@@ -125,7 +128,7 @@ async function testOn(
   });
 }
 
-/** Asks from each started pod, and again from those that have failed, until all succeed or the time is up. */
+/** Tests from each started test pod whether DNS and the other nodes answer. Repeats the failed tests until all succeed or the time is up. */
 async function reachFrom(
   pods: ReadonlyMap<HostId, TestPod>,
   view: View,

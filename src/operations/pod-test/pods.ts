@@ -109,13 +109,17 @@ async function awaitPods(
 function resultOf(pod: KubeObject): TestPod | null {
   const { phase, podIP, message = '', containerStatuses = [] } = (pod as PodShape).status ?? {};
   if (phase === 'Failed') return { is: 'untested', why: `the kubelet has rejected the test pod: ${said(message)}` };
-  // A pod with a sandbox counts as started even if its container still waits, because a policy may add an init container or require an unreachable registry.
+  // A pod with a sandbox counts as started, even if its container still waits for an image or an init container. Such a wait need not be the node's fault: an
+  // admission policy may add an init container, or require an unreachable registry.
   const isUp = ({ state }: ContainerShape): boolean =>
     state?.running !== undefined || /Image|PodInitializing/.test(state?.waiting?.reason ?? '');
   return podIP !== undefined && containerStatuses.some(isUp) ? { is: 'started', uid: pod.metadata.uid ?? '' } : null;
 }
 
-/** Deletes this test's pods, and finished pods that killed tests have left. A pod that is not deleted exits by itself, and the next test deletes it. */
+/**
+ * Deletes this test's pods. Also deletes the finished pods of earlier tests that were killed before they could clean up. If a deletion fails, the pod exits by
+ * itself, and the next test deletes it.
+ */
 async function removePods(test: string, { kube }: Means, call: KubeCall): Promise<void> {
   const isDue = (pod: KubeObject): boolean =>
     pod.metadata.labels?.[TEST_LABEL] === test || (pod as PodShape).status?.phase === 'Failed';

@@ -20,8 +20,9 @@ export function encryptionFilesOn({ desired, facts }: View): readonly { on: Host
 }
 
 /**
- * Reads the encryption keys from the control planes. The newest configuration wins, because the stages of a key rotation never overlap. Retired keys come
- * from what is left of the old vault. If the old vault is lost, each backup still contains its own keys.
+ * Reads the keys for encryption at rest from the control planes. If their configurations differ, the newest one gives the current state, because a key rotation
+ * finishes one stage before it begins the next. Retired keys come from what is left of the old vault (`remains`). Backups stay usable even without the old
+ * vault, because each backup contains its own keys.
  */
 export async function recoverEncryption(
   view: View,

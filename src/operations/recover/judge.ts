@@ -116,8 +116,8 @@ function recordsOf({ desired, facts }: View): ReadonlyMap<HostId, HostRecord> {
 }
 
 /**
- * Returns refusals if no machine has recorded the cluster name that is in cluster.yaml. If at least one machine has that name, the machines with another name
- * count as part of another cluster.
+ * Returns a refusal for each machine if none of them has recorded the cluster name from cluster.yaml. One machine with that name is enough to pass. Machines
+ * with a different name are then treated as part of another cluster.
  */
 function notNamed({ desired }: View, records: ReadonlyMap<HostId, HostRecord>): readonly Finding[] {
   const { name } = desired.cluster;
@@ -165,7 +165,8 @@ function etcdOf(view: View, records: ReadonlyMap<HostId, HostRecord>): ClusterId
     [...records].flatMap(([host, { etcdClusterId: id }]) => (id === undefined || ended.has(id) ? [] : [[host, id]])),
   );
   const [first, other] = new Set(ids.values());
-  // The external etcd has lost all data, but the API servers prove that it once ran. The ID 0 is a placeholder: a restore recreates etcd with a new ID.
+  // The external etcd has lost all its data. It must have run before, because the cluster has API servers. The cluster ID 0 is a placeholder: a restore
+  // recreates etcd with a new ID.
   if (first === undefined && hasLostEtcd(view)) return { phase: 'handed-over', clusterId: '0' };
   if (first === undefined) return refusal('recover.not-founded', 'no machine has the ID of a running etcd cluster');
   if (other !== undefined) {
@@ -208,7 +209,8 @@ export function inventoryOf(
 ): Inventory {
   const caFingerprint256 = parseCertificate(ca).fingerprint256;
   if (before !== null && before.clusterUid === uid && before.caFingerprint256 === caFingerprint256)
-    // The new vault may lack a key that a rotation has made. `appliedAt` is updated, so that this vault is not mistaken for a copy from before the rotation.
+    // A vault that is recovered during a rotation holds only the signing keys, so it may lack the rotation's new key. `appliedAt` is updated, so that the vault
+    // is not mistaken for an outdated copy from before the rotation.
     return isRotating(view) ? { ...before, appliedAt: now } : before;
   const { desired, facts } = view;
   const isSilent = (id: HostId): boolean => except.includes(id) && facts.hosts.get(id)?.machine.is !== 'known';
@@ -231,7 +233,10 @@ export function inventoryOf(
   };
 }
 
-/** Whether a rotation may be in progress: a machine trusts two keys instead of one, or has the marker file that is written before the second key. */
+/**
+ * Whether a rotation may be in progress. One sign is a file with two CAs or two public keys on a machine. The other sign is the file `paths.keyRotation`, which
+ * keelson writes before it adds the second key.
+ */
 function isRotating(view: View): boolean {
   const { desired, facts } = view;
   if (desired.machines.some(({ id }) => markOn(view, id) !== null)) return true;

@@ -35,8 +35,8 @@ export interface FoundRotation {
   stolen?: true;
   keys: ReadonlyMap<ClusterKeyName, BothKeys>;
   /**
-   * The new Kubernetes CA's certificate, cross-signed by the old CA. If that certificate must be signed again, this field holds the old CA. Null if neither
-   * is available.
+   * The new Kubernetes CA's certificate, cross-signed by the old CA, as PEM. If keelson has to cross-sign it again, this is instead the old CA and the location
+   * of its private key (`Held`). Null if neither is available.
    */
   cross: string | Held | null;
 }
@@ -63,7 +63,8 @@ export function rotationOf(view: View, among: readonly HostId[]): FoundRotation 
     });
     if (first === undefined || second === undefined) return [];
     if (first.on !== null) return [[name, { signs: first, other: second }] as const];
-    // No control plane has the new private key, so it has signed nothing, and the pair is skipped. In a rollback both keys have signed, so both are kept.
+    // No control plane has the private key of `first`. Normally `first` is the new key, which then cannot have signed anything, so both keys are left out. In a
+    // rollback, the old and the new key have both signed already, so both are kept.
     return mark.back === true ? [[name, { signs: second, other: first }] as const] : [];
   });
   if (keys.length === 0) return null;
@@ -75,7 +76,10 @@ export function rotationOf(view: View, among: readonly HostId[]): FoundRotation 
   return { begunAt: mark.begunAt, ...back, ...stolen, keys: new Map(keys), cross };
 }
 
-/** Reads the new Kubernetes CA's cross-signed certificate from the chain of an API server whose certificate the new CA has issued. */
+/**
+ * Finds the cross-signed certificate of the new Kubernetes CA. `served` holds the API servers' certificate chains. The function searches a chain that the new
+ * CA has issued.
+ */
 function crossOf({ signs, other }: BothKeys, isBack: boolean, served: readonly string[]): FoundRotation['cross'] {
   const next = isBack ? other : signs;
   const issued = served.find((text) => chainsTo(text, next.public));

@@ -18,7 +18,10 @@ export interface FoundKey {
   path: string;
   /** The machine from which the private key can be taken; null when no machine has it. */
   on: HostId | null;
-  /** Set if an unfinished CA rotation has left certificates from several CAs, and no machine has a CA's private key. */
+  /**
+   * Only for etcd's CA. Set if an unfinished rotation has left certificates from several CAs on the machines, and no machine has the private key of any of
+   * these CAs.
+   */
   isSplit?: true;
 }
 

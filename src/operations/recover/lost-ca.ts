@@ -24,12 +24,16 @@ export interface LentClient {
   notAfter: string;
 }
 
-/** The minimum time for which the lost etcd CA's certificates must still be valid. The CA rotation needs some minutes before it can issue new ones. */
+/**
+ * When the key of etcd's CA is lost, the existing certificates must stay valid for at least this long. A rotation to a new CA takes some minutes before it can
+ * replace them.
+ */
 const LEAST_MS = 3_600_000;
 
 /**
- * Returns an etcd client certificate on a member's machine. keelson borrows it to connect to etcd when the CA's private key is lost. Returns null if there is
- * none, or if any certificate of the CA is about to expire: nobody can renew it before all members trust the new CA.
+ * Returns an etcd client certificate from a member's machine. keelson borrows it to connect to etcd when the CA's private key is lost. Returns null if no
+ * member has one. Also returns null if any certificate issued by that CA is about to expire, because no certificate can be renewed until all members trust the
+ * new CA.
  */
 export function lentClient(view: View, now: Date): LentClient | null {
   const client = certificateFiles.find(({ name }) => name === 'etcd-healthcheck-client');
@@ -48,7 +52,10 @@ export function lentClient(view: View, now: Date): LentClient | null {
   return null;
 }
 
-/** Whether a CA rotation has given the member only the new CA, but its restart is unfinished. The running etcd may then refuse the certificates on its disk. */
+/**
+ * Whether an etcd member still has to restart at the end of a CA rotation. Its CA file already contains only the new CA. Until the restart, the running etcd
+ * may refuse the certificates on the member's own disk.
+ */
 function awaitsRestart({ facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;
   if (files?.is !== 'known' || !isThere(files.value, paths.preparedManifest)) return false;
@@ -81,8 +88,8 @@ export function firstEnd({ desired, facts }: View): string | undefined {
 }
 
 /**
- * Starts the rotation of an etcd CA whose private key is lost. `keelson rotate etcd-ca` later distributes the new CA to the members. If keelson cannot borrow
- * a member's client certificate (`lent`), the rotation begins with its last stage, `drop`.
+ * Starts the rotation of an etcd CA whose private key is lost. `keelson rotate etcd-ca` later distributes the new CA to the members. `lent` is a client
+ * certificate of the old CA, borrowed from a member. Without `lent`, the rotation skips to its last pass, `drop`, in which members trust only the new CA.
  */
 export async function replaceCa(
   view: View,

@@ -101,7 +101,10 @@ export function ownCaLost(view: View): Finding {
   return finding('vault.ca-key-missing', 'warning', message, { action });
 }
 
-/** Warns of a rotation of etcd's CA that the new vault cannot finish. Members read their CAs only when they start, and `apply` does not restart them. */
+/**
+ * Warns that a rotation of etcd's CA was in progress, and that the new vault cannot finish it. etcd members go on trusting both CAs: they read the CA file only
+ * at startup, and `apply` does not restart them.
+ */
 function secondCa({ desired, facts }: View): readonly Finding[] {
   const hasTwo = desired.members.some(({ host }) => {
     const files = facts.hosts.get(host)?.files;

@@ -115,7 +115,10 @@ function isSplit({ keys }: Recovery): boolean {
   return keys.some((key) => key.isSplit === true);
 }
 
-/** Returns why an etcd CA rotation that an earlier recovery began is stuck: the CA whose key is lost would have to issue certificates. Otherwise undefined. */
+/**
+ * Returns why the rotation of etcd's CA is stuck; undefined if it is not. This concerns only a rotation that an earlier recovery began because the old CA's key
+ * was lost. It is stuck if the old CA would still have to issue certificates.
+ */
 function stranded(view: View, now: Date): string | undefined {
   const { rotation } = view.desired;
   if (rotation?.keyLost !== true || rotation.pass !== 'trust') return undefined;
@@ -205,13 +208,19 @@ function hasClusterKeys({ config }: Subject, { clusterKeys }: Extract<VaultState
   return !hasNodes || clusterKeyNames.every((name) => clusterKeys.has(name));
 }
 
-/** Whether the current vault has all keys except that of etcd's CA. If that key is lost on the machines too, a recovery has nothing to add. */
+/**
+ * Whether the key of etcd's CA is the only key that the current vault lacks. If the machines have lost that key too, a recovery cannot add anything to the
+ * vault.
+ */
 function lacksOnlyCa(subject: Subject, { desired, facts: { vault } }: View): boolean {
   if (desired.controlPlanes.size === 0) return true;
   return vault.is === 'known' && vault.value.is === 'open' && hasClusterKeys(subject, vault.value);
 }
 
-/** Whether the cluster's first apply has begun but not finished. Such a vault needs no recovery, because repeating the apply completes it. */
+/**
+ * Whether the cluster's first apply has begun but not finished. In that case the vault is incomplete, but needs no recovery: running `apply` again completes
+ * it.
+ */
 function isFirstApply({ desired, facts }: View): boolean {
   const { uid } = desired.cluster;
   return (

@@ -22,17 +22,19 @@ import type { Subject } from '../run/run.ts';
 
 /** The facts that the user needs to run a cluster without keelson. */
 export interface Handover {
-  /** The work that nobody does after the release. */
+  /** The tasks that stop when keelson releases the cluster, such as scheduled backups. */
   ends: readonly string[];
   /** The certificate that expires first, among those that no kubelet renews; null if none could be read. */
   firstCertificate: ListedCertificate | null;
-  /** The settings of static pods that the next `kubeadm upgrade` would drop or add; null if no API server has shown kubeadm-config. */
+  /**
+   * The settings of static pods that the next `kubeadm upgrade` would drop or add; null if the ConfigMap kubeadm-config could not be read from any API server.
+   */
   differences: readonly Finding[] | null;
   /** The commands that upgrade the first control plane and each other node; null for an etcd without Kubernetes. */
   upgrade: { first: string; others: string } | null;
 }
 
-/** Reads what a release leaves to the user. Changes nothing. */
+/** Reads what the user must know to run the cluster alone after `keelson release`. Changes nothing. */
 export async function readHandover(
   context: { subject: Subject; ports: Ports },
   view: View,
@@ -78,7 +80,10 @@ function upgradeOf(view: View): Handover['upgrade'] {
   return { first: `kubeadm upgrade apply VERSION${flags}`, others: `kubeadm upgrade node${flags}` };
 }
 
-/** Lets the machine's kubeadm generate its manifests as an upgrade does: only from kubeadm-config, the machine's address and name, and the patches. */
+/**
+ * Returns findings on how a kubeadm upgrade would change the machine's manifests. For the comparison, the machine's kubeadm generates manifests as an upgrade
+ * does: only from kubeadm-config, the machine's address and name, and the patches.
+ */
 async function differencesOn(host: ReadHost, view: View, shared: string, signal: AbortSignal): Promise<Finding[]> {
   const { controlPlanes, files, hosts } = view.desired;
   const on = host.id;

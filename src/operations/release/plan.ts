@@ -10,7 +10,10 @@ import { type Handover, readHandover } from './handover.ts';
 
 const intent = { kind: 'release' } as const;
 
-/** Plans a release. The plan's warnings say what ends with it, and what kubeadm would change afterwards. */
+/**
+ * Plans `keelson release`, which ends keelson's management of the cluster. The plan's warnings say which tasks nobody will do any more, and what kubeadm would
+ * change afterwards.
+ */
 export async function planRelease(context: Context, { policy }: Means, request: PlanRequest): Promise<Planned> {
   const { signal, onWait: note = () => {} } = request;
   const { ports } = context;

@@ -13,7 +13,10 @@ export interface ReleaseRequest extends Pick<Asks, 'confirm'>, Tells {
 }
 
 export interface ReleaseReport extends RunReport {
-  /** Absent if keelson does not manage the cluster. `vault` is the directory to which the vault has moved. */
+  /**
+   * What the user needs to run the cluster without keelson; absent if keelson was not managing the cluster. `vault` is the directory to which the vault has
+   * moved.
+   */
   handover?: Handover & { vault: string | null };
 }
 

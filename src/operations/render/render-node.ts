@@ -57,7 +57,7 @@ export function renderedNode(view: View, node: Node): readonly Rendered[] {
   ];
 }
 
-/** Returns what cluster.yaml adds to files that also have other content on the machine. */
+/** Returns the kubelet flags and containerd settings from cluster.yaml. On the machine they are merged into files with other content. */
 function mergedParts({ desired }: View, { host }: Node): Rendered[] {
   const flags = [...kubeletFlagsOf(desired, host)].map(([name, value]) => `--${name}=${value}\n`).join('');
   const settings = dropInSettings(desired, host);

@@ -212,8 +212,8 @@ function tokenNote({ cluster }: Desired): { note?: string } {
 }
 
 /**
- * Returns the note that is shown with etcd's kubeadm configuration. For a stacked member, the note says that the file is only for etcd's manifest, not for the
- * API server's.
+ * Returns the note that is shown with etcd's kubeadm configuration file. With stacked etcd, the machine also runs an API server. The note then says that this
+ * file is used only to generate etcd's manifest.
  */
 function etcdNote(desired: Desired, node: unknown): { note?: string } {
   const { note } = tokenNote(desired);

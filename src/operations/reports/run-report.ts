@@ -39,7 +39,9 @@ export interface RunReport {
   notes: readonly { at: string; text: string }[];
   /** The results of the test requests to etcd, the API and DNS during the run. Present only after a disruptive apply on a running cluster. */
   writes?: ProbeReport;
-  /** The runs that the same command made before this one, as in an upgrade. `writes` covers these runs too. Journals do not have this key. */
+  /**
+   * The earlier runs of the same command; an upgrade, for example, has several runs. `writes` covers these runs too. This field is not stored in the journal.
+   */
   earlier?: readonly Omit<RunReport, 'earlier' | 'writes'>[];
   error?: ErrorJson;
   /** Set if lines of the journal are missing or damaged. The report may then be incomplete. */

@@ -28,7 +28,7 @@ export function timeLeft(
   const counted = steps.flatMap((step) => {
     const assumed = assumedMs(step);
     const report = reports.get(step.id);
-    // A step that is missing from the run was already done when the run planned again under its lock.
+    // A run plans again once it has the lock, and drops the steps that are already done. So a step that is missing from the run's reports needs no more time.
     return assumed === undefined || (report === undefined && reported.length > 0) ? [] : [{ step, assumed, report }];
   });
   let total: number | null = null;

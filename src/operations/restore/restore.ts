@@ -126,7 +126,9 @@ async function beginRebuild({ plan, seed, former, warnings, begin }: PlannedRebu
   return true;
 }
 
-/** Runs the apply that follows a restore. The user is not asked to confirm it, because etcd has only one member until this apply has run. */
+/**
+ * Runs `apply` after a restore. The restore leaves etcd with only one member, and this apply adds the others. So it runs without asking the user to confirm.
+ */
 async function applyRest({ reopen }: MachinesRestorer, job: Job): Promise<RunReport | null> {
   try {
     await using target = await reopen();

@@ -11,12 +11,12 @@ export interface Restorer {
   readonly lastSaved: () => Promise<string>;
   /** Verifies the backup, and plans its restore. Changes nothing. */
   readonly plan: (request: RestoreRequest, signal: AbortSignal) => Promise<PlannedBackup | PlannedRebuild>;
-  /** Absent for an etcd on Kubernetes, which keeps no old data and is complete after the restore's run. */
+  /** The operations that only a cluster of machines needs. Absent for an etcd on Kubernetes: its restore keeps no old data, and needs no `apply` afterwards. */
   readonly machines?: MachinesRestorer;
 }
 
 export interface MachinesRestorer {
-  /** Plans work on the data that earlier restores have moved aside. */
+  /** Makes a plan to put back or to delete the old etcd data that was moved aside during earlier restores. */
   readonly planOldData: (kind: 'put-back' | 'discard-old', signal: AbortSignal) => Promise<PlannedRun>;
   /** Plans to start or to end temporary etcd processes on copies of the members' data. Rejects if etcd has a quorum. */
   readonly planSurvivors: (intent: IntentOf<'survivors'>, signal: AbortSignal) => Promise<PlannedSurvivors>;
@@ -47,6 +47,6 @@ export interface PlannedRebuild extends Omit<Rebirth, 'plan'> {
 }
 
 export interface PlannedSurvivors extends PlannedRun {
-  /** Saves the data of the member with the most recent Raft log. The temporary etcd processes must be running. */
+  /** Saves the data of the member with the most recent Raft log. Call this only while the temporary etcd processes run: see `planSurvivors`. */
   readonly save: (request: Pick<BackupRequest, 'onProgress'>, signal: AbortSignal) => Promise<BackupReport>;
 }

@@ -26,8 +26,8 @@ const API_SERVER_MS = 120_000;
 /** How long a component needs to start after its manifest was written, on a cluster whose other components already run. */
 const COMPONENT_MS = 60_000;
 /**
- * How long to wait for a member that runs but is unhealthy. The engine waits equally long for its safety rules. After this time the member is considered
- * broken.
+ * How long to wait for an etcd member that runs but is unhealthy. After this time the member is considered broken. The value equals `RULES_GRACE_MS`, the time
+ * that the engine waits for a step's safety rules to pass.
  */
 const RUNS_GRACE_MS = 30_000;
 const POLL = { from: 500, to: 2000 };

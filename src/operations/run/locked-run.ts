@@ -20,7 +20,7 @@ export interface LockedRun {
   cluster: string;
   /** The run must lock a majority of these machines. */
   locks: readonly LockHost[];
-  /** All machines that may get locked. The run releases the lock on all of them at the end, because the engine may lock further machines. */
+  /** All machines that the run may lock. The engine can lock more machines than `locks` during the run, so at the end the lock is released on all of these. */
   lockable: readonly LockHost[];
   operator: Operator;
   /** How long the run waits for commands of earlier runs before it stops them. */
@@ -88,7 +88,7 @@ export async function runLocked<T>(
       const left = await settleLeftovers(unsettled, leftoverMs, AbortSignal.any([cancel, stop]));
       for (const { host, units } of left.ended)
         note(`${host}: ${plural(units.length, 'command')} of an earlier run ${endOf(units)}`);
-      // Leaves out machines on which leftover commands of earlier runs could not be stopped. The engine stops these commands before its first write to such a
+      // `locked` omits the machines on which commands of earlier runs could not be stopped. The engine stops those commands before its first write to such a
       // machine.
       const locked = lock.taken.filter((id) => !left.unreachable.some((u) => u.host === id));
       const engineBegins = (): void => {

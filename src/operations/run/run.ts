@@ -133,7 +133,7 @@ export async function runPlan(
     const adopting = view === undefined || request.intent.kind === 'adopt' ? [] : beingAdopted(view);
     if (adopting.length > 0) throw refused(adopting);
   };
-  // Taking the lock is a write to the machines too.
+  // This is checked before the lock is taken, because taking the lock already writes to the machines.
   mayChange(request.seen);
   const { clock } = ports;
   const { cancel, stop } = request.signals;
@@ -195,7 +195,10 @@ export async function runPlan(
   });
 }
 
-/** Records joining machines and changing security flags in the vault. If there is no vault yet, the step that creates it records the machines. */
+/**
+ * Records in the vault which machines are joining, and which security flags the run adds or removes. If there is no vault yet, the step that creates the vault
+ * records the machines.
+ */
 async function recorded({ vault }: Ports, view: View, { kind }: Intent): Promise<View> {
   const isOpen = view.facts.vault.is === 'known' && view.facts.vault.value.is === 'open';
   if (!isOpen || (kind !== 'apply' && kind !== 'rotate' && kind !== 'restore')) return view;

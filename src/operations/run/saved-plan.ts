@@ -34,7 +34,7 @@ export async function readSavedPlan(file: string, of?: Plan['intent']['kind']): 
   const saved = SavedPlan.safeParse(parseJson(text));
   if (!saved.success) throw stale(file, 'is not a plan that can be run: it was refused, or written by something else');
   const { digest, intent, basis, steps } = saved.data as unknown as Plan;
-  // The digest must match, because a person has approved exactly the plan that was shown.
+  // A person has approved exactly the plan that was shown. A digest that does not match means that the file was changed later, so the plan must not run.
   if (planDigest(intent, basis.config, steps) !== digest) throw stale(file, 'was changed after it was written');
   if (of !== undefined && intent.kind !== of)
     throw new KeelsonError('plan.stale', `${file} is a plan of keelson ${intent.kind}, not of ${of}`);

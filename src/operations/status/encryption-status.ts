@@ -6,7 +6,7 @@ export interface EncryptionReport {
   /** The name of the key that encrypts; null while nothing is encrypted. */
   key: string | null;
   resources: readonly string[];
-  /** The work that is left in the current pass of the change to the encryption at rest. */
+  /** Describes what is still missing in the current pass (`read`, `write` or `drop`) of an encryption change. */
   missing: readonly string[];
   /** Absent when no rotation of the key is in progress. */
   rotation?: { pass: EncryptionPass; begunAt: string };

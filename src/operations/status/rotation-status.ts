@@ -34,12 +34,15 @@ export interface RotationReport {
     undoing: boolean;
     begunAt: string;
     missing: readonly string[];
-    /** The clients that the next passes may break, and that keelson does not manage. They are listed when the current pass is complete. */
+    /**
+     * Unmanaged clients that a later pass may break, such as pods that started before the new CA was published. The list is empty until the current pass is
+     * complete.
+     */
     leftBehind: readonly Finding[];
     /** The command that continues the rotation. */
     next: string;
   };
-  /** Absent when `spec.encryption` has given the API servers no key. */
+  /** Absent when keelson manages no key for encryption at rest (`spec.encryption`). */
   encryption?: EncryptionReport;
   /** Absent when no rotation of etcd's CA is in progress. */
   rotation?: {

@@ -85,8 +85,8 @@ const unknownServers: RestoreRefusal = (view, { destroyed }) => {
 };
 
 /**
- * Refuses a restore while the control plane endpoint leads to a ready API server, although no known control plane works. This means that control planes were
- * added after this copy of the vault was made. With stacked etcd, no file on the older control planes names them.
+ * Refuses a restore if a ready API server answers at the control plane endpoint, although no known control plane works. That server must run on a control plane
+ * that was added after this copy of the vault was made. With stacked etcd, keelson cannot find such a newer control plane in the files of the older ones.
  */
 const unknownControlPlanes: RestoreRefusal = (view) => {
   const { desired, facts } = view;

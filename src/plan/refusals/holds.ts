@@ -27,7 +27,7 @@ import type { PlanRefusal } from './types.ts';
 
 type Work = readonly [operation: Operation, hosts: readonly HostId[]];
 
-/** No hold of these operations rests on the fact `traits`. */
+/** These operations may run even if a machine's `traits` could not be read. No hold needs that fact to block them. */
 const WITHOUT_TRAITS: readonly Operation[] = [
   'restore',
   'certificates renew',
@@ -36,11 +36,11 @@ const WITHOUT_TRAITS: readonly Operation[] = [
   'removing an etcd member',
 ];
 
-/** Refuses the operations that would lose or break a trait of an adopted cluster. */
+/** Refuses operations that would lose or break a "hold": a feature of an adopted cluster that cluster.yaml cannot express. */
 export const holds: PlanRefusal = (view, intent) => {
   const work = isAdopted(view) ? workOf(view, intent).filter(([, hosts]) => hosts.length > 0) : [];
   if (work.length === 0) return [];
-  // A machine whose traits are unknown may have any hold.
+  // If a machine's own files and services (`traits`) are unknown, the plan is refused: the operation might break one of them.
   const unknown = [...view.facts.hosts].flatMap(([on, { machine }]) =>
     machine.is === 'known' && work.some(([operation]) => !WITHOUT_TRAITS.includes(operation))
       ? (factProblem([{ on, fact: 'traits' }], view, on) ?? [])
@@ -58,7 +58,7 @@ export const holds: PlanRefusal = (view, intent) => {
   );
 };
 
-/** Returns the operations that a run would begin, each with its machines. A rotation in progress is never stopped. */
+/** Returns the operations that a run would begin, each with its machines. A rotation that has already begun is left out, so that no hold blocks it. */
 function workOf(view: View, intent: Intent): readonly Work[] {
   const { members, rotation, keyRotation, cluster, renewal } = view.desired;
   const restore: Work = ['restore', members.map(({ host }) => host)];
@@ -71,7 +71,7 @@ function workOf(view: View, intent: Intent): readonly Work[] {
         ...ofSettings(view, intent),
       ];
     case 'restore':
-      // The apply that follows has to start the API servers again, so it must not be refused.
+      // A restore is followed by an apply, which starts the API servers again. That apply must not be refused, so its operations are already checked here.
       return [restore, ...ofMachines(view), ...ofSettings(view, { kind: 'apply' })];
     case 'survivors':
       return intent.work === 'begin' ? [restore] : [];
@@ -129,14 +129,20 @@ function ofSettings(view: View, intent: Intent): readonly Work[] {
   ];
 }
 
-/** Whether keelson would upgrade the machine. It would not if the user has done so by hand, or has yet to install a worker's new kubelet. */
+/**
+ * Whether keelson would upgrade the machine. False if the user has already upgraded it by hand. Also false for a worker that waits for the user to install the
+ * new kubelet (`spec.software.source: preinstalled`).
+ */
 function isUpgraded(view: View, on: HostId): boolean {
   const versions = [...versionsOfManifests(view, on), kubeletVersion(view, on)];
   if (versions.every((version) => version === view.desired.config.spec.kubernetesVersion)) return false;
   return versionChangeOf(view) !== null || (workersBehind(view).has(on) && !isAwaited(view, on, 'kubelet'));
 }
 
-/** Whether cluster.yaml gives a running kubelet settings that it lacks. Common settings count only if they have changed, because the owner may edit the file. */
+/**
+ * Whether cluster.yaml has settings that an adopted node's running kubelet lacks. The settings for all nodes count only if they have changed since the last
+ * apply, because the user may have edited this kubelet's own configuration file.
+ */
 function getsSettings(view: View, on: HostId): boolean {
   const { config } = view.desired;
   const { argv = [] } = unitOn(view, on, KUBELET) ?? {};

@@ -28,7 +28,8 @@ export const leaving: PlanRefusal = (view) => {
   const holders = lastHolders(view);
   if (holders.length > 0) return holders;
   return desired.leaving.flatMap((machine) => {
-    // This check comes first. If another machine now has the address, keelson has not contacted the leaving machine, so the missing answer proves nothing.
+    // First checks whether another machine now has the leaving machine's address. In that case keelson has not contacted the leaving machine, so the checks
+    // below must not conclude that it is dead.
     const other = renamed(view, machine);
     if (other.length > 0) return other;
     const ill = machine.member === null ? [] : unhealthyVoters(view, machine.host, (on) => repairedFirst(view, on));

@@ -38,7 +38,10 @@ function notEnabled({ desired, facts }: View, host: HostId): readonly Finding[] 
   });
 }
 
-/** Finds a kubelet that was installed on a node without a restart, and that has a newer minor version than an API server. The boot would start it. */
+/**
+ * Finds a node whose next boot would start a kubelet with a newer minor version than an API server. That kubelet is already installed, but the old one is still
+ * running.
+ */
 function newerKubelet(view: View, host: HostId): readonly Finding[] {
   const { tools, units } = view.facts.hosts.get(host) ?? {};
   const running = units?.is === 'known' ? units.value.get(KUBELET)?.former : undefined;

@@ -17,7 +17,10 @@ import type { PlanRefusal } from './types.ts';
 import { unreached } from './unreached.ts';
 import { oldVault } from './vault/old-vault.ts';
 
-/** Refuses a release while work is unfinished that only keelson can finish, or if a restart would change more than the place of a component's files. */
+/**
+ * Refuses `keelson release` while there is unfinished work that only keelson can finish. A release restarts a component to move its files out of keelson's
+ * directories. So it is also refused if this restart would change anything else in the component's manifest.
+ */
 export const release: PlanRefusal = (view, intent) => {
   const away = unreached(view, intent);
   if (away.length > 0) return isReleased(view) ? away.map(mayBeLeftOut) : away;
@@ -67,7 +70,7 @@ function manifestProblems(view: View, on: HostId): readonly Finding[] {
   const wanted = made?.is === 'known' && made.value?.is === 'made' ? made.value.texts : null;
   return components.flatMap((name) => {
     const text = releasedManifest(view, on, name);
-    // An interrupted restart may have removed the manifest. The step then puts it back.
+    // A missing manifest (empty `text`) is not refused. An interrupted restart may have removed it, and the component's restart step puts it back.
     const isOther =
       movedComponents(view).includes(name) && text !== '' && wanted !== null && !sameManifest(text, wanted[name]);
     if (isOther) {

@@ -13,7 +13,7 @@ export const reset: PlanRefusal<IntentOf<'reset'>> = (view, intent) => {
   return intent.hosts.flatMap((on): Finding[] => {
     const unknown = unknownFact(view, on, intent.scope);
     if (unknown !== null) return [unknown];
-    // A machine that is still an etcd member is refused even if it has no host record.
+    // A machine that cluster.yaml still lists cannot be reset on its own. This is true even if it lacks host.json, the file that names its cluster.
     const problem = resetProblem(view, on, scope);
     return problem === null ? [] : [problem];
   });

@@ -30,12 +30,12 @@ export const restore: PlanRefusal<IntentOf<'restore'>> = (view, { backup }) => {
 };
 
 /**
- * Refuses a restore while some etcd machines are unreachable and the others are new or cleared. The reachable ones cannot run etcd yet, and a rebuild requires
- * that keelson finds all machines empty.
+ * Refuses a restore if some etcd machines are unreachable, and all the others are new or were reset. A restore in place is impossible, because the reachable
+ * machines are not set up to run etcd yet. A rebuild of the cluster is impossible too, because keelson must first see that every machine is empty.
  */
 function noFormerMember(view: View): Finding[] {
   const hosts = view.desired.members.map(({ host }) => host);
-  // A replaced machine counts as unreachable, although its replacement answers.
+  // `isSilent` is also true for a replaced machine. The second condition excludes such a machine if its replacement answers.
   const silent = hosts.filter((host) => isSilent(view, host) && view.facts.hosts.get(host)?.machine.is !== 'known');
   const there = hosts.filter((host) => !silent.includes(host));
   if (there.length === 0 || !there.every((host) => isToJoin(view, host) || wasCleared(view, host))) return [];

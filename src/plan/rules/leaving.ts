@@ -28,7 +28,10 @@ export const leaving: SafetyRule = (step, view) => {
   return [];
 };
 
-/** Returns the machine that the step removes from the cluster, if the step runs on another machine or through the API. Returns null for any other step. */
+/**
+ * Returns the step's param `host`, which names the machine that the step removes from the cluster. Only steps that do this from another machine or through the
+ * API have that param. Returns null for any other step.
+ */
 export function leavingHostOf(step: PlannedStep): HostId | null {
   const host = paramOf(step, 'host');
   return typeof host === 'string' ? (host as HostId) : null;

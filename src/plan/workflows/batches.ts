@@ -26,7 +26,7 @@ export function inBatches(
   const keys = new Map(hosts.filter((on) => !isDue(on)).map((on) => [on, addWorker(on, after)]));
   const zones = [...Map.groupBy(hosts.filter(isDue), (on) => zoneOf(view, on)).values()];
   const { pause, beforeBatch } = view.desired.config.spec.upgrade ?? {};
-  // No further worker is upgraded or rebooted until the workers that an earlier run has disrupted work again.
+  // An earlier run may already have upgraded or rebooted some workers. They must be healthy again before any further worker is upgraded or rebooted.
   let last = [...after, ...keys.values()];
   if (pause === undefined && beforeBatch === undefined) {
     for (const on of zones.flat()) keys.set(on, addWorker(on, last));

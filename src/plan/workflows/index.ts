@@ -49,7 +49,9 @@ interface Workflow<I extends Intent> {
   readonly stages: (view: View, intent: I, policy: Policy) => readonly Stage[];
   /** Warnings that a person should read before approving the plan. */
   readonly warnings?: (view: View, intent: I) => readonly Finding[];
-  /** The reasons to refuse a plan that has no steps, because all remaining work needs an action by the user. */
+  /**
+   * Returns refusals for work that only the user can do, such as installing a newer kubeadm on workers. The planner calls this only if the plan has no steps.
+   */
   readonly awaited?: (view: View, intent: I) => readonly Finding[];
 }
 

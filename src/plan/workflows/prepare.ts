@@ -10,7 +10,10 @@ import { giveFiles } from './apply/component-files.ts';
 import { applyCandidates } from './apply/index.ts';
 import { importInTurn } from './apply/upgrade.ts';
 
-/** Lists the steps that bring the images and binaries which `apply` would bring before it stops anything. No step restarts anything. */
+/**
+ * Lists the steps of `keelson prepare`. They put images and binaries on the machines in advance, as `apply` would do before it stops anything. No step restarts
+ * anything.
+ */
 export function prepareCandidates(view: View): readonly Candidate[] {
   const { found, add } = candidateList();
   const hosts = withSoftware(view).filter((on) => !isContainerdDown(view, on));

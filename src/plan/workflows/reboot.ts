@@ -25,8 +25,8 @@ import { inBatches, type WorkerSteps } from './batches.ts';
 type RebootIntent = IntentOf<'reboot'>;
 
 /**
- * Lists the steps that reboot machines one at a time. Workers come last, and as many reboot at once as their budget allows. An interrupted request continues
- * with the machines that have not rebooted yet.
+ * Lists the steps that reboot machines. Machines other than workers reboot first, one at a time. Workers follow, as many at once as the disruption budget
+ * allows. An interrupted `keelson reboot` resumes with the machines that have not rebooted yet.
  */
 export function rebootCandidates(view: View, intent: RebootIntent): readonly Candidate[] {
   const { found, add } = candidateList();
@@ -67,7 +67,8 @@ export function requestOf(view: View, intent: RebootIntent): RebootRequest {
     if (machine !== null && (boots[host] === undefined || machine.rebootFor !== undefined))
       boots[host] = machine.bootId;
   }
-  // A new reboot request also waits for a machine that has already rebooted, and whose pods are not ready yet.
+  // A machine may have rebooted for an earlier request, and its pods may not be ready yet. The new request includes that machine as already rebooted, so that
+  // the run waits for those pods.
   for (const { id } of view.desired.machines)
     if (
       awaitsPods(view, id) &&
@@ -75,13 +76,17 @@ export function requestOf(view: View, intent: RebootIntent): RebootRequest {
       (boots[id] === undefined || intent.which === 'all')
     )
       boots[id] = before?.boots[id] ?? '';
-  // A machine in `held` (excluded from this run) stays in the request only if it has already rebooted, so that a later command does not reboot it twice.
+  // Removes the machines that the user has excluded from this run (`held`) from `boots`. A machine that has already rebooted keeps its old boot id in `boots`,
+  // so that a later command does not reboot it again.
   for (const host of intent.held ?? [])
     if ((machineFacts(view, host)?.bootId ?? boots[host]) === boots[host]) delete boots[host];
   return { of, boots };
 }
 
-/** Warns of machines that the command skips: they have rebooted for an interrupted request, or cannot report whether they need a reboot. */
+/**
+ * Warns about machines that `keelson reboot` skips. A machine is skipped if it has already rebooted in an earlier, interrupted run of the command, or if it
+ * cannot report whether it needs a reboot.
+ */
 export function rebootWarnings(view: View, intent: RebootIntent): readonly Finding[] {
   const unknown = intent.which === 'asked' ? unknownReboots(view, 'warning') : [];
   const { of, boots } = requestOf(view, intent);

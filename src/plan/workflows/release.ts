@@ -16,8 +16,9 @@ import { type Add, type Candidate, candidateList } from '../candidate.ts';
 import { giveFiles } from './apply/component-files.ts';
 
 /**
- * Lists the steps that hand the cluster back to kubeadm. The desired state of a release has the files at kubeadm's places, so steps of `apply` move them. All
- * restarts come before the vault records the release, because only `apply` can repair a component.
+ * Lists the steps of `keelson release`, which hands the cluster back to kubeadm.
+ * For this command, the desired state has the files at kubeadm's own paths, so the ordinary steps of `apply` move them there. All restarts happen before the
+ * vault records the cluster as released. If a restart breaks a component, only `apply` can repair it, and `apply` needs a cluster that keelson still manages.
  */
 export function releaseCandidates(view: View): readonly Candidate[] {
   const { found, add } = candidateList();
@@ -26,7 +27,8 @@ export function releaseCandidates(view: View): readonly Candidate[] {
   const moved = isReleased(view) ? [] : moveFiles(view, add);
   const recorded = add(releaseRecorded, OPERATOR, moved, 'nothing that runs needs keelson any more');
   const left = hosts.map((on) => add(machineReleased, on, [recorded], 'kubeadm takes over'));
-  // The inventory is the first to leave the vault. Without it, the keys are already deleted, and the vault may no longer have etcd's CA.
+  // If the inventory is missing, an earlier run was interrupted during `vaultRetire`. That run has already deleted keelson's keys from etcd. The deletion is
+  // not repeated, because the vault may no longer have etcd's CA.
   if (inventoryIn(view) !== undefined)
     left.push(add(etcdKeysRemoved, OPERATOR, [...left], 'no timer writes them any more'));
   add(vaultRetire, OPERATOR, left, 'older backups may need its keys', { hosts: hosts.join(',') });

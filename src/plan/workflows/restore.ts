@@ -77,7 +77,10 @@ export function restoreCandidates(
   return found;
 }
 
-/** Returns the control planes whose API servers the restore starts itself, because `apply` is refused while a machine is down. */
+/**
+ * Returns the control planes on which the restore must start the API server. Normally a later `apply` starts the API servers, and the list is empty. But
+ * `apply` refuses to run while a machine other than a worker is down.
+ */
 function serversToResume(view: View, first: HostId): readonly HostId[] {
   const { machines, config } = view.desired;
   if (!machines.some(({ id, role }) => role !== 'worker' && isSilent(view, id))) return [];
@@ -88,12 +91,16 @@ function serversToResume(view: View, first: HostId): readonly HostId[] {
   return config.spec.etcd.topology === 'stacked' ? hosts.filter((on) => on === first) : hosts;
 }
 
-/** Lists the step that starts the kubelet if it is stopped. Otherwise the restore would stop all members, and the restored member would never start. */
+/**
+ * Lists the step that starts the kubelet if it is stopped. The restore stops all etcd members, and without a running kubelet the restored member would never
+ * start.
+ */
 function startKubelet(view: View, on: HostId, add: Add): readonly string[] {
   const why = 'it has to run the restored member';
   if (isHalfAdded(view, on)) return [add(kubeletService, on, [], why)];
   const units = view.facts.hosts.get(on)?.units;
-  // If the state of the systemd units is unknown, the step is still listed. The planner then reports why it cannot tell whether the step is needed.
+  // If the kubelet's systemd unit could not be read, the step that starts the kubelet is listed anyway. The planner then reports why it cannot tell whether
+  // that step is needed.
   const runs = units?.is === 'known' && units.value.get(KUBELET)?.active === 'active';
   if (runs || wasCleared(view, on) || isToJoin(view, on)) return [];
   const { topology } = view.desired.config.spec.etcd;
@@ -105,7 +112,10 @@ function isHalfAdded(view: View, on: HostId): boolean {
   return view.desired.config.spec.etcd.topology === 'external' && isToJoin(view, on);
 }
 
-/** Lists the steps that put back the data that an interrupted restore has moved aside. The list is empty if the restored data may already have been used. */
+/**
+ * Lists the steps that undo an interrupted restore: they move etcd's old data back into place. The list is empty if a member may already have served the
+ * restored data.
+ */
 export function putBackCandidates(view: View): readonly Candidate[] {
   const { found, add } = candidateList();
   for (const host of canPutBack(view)) add(oldDataBack, host, [], 'the restore has not finished');

@@ -6,7 +6,10 @@ import type { IntentOf } from '../types.ts';
 import { atNextPass } from './apply/encryption.ts';
 import { applyCandidates } from './apply/index.ts';
 
-/** Lists the steps for one pass of a rotation of the encryption key. Apart from creating the new key, these are the same passes as in `apply`. */
+/**
+ * Lists the steps for the next pass (`read`, `write` or `drop`) of a rotation of the encryption key. `apply` runs the same passes when the encryption settings
+ * change. A rotation differs only in that it creates a new key.
+ */
 export function encryptionStages(present: View, { stolen }: IntentOf<'rotate'>): readonly Stage[] {
   const running = present.desired.encryption?.rotation;
   // After a theft, a new rotation may begin although one is in progress, because the thief may have that rotation's new key, too.

@@ -38,8 +38,8 @@ export function keyRotationStages(view: View, { undo, keys = [], stolen }: Inten
 function passStages(view: View, after: readonly string[]): readonly Stage[] {
   const made = applyCandidates(view, after);
   const { found, add } = candidateList();
-  // The pod network's pods are restarted to get new service account tokens. This waits while a worker is down, because a DaemonSet cannot restart its pod on
-  // that worker.
+  // Restarts the pod network's pods, so that they get new service account tokens. The restart is postponed while a worker is down, because a DaemonSet cannot
+  // restart its pod on that worker.
   if (tokenMark(view) !== null && view.desired.away.length === 0 && !formerKeyStillSigns(view))
     add(tokensRenewed, OPERATOR, keysOf(made), 'the next pass refuses the tokens that they have copied');
   const candidates = [...made, ...found];

@@ -63,7 +63,10 @@ export function keysOf(candidates: readonly Candidate[]): readonly string[] {
     .map(({ key }) => key);
 }
 
-/** Returns the trusted CAs and the rotation as the vault will have them in the state `to`. `next` is the new CA, if the rotation has not begun yet. */
+/**
+ * Predicts the vault's trusted CA certificates and rotation record after the CA rotation has advanced to the state `to`. `next` is the new CA's certificate,
+ * and is needed only if the rotation has not begun yet.
+ */
 export function authorityAt(
   { caCertificate, rotation }: { caCertificate: string | null; rotation?: Rotation | undefined },
   to: RotationState,

@@ -32,7 +32,10 @@ export function afterTheft(
   ];
 }
 
-/** Returns the stages that end a rotation, and then copy the vault's updated history to the machines. `ending` has the step that ends the rotation. */
+/**
+ * Returns two stages. The first runs `ending`, which contains the step that ends a rotation. The second copies the vault's updated history of key rotations to
+ * the machines.
+ */
 export function afterEnd(view: View, ending: readonly Candidate[]): readonly Stage[] {
   const { found, add } = candidateList();
   const after = ending.map(({ key }) => key);

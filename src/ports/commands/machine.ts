@@ -38,7 +38,7 @@ export function criPlugins(socket: string): ReadCommand {
 /** The exit code of {@link images} when no containerd runs. */
 export const NO_RUNTIME = 69;
 
-/** Lists the images in the kubelet's namespace, one reference per line. */
+/** Lists the images in containerd's namespace `k8s.io`, which the kubelet uses. Prints one reference per line. */
 export function images(socket: string): ReadCommand {
   const text = shellFile(import.meta.url, './images.sh');
   return readCommand('images', script(text, [socket]), { answers: [0, NOT_INSTALLED, NO_RUNTIME] });

@@ -19,7 +19,7 @@ export function units(names: readonly string[]): ReadCommand {
   return readCommand('units', script(text, [PROPERTIES, ...names]));
 }
 
-/** Prints the last lines that a unit, or systemd about it, has logged within `seconds`. */
+/** Prints the last lines of a unit's journal from the past `seconds`, including systemd's own messages about the unit. */
 export function serviceLog(unit: string, seconds: number): ReadCommand {
   const text = shellFile(import.meta.url, './service-log.sh');
   return readCommand('service-log', script(text, [unit, String(seconds)]));

@@ -2,7 +2,8 @@ import { shellFile } from '../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script } from '../command.ts';
 
 /**
- * Prints what only a cluster that others have made can have. Manifests may contain passwords, so the output never appears in an error.
+ * Prints how a machine is set up, for a cluster that keelson has not created. Manifests may contain passwords, so the output never appears in an error. The
+ * output has these lines:
  * - `manifest=PATH|BASE64` for each file that the kubelet reads as a static pod
  * - `server=KUBECONFIG|URL` for kubelet.conf and admin.conf
  * - `etcd=ARGUMENTS|VARIABLES|UNIT` for each etcd process, the first two in base64. UNIT is empty for a pod.

@@ -29,7 +29,7 @@ export function binding(name: string, kind: 'Role' | 'ClusterRole', role: string
   };
 }
 
-/** Returns a Deployment or DaemonSet whose pods have the label `k8s-app`, and the ServiceAccount of the same name. */
+/** Returns a Deployment or DaemonSet. `name` is also the value of its pods' label `k8s-app`, and the name of their ServiceAccount. */
 export function workload(kind: 'Deployment' | 'DaemonSet', name: string, fields: object, pod: object): KubeObject {
   const labels = { 'k8s-app': name };
   const template = { metadata: { labels }, spec: { serviceAccountName: name, ...pod } };

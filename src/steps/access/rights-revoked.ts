@@ -13,8 +13,9 @@ const nameOf = ({ metadata: { namespace, name } }: KubeObject): string =>
   namespace === undefined ? name : `${namespace}/${name}`;
 
 /**
- * Removes the subjects that cluster.yaml no longer lists from keelson's RBAC bindings. The step needs only one API server, and adds only the grants that
- * replace the revoked ones. The later step `rights-given` revokes the same grants, and lists the changes in the plan.
+ * Removes the subjects that cluster.yaml no longer lists from keelson's RBAC bindings. The step needs only one API server. It adds a grant only as a
+ * replacement for a revoked one, such as a narrower role for the same user.
+ * The later step `rights-given` covers the same revocations, so the plan lists the changed bindings under that step.
  */
 export const rightsRevoked = defineStep({
   kind: 'rights-revoked',
@@ -51,7 +52,7 @@ export const rightsRevoked = defineStep({
       const patched = await world.kube.mergePatch(call, refOf(object), { subjects });
       if (patched.is !== 'ok' && patched.is !== 'absent') refusals.push(`${name}: ${patched.message}`);
     }
-    // A refusal is ignored here: the binding's namespace may not exist until the step `rights-given`.
+    // Errors from the API server are ignored for these new bindings. Their namespace may not exist yet, because the later step `rights-given` creates it.
     for (const { object } of view.desired.rights.filter((one) => one.object.roleRef !== undefined)) {
       const subjects = subjectsOf(instead.get(nameOf(object)));
       if (subjects.length > 0) await world.kube.apply(call, { ...object, subjects });

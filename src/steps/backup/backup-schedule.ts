@@ -118,7 +118,10 @@ export function leftovers(view: View, on: HostId): readonly string[] {
   return [paths.backupService, paths.backupTimer].filter((path) => isThere(files, path));
 }
 
-/** Returns the packages that backups need, if the machine lacks a program to encrypt them; otherwise null. */
+/**
+ * Returns the packages to install for backups: `age` for encryption, and the clients for the backup targets. Returns null if the machine or the bundle already
+ * has `age`.
+ */
 function lackingPrograms(view: View, on: HostId): readonly string[] | null {
   const { software, config } = view.desired;
   const brought = software.source === 'bundle' && programOf(software.bundle.manifest, 'age') !== undefined;
@@ -128,7 +131,7 @@ function lackingPrograms(view: View, on: HostId): readonly string[] | null {
   return ['age', ...(kinds.has('s3') ? ['curl'] : []), ...(kinds.has('ssh') ? [ssh] : [])];
 }
 
-/** Returns the files of keys and credentials on the machine that no target needs any more. */
+/** Returns the paths of the SSH keys and S3 credentials that are still on the machine, although no backup target needs them any more. */
 function uselessAccess(view: View, on: HostId): readonly string[] {
   const files = factOf(view, on, 'files');
   const targets = backupTargets(view.desired.config);

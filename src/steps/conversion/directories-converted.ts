@@ -8,7 +8,10 @@ import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
-/** Makes kubeadm's directories real directories of root, because keelson writes no key where another user could replace it, or through a link. */
+/**
+ * Makes root the owner of kubeadm's directories. If the PKI directory is a symbolic link, turns it into a real directory. keelson needs this because it never
+ * writes a key through a link, or where another user could replace the key.
+ */
 export const directoriesConverted = defineStep({
   kind: 'directories-converted',
   risk: 'safe',

@@ -34,7 +34,7 @@ const { converting, formerUnit } = installerPaths;
 
 /**
  * Turns an etcd member that is a systemd service into a static pod, with the same data, member ID and URLs. If the pod does not become healthy, the step starts
- * the service again. A file marks the machine in between, so that a later run can still take either way.
+ * the service again. The marker file `converting` exists during the conversion, so that a later run can finish or undo an interrupted conversion.
  */
 export const etcdConverted = defineStep({
   kind: 'etcd-converted',
@@ -42,7 +42,7 @@ export const etcdConverted = defineStep({
   attempts: 2,
   settleMs: 10_000,
   parse: noParams,
-  // The API servers still use all members.
+  // No API server stops: the API servers still use all etcd members, not only this one.
   stops: () => [],
   title: (_params, on) => `convert etcd on ${on} from ${ETCD_SERVICE} to a static pod`,
   reads: (_params, on) => [
@@ -79,7 +79,10 @@ export const etcdConverted = defineStep({
   },
 });
 
-/** Refuses another minor version, because the service might not read the data after the pod has written to it. */
+/**
+ * Refuses to convert etcd from a systemd service to a static pod of another minor version. If the pod fails, the service is started again, and might not read
+ * what the pod has written.
+ */
 function otherMinor(view: View, on: HostId) {
   const [wanted, running] = [wantedEtcd(view, on), statusOf(view, on)?.version];
   if (wanted === null || running === undefined || minorOf(wanted) === minorOf(running)) return null;
@@ -126,7 +129,7 @@ function untilHealthy(world: World, view: View, on: HostId): Promise<string | nu
   });
 }
 
-/** Removes the static pod and starts the service. Returns the error to report. */
+/** Undoes a failed conversion: removes etcd's static pod, and starts etcd's systemd service again. Returns the error to report. */
 async function rolledBack(world: World, view: View, on: HostId, failure: KeelsonError): Promise<KeelsonError> {
   const { dataDir } = view.desired.config.spec.etcd;
   world.note(`starting ${ETCD_SERVICE} again`);

@@ -13,8 +13,8 @@ const AT_A_TIME = 8;
 /** Each poll may list all pods of a namespace, so the interval grows during a long wait. */
 const POLL_MS = { from: 1_000, to: 5_000 };
 /**
- * How long a node's DaemonSet pods must be ready without a break. A kubelet that has just started reports its Node before
- * its pods, so their status may still be the one from before.
+ * How long a node's DaemonSet pods must be ready without a break. After a restart, a kubelet updates the Node's status before that of its pods. So a pod may
+ * briefly still show Ready from before the restart.
  */
 const STEADY_MS = 3_000;
 
@@ -27,8 +27,9 @@ export async function readAwaited({ kube }: World, { node, ask }: Place): Promis
 }
 
 /**
- * Before a drain, records in a Node annotation which workloads have ready pods there. The entries of an interrupted run are kept, because its
- * evicted pods may still be missing. Pods that complete, such as those of Jobs, need no replacement that is ready.
+ * Before a drain, records in a Node annotation which workloads have ready pods on the node. keelson later waits until these workloads are ready again. Entries
+ * from an interrupted run are kept, because the pods that it evicted may still be missing. Pods that run to completion, such as those of Jobs, are not
+ * recorded, because they need no ready replacement.
  */
 export async function recordWorkloads(world: World, place: Place & Partial<Drain>): Promise<void> {
   const { node, ask, purpose } = place;
@@ -87,7 +88,10 @@ export async function awaitReplacements(
   });
 }
 
-/** Keeps only the workloads that still lack pods in the Node's annotation, and describes what they lack. The node's next drain waits for these workloads. */
+/**
+ * Updates the Node's annotation that lists the workloads to wait for. Only workloads with missing pods stay in the list, and the node's next drain waits for
+ * them. Returns a description of what each one lacks.
+ */
 export async function keepLacking(world: World, place: Place): Promise<readonly string[]> {
   const known = await readAwaited(world, place);
   if (known === null) return [];

@@ -4,7 +4,7 @@ import { textParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { mustSucceed, oneLine } from './users-command.ts';
 
-/** `nodes` has the workers of the batch, with commas between them. `pause` is a duration, and `0s` before the first batch. */
+/** `nodes` is a comma-separated list of the batch's workers. `pause` is the time to wait before the batch begins; it is `0s` for the first batch. */
 type Batch = Readonly<Record<'nodes' | 'pause', string>>;
 
 /** Waits for `spec.upgrade.pause`, and runs `spec.upgrade.beforeBatch`. The workers of the batch begin after this step. */

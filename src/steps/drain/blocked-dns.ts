@@ -8,9 +8,10 @@ import { DNS_BUDGET } from '../../render/dns.ts';
 /**
  * Keeps keelson's own PodDisruptionBudget for CoreDNS from blocking a drain. `held` lists the pods whose eviction was refused.
  *
- * - If the user has added a budget for the same pods, the API refuses every eviction. keelson's budget is deleted, and the user's budget decides.
- * - With `isLate`, the replacement of another pod has not become ready in time, for example because no other node can run it. The pods are deleted, as they would
- *   have been without the budget.
+ * - If the user has added a second budget for CoreDNS, the API refuses every eviction of its pods. keelson then deletes its own budget, so that only the user's
+ *   budget applies.
+ * - `isLate` means that the drain has waited too long for another CoreDNS pod to become ready. For example, no other node may be able to run that pod. keelson
+ *   then deletes the CoreDNS pods in `held`, as if there were no budget.
  */
 export async function deleteBlockedDns(
   { kube, note }: World,

@@ -25,8 +25,8 @@ export interface DrainOptions {
 }
 
 /**
- * Prepares a node for its disruption: waits until the node may be drained, cordons it, records its workloads, evicts its pods, and runs
- * `spec.upgrade.onDrainedNode`. After a failure the node is uncordoned, because its kubelet is unchanged.
+ * Prepares a node for an upgrade, a reboot or a new kubelet policy. Waits until the node may be drained, cordons it, records its workloads, evicts its pods,
+ * and runs `spec.upgrade.onDrainedNode`. If this fails, the node is uncordoned: nothing has changed its kubelet yet, so it can still run pods.
  */
 export async function drainNode(
   world: World,
@@ -63,7 +63,7 @@ export async function returnNode(world: World, view: View, on: HostId): Promise<
   const place = { node: nodeOf(view, on).name, ask: anyServer(world, view, on) };
   const awaited = await readAwaited(world, place);
   await awaitAgents(world, place, awaited?.filter(isAgent) ?? [], nodeReady);
-  // The node is uncordoned before the replacements are awaited, because some of them can run nowhere else.
+  // Uncordons the node before waiting for the pods that replace the evicted ones, because some of these pods can run only on this node.
   await place.ask((call) => uncordon(world, call, place.node));
   if (awaited === null) return;
   await awaitReplacements(
@@ -75,13 +75,16 @@ export async function returnNode(world: World, view: View, on: HostId): Promise<
   await place.ask((call) => annotate(world, call, place.node, AWAITED, null));
 }
 
-/** Returns the lines of a plan for `spec.upgrade.onDrainedNode`, the user's command that runs on each drained node. */
+/** Returns the line with which a plan announces the user's command `spec.upgrade.onDrainedNode`; empty if the command will not run on this node. */
 export function usersCommandChanges(view: View, evicts: boolean): readonly Change[] {
   const line = usersLine(view, evicts);
   return line === undefined ? [] : [{ summary: `run on it: ${oneLine(line)}` }];
 }
 
-/** Returns the command `onDrainedNode` for a node. It runs only on a drained node, or on a cluster's only node, which cannot be drained. */
+/**
+ * Returns the user's shell command from `spec.upgrade.onDrainedNode`, if it is to run on this node. It runs only on a drained node, or on a cluster's only
+ * node, which cannot be drained.
+ */
 function usersLine({ desired: { config, nodes, away } }: View, evicts: boolean): string | undefined {
   return evicts || nodes.length + away.length === 1 ? config.spec.upgrade?.onDrainedNode : undefined;
 }

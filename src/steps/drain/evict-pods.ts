@@ -26,11 +26,14 @@ const AT_A_TIME = 8;
 const ENDING_POLL_MS = 1_000;
 /** The time until a refused eviction is tried again, as in kubectl. */
 const HELD_POLL_MS = 5_000;
-/** How long a kubelet must stay silent before the drain stops waiting for it. A busy or restarting one reports earlier. */
+/**
+ * How long a kubelet must stay silent before the drain stops waiting for it. A kubelet that is only busy or restarting reports its status again within this
+ * time.
+ */
 const SILENT_MS = 60_000;
-/** How long keelson's own PodDisruptionBudget for CoreDNS may block an eviction. A shorter `timeouts.drain` shortens this time to half of it. */
+/** How long keelson's own PodDisruptionBudget for CoreDNS may block an eviction. The drain uses half of `timeouts.drain` instead if that is shorter. */
 const DNS_MS = 60_000;
-/** How long to wait until volumes are detached. The volumes of pods that stay on the node stay attached. */
+/** How long a drain waits for the node's volumes to be detached. Some may never be detached, because their pods stay on the node. */
 const DETACHED_MS = 60_000;
 
 /** How much longer than `timeouts.drain` a drain waits for pods that are within their grace period. */
@@ -91,7 +94,8 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
     const untilEndMs = end - clock.monotonicMs();
     const leftMs = Math.max(untilEndMs, Math.min(graceMs, untilEndMs + MOST_GRACE_MS));
     if (leftMs <= 0) throw late(node, drain, round);
-    // The first Ctrl-C stops a drain only if the node is being removed. Any other node's work is finished first, so that the node is not left cordoned.
+    // The first Ctrl-C stops a drain only if the node is being removed. In other cases, such as an upgrade or a reboot, keelson first finishes its work on the
+    // node, so that the node is not left cordoned.
     const pause = Math.min(round.held.size > 0 ? HELD_POLL_MS : ENDING_POLL_MS, leftMs);
     await clock.sleep(pause, purpose === 'removal' ? world.idle : world.signal);
     const awaited = new Set(left.map(({ uid }) => uid));
@@ -133,7 +137,8 @@ async function evictOnce(
   hooks: readonly PodWebhook[],
 ): Promise<Round> {
   const held = new Map<string, Held>();
-  // Nothing is evicted until the pods without a controller have completed, because these pods may still make the drain fail.
+  // A pod without a controller is never evicted, and the drain fails if it does not complete in time. So the other pods are evicted only after all such pods
+  // have completed.
   for (const { uid } of left.filter(isAlone))
     held.set(uid, { code: 'drain.alone', why: 'it has no controller, and has not completed' });
   if (held.size > 0) return { left, held };

@@ -4,7 +4,7 @@ import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { whyIncomplete } from '../../state/awaited-pods.ts';
 import { admits, serves, webhookTitle } from '../../state/pod-webhooks.ts';
 
-/** Returns the webhooks that some of these pods serve, each with one such pod. A pod that is not ready yet counts too. */
+/** Finds the admission webhooks whose backends are among `pods`, and maps each webhook to one of its backend pods. A pod that is not ready yet counts too. */
 export async function servedWebhooks(
   kube: KubeApi,
   call: KubeCall,

@@ -25,8 +25,11 @@ export async function takeTurn(world: World, view: View, { node, ask }: Drain): 
 }
 
 /**
- * Returns the PodDisruptionBudgets that cannot spare a pod for each node drained in parallel, and whose pods may be unable to run elsewhere. Nodes that share
- * such a budget are not drained together. Otherwise two drains could deadlock: each uses up one budget, and waits for the other until it times out.
+ * Returns the PodDisruptionBudgets that allow too few evictions for `atOnce` parallel drains. A budget counts only if its pods may be unable to run on another
+ * node.
+ *
+ * Nodes that share such a budget are not drained together. Otherwise two drains could deadlock: each uses up one budget, and waits for the other budget until
+ * the drain times out.
  */
 async function tightBudgets(kube: KubeApi, call: KubeCall, pods: readonly PlacedPod[], atOnce: number) {
   const pinned = pods.filter(mayBeBound);

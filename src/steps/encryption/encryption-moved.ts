@@ -91,7 +91,10 @@ function differences(view: View): readonly string[] {
   ];
 }
 
-/** Verifies that every API server runs with the vault's encryption state. Objects are rewritten, and files removed, only after this step. */
+/**
+ * Verifies that every API server has loaded the encryption configuration that the vault records. Only after this step does keelson rewrite the stored objects,
+ * and remove the old EncryptionConfiguration files.
+ */
 export const encryptionInUse = defineStep<readonly HostId[], { hosts: string }>({
   kind: 'encryption-in-use',
   traits: { onlyWaits: true },
@@ -123,8 +126,8 @@ export const encryptionRotated = defineStep({
 });
 
 /**
- * Stops using the vault's encryption keys during a restore, because the backup's objects are encrypted with the user's own keys. No API server runs at that
- * time.
+ * Switches the cluster from the vault's encryption keys back to the user's own keys. A restore needs this step when the backup's objects are encrypted with the
+ * user's keys. No API server runs during the step.
  */
 export const encryptionGivenUp = defineStep({
   kind: 'encryption-given-up',

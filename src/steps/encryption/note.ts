@@ -44,7 +44,10 @@ export async function changeNote(
   return writeNote(world, view, { ...note, ...change(note) });
 }
 
-/** Decrypts the keys that the encryption state needs and the vault does not have. They come from keelson's encryption note in etcd. */
+/**
+ * Returns the encryption keys that the API servers need (`reads`), but that are missing from the vault. keelson keeps encrypted copies of keys in a record in
+ * etcd (`note`), and this function decrypts those copies.
+ */
 export async function keysFrom(
   { vault }: World,
   note: EncryptionNote | null | undefined,

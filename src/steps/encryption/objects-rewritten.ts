@@ -76,7 +76,7 @@ async function rewriteAll(work: Work): Promise<void> {
       const stale = page.filter(({ envelope }) => envelope !== envelopeOf(state, resource)).map(({ name }) => name);
       left.push(...stale);
       for (let from = 0; from < stale.length && round < ROUNDS; from += AT_ONCE) {
-        // The first Ctrl-C ends the step here. The next run finds the remaining objects in etcd.
+        // After the first Ctrl-C, `sleep` rejects at once, which ends the step. The next run finds the remaining objects in etcd.
         if (world.idle.aborted) await world.clock.sleep(PAUSE_MS, world.idle);
         for (const refusal of await Promise.all(stale.slice(from, from + AT_ONCE).map((name) => rewrite(work, name)))) {
           if (refusal !== null) problem = refusal;

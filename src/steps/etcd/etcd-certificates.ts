@@ -61,7 +61,8 @@ export const etcdCertificates = defineStep({
     const host = hostOf(view, on);
     const ca = await world.vault.etcdCa();
     const { algorithm, leafValidity } = view.desired.config.spec.pki;
-    // etcd is stopped before the files are replaced. Once the files are correct, keelson can no longer detect that the running etcd still uses the old CA.
+    // If etcd still runs with a previous CA, it is stopped before the files are replaced. Only the old files show keelson that etcd needs a restart. In the
+    // opposite order, an interrupted run would leave etcd running with the old CA, unnoticed.
     if (knowsFormerCa(view, on)) await must(world, endStaticPod(paths.manifest, view.desired.config.spec.etcd.dataDir));
     const manifest = files.text.get(paths.manifest);
     // A copy of the manifest is left as a marker. It tells every later run that the member has not restarted with the new CA yet.

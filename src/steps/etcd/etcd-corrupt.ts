@@ -11,8 +11,8 @@ import { letAnotherLead } from './leadership.ts';
 import { memberDoes } from './member-does.ts';
 
 /**
- * Makes etcd accept writes again after its members had different data. Members that differ from the majority are removed, and join again in a later step. The
- * alarm is cleared as soon as the remaining members have the same data, because etcd rejects writes while the alarm is active.
+ * Clears etcd's CORRUPT alarm, which reports that members have different data. The step removes the members whose data differs from the majority's, and a later
+ * step adds them again. It clears the alarm as soon as the remaining members have the same data, because etcd rejects writes while the alarm is active.
  */
 export const etcdCorrupt = defineStep({
   kind: 'etcd-corrupt',

@@ -23,7 +23,8 @@ export const etcdMemberAddress = defineStep({
   reads: (_params, on) => [{ on, fact: 'files' }, 'etcd', 'vault'],
   judge: (_params, view, on) => {
     const { member, entry } = movedIn(view, on);
-    // Without a quorum no member list is current. A later apply updates the list when etcd has a quorum again.
+    // Without a quorum, etcd's member list may be outdated, so the old peer URL is read from the member's manifest. A later apply updates the list when etcd
+    // has a quorum again.
     const former = entry?.peerUrls.join(', ') ?? (currentLists(view).length === 0 ? formerPeerUrl(view, on) : null);
     if (former === null) return { is: 'satisfied' };
     return needed([{ summary: `peer URL of ${on} ${former} -> ${member.peerUrl}` }]);

@@ -80,7 +80,7 @@ export const etcdMemberReplace = defineStep({
       learner: ['it is promoted from learner to voter when it has all data'],
     };
     const member = view.desired.members.find(({ host }) => host === on);
-    // The restore has moved this member's old data aside, so nothing is lost.
+    // After a restore, etcd no longer lists this member. The restore has moved the member's old data aside, so the plan does not warn of lost data.
     if (loss === 'data' && member !== undefined && isLetGo(view, member))
       return withDiskSpace(view, on, [{ summary: 'add it as a new member, which copies the data of the others' }]);
     const titles: Partial<Record<Loss, string>> = {
@@ -99,8 +99,8 @@ export const etcdMemberReplace = defineStep({
 });
 
 /**
- * Returns the changes as needed, or blocks the step when the disk is full, because a member cannot start on a full disk. Moving the member's old data aside
- * would free no space, because the data stays on the same disk.
+ * Returns a check that lists `changes` as the step's work. If there are changes and the disk is full, blocks the step instead, because an etcd member cannot
+ * start on a full disk. Moving the member's old data aside would free no space, because the data stays on the same disk.
  */
 function withDiskSpace(view: View, on: HostId, changes: readonly Change[]): Check {
   const full = changes.length === 0 ? null : lacksSpace(view, on);

@@ -32,7 +32,8 @@ export const etcdMemberRemove = defineStep<NodeParams, StoredNode>({
   parse: nodeParams,
   stops: () => [],
   title: ({ host }) => `remove ${host} from the members of etcd`,
-  // `machineId` is set when a new machine has taken over the host name. The etcd data on the new machine shows whether it has already joined etcd.
+  // `machineId` is set when a new machine has taken over the host name. The step then also reads whether the new machine has etcd data. If so, the member with
+  // this name is already the new machine's, and must stay.
   reads: ({ host, machineId }) => [
     'etcd',
     'vault',

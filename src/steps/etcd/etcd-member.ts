@@ -112,7 +112,8 @@ export const etcdMemberRun = defineStep({
   // this takes up to 2 minutes.
   settleMs: 300_000,
   parse: noParams,
-  // The API server beside a stacked member is unavailable while the member restarts. A bootstrap has no clients yet.
+  // With a stacked etcd, the machine's API server is unavailable while the member restarts. This does not count during etcd's bootstrap, because etcd has no
+  // clients yet.
   stops: (_params, { desired: { config, cluster } }) =>
     config.spec.etcd.topology === 'stacked' && cluster.phase === 'handed-over' ? ['kube-apiserver'] : [],
   title: (_params, on) => `let the kubelet run etcd on ${on}`,
@@ -179,11 +180,11 @@ export const etcdMemberRun = defineStep({
 
 /** Waits until a restarted member answers, and the API server on the same machine does too. */
 export async function memberBack(world: World, view: View, on: HostId): Promise<void> {
-  // No member answers without a quorum, so there is nothing to wait for.
+  // Returns at once if too few members run for a quorum, because this member cannot answer without one.
   if (waitsForPeers(view)) return;
   await etcdStarts(world, view, on);
-  // The machine's API server has stopped too if etcd is stacked, and a busy machine needs minutes to start it. If the API server is still down after the
-  // wait, the safety rules refuse to restart the next member.
+  // With a stacked etcd, the machine's API server goes down together with the member, and may need minutes to return on a busy machine. A timeout of this wait
+  // is not an error: the safety rules refuse to restart the next member while this API server is down.
   const served = apiServerOf(view, on) !== undefined && componentProblem(view, on, 'kube-apiserver') === null;
   if (served && (await apiServerBack(world, view, undefined, [{ host: on }]))) await balancerNotices(world, view, on);
 }
@@ -253,7 +254,10 @@ export function manifestDifference(view: View, on: HostId, manifest: ManifestFac
 /** The two lines of the manifest that the machine's timers read with sed, in render/jobs/etcd-tools.sh. */
 const READ_BY_TIMERS = [/^ *image: *[^\s"']+\n/m, /^ *- --advertise-client-urls=\S+\n/m];
 
-/** Returns the text that the member's manifest must have. A present text with the same settings stays, unless the machine has timers that cannot read it. */
+/**
+ * Returns the text that the member's manifest must have. The existing manifest is kept if it already has the wanted settings. It is rewritten anyway if the
+ * machine has systemd timers that cannot parse it (see `READ_BY_TIMERS`).
+ */
 function memberText(view: View, on: HostId, wanted: string): string {
   const { backup, etcd, pki } = view.desired.config.spec;
   const present = factOf(view, on, 'files').text.get(paths.manifest);
@@ -264,8 +268,8 @@ function memberText(view: View, on: HostId, wanted: string): string {
 }
 
 /**
- * Whether a member keeps the manifest with which it was adopted until an API server answers. A kubelet that has not reached an API server since its start
- * stops no pod, so it would never replace the old one.
+ * Whether the etcd manifest of an adopted member stays unchanged for now, because no API server answers. A kubelet stops no pod until it has reached an API
+ * server once since its start. So with a new manifest, it would never replace the old etcd pod.
  */
 function startsAsAdopted(view: View, on: HostId, manifest: string, wanted: string): boolean {
   const { cluster, config } = view.desired;
@@ -320,7 +324,10 @@ export async function startApart(world: World, view: View, manifest: string, arg
   await must(world, foundMember(place, argv));
 }
 
-/** Generates the manifest with the machine's kubeadm. The manifest in the facts may come from an older kubeadm, or have an older cluster token. */
+/**
+ * Generates etcd's static pod manifest with the machine's kubeadm. The manifest that was generated during planning may be outdated: it may come from an older
+ * kubeadm, or have an older cluster token.
+ */
 export async function makeManifest(world: World, view: View, on: HostId, phase: Phase): Promise<MadeMember> {
   const host = view.desired.hosts.get(on);
   if (host === undefined) throw new Error(`${on} is not in the configuration`);

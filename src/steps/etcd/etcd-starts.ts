@@ -12,7 +12,10 @@ import { wordsOf } from '../kubernetes/kubeadm/kubeadm.ts';
 import { waitUntil } from '../lib/wait.ts';
 
 const POLL_MS = 200;
-/** The interval between two checks of the machine's logs. It is long enough for the kubelet to start a crash-looping etcd three times. */
+/**
+ * The interval between two checks of the machine's logs for a crash-looping etcd. A crash loop is recognised only after two restarts (`ENDED_TIMES`), and this
+ * interval gives the kubelet time for them.
+ */
 const LOOK_MS = 35_000;
 const ENDED_TIMES = 2;
 const STARTS_MS = 120_000;
@@ -45,7 +48,10 @@ export async function etcdStarts(world: World, { desired }: View, on: HostId): P
   });
 }
 
-/** Rejects when the disk has become full during the wait. The disk is checked before etcd's log, because a log on the same full disk cannot show the cause. */
+/**
+ * Rejects if the disk has filled up while keelson waits for etcd to start. This check runs before etcd's log is read, because etcd cannot log the cause if its
+ * log is on the same full disk.
+ */
 async function mustHaveSpace(world: World, desired: View['desired'], on: HostId): Promise<void> {
   const data = await askFact(world.host, etcdDataProbe, desired, world.signal);
   const full = fullDisk(data, on);

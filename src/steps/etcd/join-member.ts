@@ -41,7 +41,8 @@ const LOOK_MS = 3_000;
 export async function joinMember(world: World, view: View, on: HostId): Promise<void> {
   const { desired } = view;
   const self = memberOf(view, on);
-  // Members that a later step removes are candidates too, because one of them may be the only other healthy member.
+  // The join needs another healthy member to send its requests to. Members that a later step removes are considered too, because one of them may be the only
+  // healthy one.
   const leaving = desired.leaving.flatMap(({ member, replaced }) => (member === null || replaced ? [] : [member]));
   const other = [...desired.members, ...leaving].find((m) => m.host !== on && memberHealth(view, m.host) === null);
   if (other === undefined)

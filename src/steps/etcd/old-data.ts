@@ -10,7 +10,9 @@ import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { placeMember } from './etcd-member.ts';
 
-/** Removes data that restores have moved aside, and unused data that interrupted restores have left. */
+/**
+ * Deletes the old etcd data that was moved aside during earlier restores. Also deletes restored data that was never used because its restore was interrupted.
+ */
 export const oldDataRemoved = defineStep({
   kind: 'etcd-old-data-removed',
   traits: { besideEtcd: true, restores: true },
@@ -32,8 +34,9 @@ function oldFolders(view: View, on: HostId): readonly string[] {
 }
 
 /**
- * Moves a member's old data back after an interrupted restore, and starts the member. The old data still has the revision that clients saw last. A later apply
- * repeats the restore. If that apply is refused, for example because a machine is unreachable, etcd at least works with the old data.
+ * Undoes an interrupted restore on one member: moves the old data back, and starts the member. The old data still has the revision that clients saw last. The
+ * apply that follows puts back the rest. But keelson may refuse that apply, for example because a machine is unreachable. Thanks to this step, etcd then at
+ * least runs with the old data.
  */
 export const oldDataBack = defineStep({
   kind: 'etcd-old-data-back',

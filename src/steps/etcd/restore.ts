@@ -27,7 +27,8 @@ type StopParams = From & { restore: string };
 
 /**
  * Stops etcd and its clients on one machine, and moves etcd's data aside. All writers must be stopped before the first member starts with the restored data.
- * The step also removes unused data of earlier restores, because keelson takes unused data as a sign that the current restore has not started any member yet.
+ * The step also deletes data that earlier restores prepared but never used. keelson would mistake such data for that of the current restore, and conclude that
+ * this restore has not started any member yet.
  */
 export const restoreStop = defineStep<StopParams, StopParams>({
   kind: 'restore-stop',
@@ -120,8 +121,8 @@ export const etcdRestored = defineStep<BackupParams, BackupParams>({
     const { dataDir } = view.desired.config.spec.etcd;
     // An earlier attempt may have started the member already.
     await must(world, endStaticPod(paths.manifest, dataDir));
-    // The vault records the machine before the member starts. After an interruption, the member may already serve clients, although the vault does not have the
-    // new cluster id yet.
+    // Records the machine of the restore in the vault before the member starts, still with the old cluster id. If the run is interrupted before the new id is
+    // recorded, the vault still shows which member may already serve clients.
     await world.vault.etcdRestored(from, on);
     await must(world, putAside(dataDir, from, restore));
     await placeMember(world, view, on);

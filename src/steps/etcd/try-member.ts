@@ -19,7 +19,7 @@ export async function tryMember(world: World, view: View, on: HostId, manifest: 
   const image = manifestImage(manifest);
   if (image === null) return;
   await mustReadLog(world, view, on, manifestVersion(manifest));
-  // The trial needs containerd.
+  // The test of etcd's arguments below needs containerd.
   if (hasOtherRuntime(view, on)) return;
   const socket = socketPath(view.desired.criSocket);
   await pullMemberImage(
@@ -41,7 +41,7 @@ export async function tryMember(world: World, view: View, on: HostId, manifest: 
   });
 }
 
-/** Pulls the image unless the machine has it. `way` is the first part of the advice if the pull fails. */
+/** Pulls the image unless the machine has it. If the pull fails, the error's advice begins with `way`, such as "Put IMAGE into the registry". */
 export async function pullMemberImage(world: World, view: View, on: HostId, image: string, way: string): Promise<void> {
   const pulled = await world.host.run(pullImages(socketPath(view.desired.criSocket), [image]), world.signal);
   if (pulled.exitCode === 0) return;

@@ -19,8 +19,8 @@ export function isRiskier(risk: Risk, than: Risk): boolean {
 }
 
 /**
- * Returns the risk of restarting a service that an etcd member needs. Before the bootstrap there are no clients to disturb, and a machine without a member does
- * not affect the quorum.
+ * Returns the risk of restarting a service that an etcd member needs: normally `disruptive`. The restart is `safe` before the bootstrap, when etcd has no
+ * clients to disturb. It is also `safe` on a machine without a member, because the quorum is not affected.
  */
 export function restartRisk(view: View, on: HostId): Risk {
   const { cluster, hosts } = view.desired;

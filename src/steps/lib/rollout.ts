@@ -2,7 +2,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 
-/** How long to wait for each further pod of a rollout. */
+/** How long a rollout may go without progress. The timer restarts whenever fewer pods remain to be rolled out. */
 export const ROLLED_MS = 300_000;
 const POLL_MS = 1_000;
 
@@ -27,7 +27,7 @@ export async function rollsOut(world: World, call: KubeCall, ref: KubeRef): Prom
   }
 }
 
-/** Returns the number of pods that have not restarted, or do not run yet. */
+/** Returns how many pods a rollout still waits for: those that are not updated yet, plus those that are unavailable. */
 function pendingIn(object: KubeObject): number {
   const { kind, metadata, spec, status = {} } = object as KubeObject & Workload;
   // The strategy `OnDelete` starts no rollout, so there is nothing to wait for. The user has to delete these pods.
@@ -44,7 +44,10 @@ interface StatefulSet {
   status?: { updatedReplicas?: number; readyReplicas?: number };
 }
 
-/** A StatefulSet creates its pods one by one, and does not update those below its partition. */
+/**
+ * Returns the number of pods that still need the update, plus the number that are not ready. A StatefulSet creates its pods one by one, and does not update
+ * ordinals below its `partition`.
+ */
 function pendingInSet({ spec: { replicas = 1, updateStrategy } = {}, status = {} }: StatefulSet): number {
   const toUpdate = replicas - (updateStrategy?.rollingUpdate?.partition ?? 0) - (status.updatedReplicas ?? 0);
   return Math.max(0, toUpdate) + Math.max(0, replicas - (status.readyReplicas ?? 0));

@@ -28,15 +28,15 @@ export interface Service {
   reloads?: true;
   /** How long the service must run to count as started. */
   staysMs: (view: View) => number;
-  /** Asks a service that stays up whether it also does its work. */
+  /** Tests whether the service really works. Called once the service has stayed up for `staysMs`. */
   serves?: (world: World, view: View) => Promise<boolean>;
   /** Reads why the service has failed within the last `seconds`. */
   log: (world: World, seconds: number) => Promise<{ reason: string; output?: string }>;
 }
 
 /**
- * Describes a service that notifies systemd when it is ready, so a short wait after its restart is enough. A bootstrap skips the wait: nothing depends on the
- * service yet, and the next steps test it by using it.
+ * Returns the `Service` for a unit that notifies systemd when it is ready. After a restart, a short wait is therefore enough to see that the service stays up.
+ * While the cluster is being bootstrapped, keelson does not wait: nothing depends on the service yet, and the next steps test it by using it.
  */
 export function serviceOf(unit: string): Service {
   return {
@@ -57,7 +57,7 @@ export const containerdService = serviceOf(CONTAINERD);
 /** A file as it was before a step changed it. A path alone stands for a file that did not exist. */
 export type PreviousFile = FileSpec | string;
 
-/** Returns the previous state of those `files` that the step changes. The facts must hold their content. */
+/** Returns the previous state of those `files` that the step changes. An existing file is left out unless its content has been read into `view`. */
 export function previousFiles(view: View, on: HostId, files: readonly FileSpec[]): PreviousFile[] {
   const found = factOf(view, on, 'files');
   return files.flatMap(({ path, content: next }): PreviousFile[] => {
@@ -141,7 +141,10 @@ async function unitOf(world: World, view: View, { unit }: Service): Promise<Unit
   return (await askFact(world.host, unitsProbe, view.desired, world.signal)).get(unit);
 }
 
-/** Returns the unit's state before the restart. The step's facts may be outdated, because a package that the step has installed starts its service. */
+/**
+ * Restarts the service, and returns its unit's state from just before the restart. That state is read from the machine again, because `view` may be outdated:
+ * the step may have installed a package, and the package starts its service.
+ */
 async function restart(world: World, view: View, service: Service): Promise<UnitFacts | undefined> {
   const before =
     (await ifAnswered(unitOf(world, view, service))) ?? factOf(view, world.host.id, 'units').get(service.unit);
@@ -153,9 +156,12 @@ async function restart(world: World, view: View, service: Service): Promise<Unit
 
 export const STARTS_MS = 60_000;
 export const POLL_MS = 500;
-/** haproxy tries for about two seconds to bind its ports, and then abandons the reload. */
+/** How long to wait for a reload. This is ample: haproxy abandons a reload if it cannot bind its ports within about two seconds. */
 const RELOADS_MS = 15_000;
-/** After this many exits of a restarted service the wait ends early, so that a rollback comes before Kubernetes marks the node as NotReady. */
+/**
+ * keelson stops waiting for a restarted service once the service has exited this many times. The rollback can then happen before Kubernetes marks the node as
+ * NotReady.
+ */
 const EXITS = 3;
 
 /**
@@ -185,7 +191,7 @@ async function problemOf(
     const isDown = unit?.sub === 'auto-restart';
     exits = { count: exits.count + Number(isDown && !exits.isDown), isDown };
     if (instance !== runs.instance) runs = { instance, since: now };
-    // A `generation` of 0 means that systemd has seen the last reload fail.
+    // `generation` is 0 when systemd reports that the unit's last reload has failed. Such a unit does not count as staying up.
     stays = instance !== null && instance !== old && unit?.generation !== 0 && now - runs.since >= staysMs;
     return stays || exits.count >= EXITS || hasEnded(unit) ? null : 'it does not stay up';
   });
@@ -195,7 +201,7 @@ async function problemOf(
   return isReload && last?.active === 'active' && last.mainPid === before?.mainPid ? 'unloaded' : 'exits';
 }
 
-/** Whether the unit is down, and systemd will not start it again. keepalived's unit has no `Restart=`. */
+/** Whether the unit is down, and systemd will not start it again. For example, keepalived stays down after it exits, because its unit has no `Restart=`. */
 function hasEnded(unit: UnitFacts | undefined): boolean {
   return (unit?.active === 'failed' || unit?.active === 'inactive') && unit.hasJob !== true;
 }

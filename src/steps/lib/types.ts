@@ -31,7 +31,7 @@ export type Check =
 export interface Later {
   /** The condition for the next plan, as a phrase that follows the word "when". For example: `an API server is ready`. */
   when: string;
-  /** Machines that certainly have to wait for the next plan. */
+  /** The machines whose work is already known to be left for the next plan. */
   hosts: readonly HostId[];
 }
 
@@ -45,7 +45,7 @@ export interface StepLimits {
 
 /** Properties of a kind of step, which the planner, the safety rules and `status` use. A property that does not apply is omitted. */
 export interface StepTraits {
-  /** No fact shows that the step has run, so it is done when `apply` returns. */
+  /** keelson cannot see afterwards whether the step has run. So the step counts as done as soon as its `apply` returns. */
   leavesNoTrace?: true;
   /** The step removes the machine from etcd, so the machine's own vote and data need no protection. */
   endsMember?: true;
@@ -86,7 +86,10 @@ export type StoredParams = Readonly<Record<string, string>>;
 export interface StepKind<P, V = View> extends Omit<StepLimits, 'settleMs'> {
   kind: string;
   traits?: StepTraits;
-  /** How long to wait after `apply` until `judge` returns `satisfied`, in milliseconds. Use a function when the time comes from the step's params. */
+  /**
+   * After `apply`, `judge` is polled until it returns `satisfied`. This is the timeout for that polling, in milliseconds. Use a function when the timeout
+   * depends on the step's params.
+   */
   settleMs: number | ((params: P) => number);
   /** Parses the params from a plan. Throws when they are invalid. */
   parse: (params: unknown) => P;
@@ -105,7 +108,7 @@ export interface BoundStep<V = View> extends StepLimits {
   title: string;
   reads: readonly FactRef[];
   stops: (view: V) => readonly Service[];
-  /** Whether `settleMs` comes from cluster.yaml, and so does not grow on slow machines. */
+  /** Whether the timeout `settleMs` comes from cluster.yaml. If so, it is not multiplied by `patience`, the factor for slow machines. */
   isSettleSet?: boolean;
   judge: (view: V) => Check;
   apply: (world: World, view: V) => Promise<void>;
@@ -123,7 +126,10 @@ export interface Step<S extends StoredParams = StoredParams, V = View> {
   bind: (params: unknown, on: HostId) => BoundStep<V>;
 }
 
-/** Requires a machine step whose risk is not `safe` to declare `stops`, even if it stops no service. */
+/**
+ * Makes `stops` a required property of every step whose risk is not `safe`, even if the step stops no service. This applies only to steps for a cluster of
+ * machines.
+ */
 type StatesStops<V> = V extends View ? { risk: 'safe' } | { stops: unknown } : unknown;
 
 /** Defines a kind of step. If the type parameter `S` is omitted, the step takes no params. */

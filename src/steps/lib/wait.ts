@@ -3,7 +3,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { waitFor } from '../../ports/wait.ts';
 import type { World } from '../../ports/world.ts';
 
-/** A built-in timeout, which grows on slow machines, or a timeout from cluster.yaml, which is used unchanged. */
+/** A timeout. `withinMs` is built in, and is multiplied by `patience` to allow for slow machines. `within` comes from cluster.yaml, and is used unchanged. */
 export type Limit = { withinMs: number } | { within: string };
 
 export type Wait = Limit & {

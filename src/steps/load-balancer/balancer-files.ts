@@ -76,7 +76,8 @@ export function balancerFiles(
     check: balancer.check,
     peers: balancer.peers,
     authPass: balancer.authPass,
-    // A cluster created by an older keelson gets this setting at its next upgrade, when its load balancer changes anyway.
+    // `drains` is false in a cluster from an older keelson until its next upgrade. So `lastAdvert` is turned on during that upgrade, when the load balancer
+    // changes anyway.
     lastAdvert: balancer.drains,
     checkScript: paths.checkScript,
     runsAs: balancer.runs.as,

@@ -45,8 +45,8 @@ export function nicOf(view: View, on: HostId, balancer: Pick<LoadBalancer, 'inte
 }
 
 /**
- * Whether the machine can receive the VRRP adverts of other machines at its own address. An address on `lo` is only routed to the machine, and belongs to no
- * network segment.
+ * Whether VRRP adverts from other machines can arrive on the interface with the machine's own address. They cannot arrive on `lo`: it belongs to no network
+ * segment, and other machines reach its addresses only through routes.
  */
 function hears(
   own: { interface: string; prefixLength: number } | undefined,

@@ -42,8 +42,8 @@ export const kubeVip = defineStep<{ config: Kubeconfig }, { config: Kubeconfig }
   title: ({ config }, on) => `run kube-vip on ${on}, with ${config}.conf`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'balancer' }, 'kube'],
   judge: ({ config }, view, on) => {
-    // `super-admin.conf` is needed only during the first init. Once the cluster was complete, `admin.conf` has its permissions, even if an object is missing
-    // now or no API server answers.
+    // kube-vip needs `super-admin.conf` only during the first `kubeadm init`, until `admin.conf` has its permissions. A cluster that was once complete is past
+    // that point. So it does not count as new, even if one of kubeadm's objects is missing now or no API server answers.
     const isNew = !isMade(view) && !hasOutlivedEtcd(view, on);
     const begins = config === 'super-admin' && isNew && clusterOf(view)?.lacking.length !== 0;
     if (config === 'super-admin' && !begins) return { is: 'satisfied' };
@@ -82,7 +82,10 @@ export const kubeVip = defineStep<{ config: Kubeconfig }, { config: Kubeconfig }
 
 const NEXT = nextManifest('kube-vip');
 
-/** Returns the kubeconfig that kube-vip on this machine reads when it starts; null if there is none. In an adopted cluster the owner's kube-vip counts too. */
+/**
+ * Returns the kubeconfig that kube-vip on this machine reads when it starts; null if there is none. In an adopted cluster, this also covers a kube-vip that the
+ * user installed without keelson.
+ */
 export function kubeVipConfig(view: View, on: HostId): Kubeconfig | null {
   const manifest = factOf(view, on, 'files').text.get(paths.kubeVipManifest);
   if (manifest === undefined) return null;
@@ -91,12 +94,18 @@ export function kubeVipConfig(view: View, on: HostId): Kubeconfig | null {
   return isAdopted(view) ? (named ?? null) : null;
 }
 
-/** Whether an interrupted run has not restarted the owner's kube-vip. The step above does that for keelson's own. */
+/**
+ * Whether an interrupted run has left a restart of kube-vip pending, in a cluster where the user manages kube-vip. If keelson manages kube-vip, the step
+ * `kubeVip` finishes such a restart.
+ */
 export function isRestartLeft(view: View, on: HostId): boolean {
   return view.desired.loadBalancer === null && isThere(factOf(view, on, 'files'), NEXT);
 }
 
-/** Runs `replace`, which writes a new kubeconfig, and restarts kube-vip. After an interruption, the prepared manifest shows that the restart is pending. */
+/**
+ * Runs `replace`, which writes a new kubeconfig, and restarts kube-vip. A copy of kube-vip's manifest is first written to `NEXT`. If the run is interrupted,
+ * that copy tells the next run that the restart is still due.
+ */
 export async function withKubeVipRestart(
   world: World,
   view: View,

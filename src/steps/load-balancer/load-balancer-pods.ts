@@ -52,7 +52,7 @@ export const loadBalancerPods = defineStep({
     { on, fact: 'balancer' },
     { on, fact: 'balancerUse' },
     'kube',
-    // The step reads the vault, because keepalived's password is derived from the cluster's uid.
+    // keepalived's password is derived from the cluster's uid, which is stored in the vault.
     'vault',
   ],
   judge: (_params, view, on) => {

@@ -36,7 +36,7 @@ import { addressIsBack } from './virtual-ip.ts';
 const UNIT = { haproxy: HAPROXY, keepalived: KEEPALIVED } as const;
 
 interface Params {
-  /** The machines that form the load balancer during a change, including machines that are about to leave. null means the machines in the configuration. */
+  /** Unreachable machines that this step removes as VRRP peers. They must stay down afterwards, or two machines would hold the virtual IP. */
   among: readonly HostId[] | null;
   /** Unreachable machines. They must not come back after the remaining machines have removed them as peers. */
   dead: readonly HostId[] | null;
@@ -173,7 +173,10 @@ async function listenWhileItDoes(world: World, view: View, on: HostId): Promise<
   }
 }
 
-/** Returns the static pods of the old load balancer, which still occupy the port. */
+/**
+ * Returns the paths of keelson's static pod manifests for keepalived and haproxy on the machine. These pods must go, because the systemd services need the same
+ * port.
+ */
 function pods(view: View, on: HostId): string[] {
   const files = factOf(view, on, 'files');
   return [paths.keepalivedManifest, paths.haproxyManifest].filter((path) => isMarked(files, path));

@@ -21,13 +21,13 @@ export async function holdsAddress(world: World, virtualIp: string): Promise<boo
 }
 
 /**
- * Waits until the machine has the virtual IP again, after a change that makes keepalived release it. keepalived then listens, and takes the virtual IP again if
- * no other machine has it.
+ * Waits until the machine has the virtual IP again, after a change that makes keepalived release it. keepalived first listens for VRRP advertisements from the
+ * other machines. If none of them has the virtual IP, keepalived takes it back.
  */
 export async function addressIsBack(world: World, balancer: LoadBalancer): Promise<void> {
   const begun = world.clock.monotonicMs();
   let gone = false;
-  // A timeout is no error: it means that another machine has taken the virtual IP.
+  // The result of the wait is ignored. If the virtual IP does not return in time, another machine has taken it, and that is fine.
   await waitUntil(
     world,
     { withinMs: STARTS_WITHIN_MS + takeoverMs(balancer), everyMs: PAUSE_MS, mayStop: false },
@@ -41,8 +41,8 @@ export async function addressIsBack(world: World, balancer: LoadBalancer): Promi
 }
 
 /**
- * Waits until the virtual IP is gone from the machine, after its pod was stopped. A killed pod does not release the virtual IP. In that case the reset of the
- * machine removes it.
+ * Waits until the machine has released the virtual IP, after the load balancer's pod was stopped. If the pod was killed, the virtual IP stays on the machine
+ * until keelson resets the machine.
  */
 export async function addressIsGone(world: World, view: View): Promise<void> {
   const { loadBalancer } = view.desired;

@@ -33,7 +33,10 @@ export async function refreshLists(world: World): Promise<readonly BrokenReposit
   throw new KeelsonError('software.source-twice', errorsIn(said), { host: world.host.id, output: said });
 }
 
-/** Installs packages. The action `install` also puts them on hold, and `add` does not. `broken` is the result of {@link refreshLists}. */
+/**
+ * Installs packages. The action `install` also puts them on hold, and `add` does not. `broken` lists the repositories that failed in {@link refreshLists}, so
+ * that an error can name them as the cause.
+ */
 export async function installPackages(
   world: World,
   action: 'install' | 'add',
@@ -104,8 +107,8 @@ export function failed(world: World, exitCode: number, said: string): KeelsonErr
 }
 
 /**
- * Whether the failed repository may have one of the missing packages. Kubernetes' packages come from keelson's own source, all other packages from other
- * repositories.
+ * Whether this broken apt repository may be the source of one of the `absent` packages. Kubernetes' packages come from the repository that keelson adds in
+ * `paths.aptSource`. All other packages come from other repositories.
  */
 function mayHave({ file }: BrokenRepository, absent: readonly string[]): boolean {
   return absent.some((name) => file === null || isKubernetes(name) === (file === paths.aptSource));

@@ -81,7 +81,10 @@ export function concernsDropIns({ desired, facts }: View, on: HostId): boolean {
   );
 }
 
-/** Whether containerd is down with the settings of drop-ins that have changed since. Other steps could not start it before this one. */
+/**
+ * Whether containerd is down, and its configuration still has outdated settings from drop-ins. These settings may be the cause, so they must be updated before
+ * another step tries to start containerd.
+ */
 export function mayRepairContainerd(view: View, on: HostId): boolean {
   if (!isContainerdDown(view, on) || replacedSettings(view, on).length === 0) return false;
   return (mergedOn(view, on, dropInSettings(view.desired, on))?.lines.length ?? 0) > 0;
@@ -93,13 +96,17 @@ export function dropInSettings({ config, files }: Desired, on: HostId): readonly
     .filter(({ path }) => path[0] !== 'version');
 }
 
-/** Replaces the settings of former drop-ins with `settings`, and restarts containerd if that changes its configuration. */
+/**
+ * Merges `settings` into containerd's configuration, after undoing the settings that drop-ins have made earlier. Restarts containerd if its configuration
+ * changes.
+ */
 export async function mergeSettings(world: World, view: View, on: HostId, settings: readonly TomlSetting[]) {
   const merged = mergedOn(view, on, settings);
   if (merged === null) return;
   const { lines, file, replaced } = merged;
   if (lines.length > 0) {
-    // The record lists both the former and the new settings until containerd runs with the new file.
+    // Until containerd runs with the new file, `paths.containerdReplaced` lists the values that the former drop-ins replaced, and also those that the new
+    // drop-ins replace.
     const both = recordOf([...replacedSettings(view, on), ...replaced]);
     await placeFiles(world, view, on, [...(both === undefined ? [] : [both]), file]);
   }
@@ -110,7 +117,10 @@ export async function mergeSettings(world: World, view: View, on: HostId, settin
   else await placeFiles(world, view, on, [record]);
 }
 
-/** containerd stays up when its CRI plug-in refuses a setting, and the kubelet then cannot start any pod. */
+/**
+ * The containerd service, with a check that its CRI plug-in has loaded. containerd stays up when the plug-in refuses a setting, but the kubelet then cannot
+ * start any pod.
+ */
 const withCri: Service = {
   ...containerdService,
   serves: async (world, view) => {
@@ -128,7 +138,10 @@ function recordOf(replaced: readonly TomlSetting[]): (FileSpec & { content: stri
   return { path: paths.containerdReplaced, mode: '600', content: `${MARK}\n${yamlText({ replaced })}` };
 }
 
-/** Returns the machine's configuration with `settings` in place of the former drop-ins; null when the file is not TOML. */
+/**
+ * Returns the machine's containerd configuration after two changes: the settings of earlier drop-ins are undone, and `settings` are applied. Returns null if
+ * the file is not valid TOML.
+ */
 function mergedOn(view: View, on: HostId, settings: readonly TomlSetting[]) {
   const files = factOf(view, on, 'files');
   const text = files.text.get(PATH) ?? `${MARK}\n`;

@@ -29,7 +29,7 @@ export const hostRecord = defineStep<Params, Params>({
     { on, fact: 'machine' },
     { on, fact: 'record' },
     { on, fact: 'files' },
-    // The record contains the cluster's uid from the vault. Without a vault the record has only a placeholder.
+    // The vault is read because host.json contains the cluster's uid. Until the vault exists, a placeholder stands in for the uid.
     'vault',
   ],
   judge: ({ state }, view, on): Check => {
@@ -80,8 +80,8 @@ export async function recordAgain(world: World, view: View, on: HostId): Promise
 }
 
 /**
- * Returns the machine's record. A new record in the state `claim` has no etcd cluster id: with that id, a new machine would look like one that has lost its
- * data.
+ * Returns the content for the machine's host.json. The state `claim` only marks the machine as part of this cluster, and does not add etcd's cluster id. With
+ * that id, a new machine would look like a member that has lost its data.
  */
 function recordFor(view: View, on: HostId, state: 'claim' | 'founded'): HostRecord {
   const machine = view.desired.machines.find((m) => m.id === on);

@@ -44,7 +44,8 @@ export const imageRegistries = defineStep({
       ...fileChanges(files, record),
       ...obsolete,
     ];
-    // A containerd that ignores the registry files blocks the step only if the files change. Otherwise it would also block a renewal or a restore.
+    // containerd may be configured to ignore the registry files. That blocks this step only when the files must change, so that a renewal or a restore with
+    // unchanged files can still run.
     const unheard = changes.length === 0 ? null : unheardRegistries(view, on, 'error');
     return unheard === null ? needed(changes) : { is: 'blocked', finding: unheard };
   },
@@ -74,7 +75,10 @@ function pathsOf({ folder, ca }: Registry): readonly string[] {
   return [...(ca === null ? [] : [`${folder}/${CA}`]), `${folder}/${HOSTS}`];
 }
 
-/** Returns the record file. It lists the path of each registry file, and the file's content without passwords. */
+/**
+ * Returns the file in which keelson records the registry configuration that it gave to containerd. The file lists the path and content of each registry file,
+ * without passwords.
+ */
 function recordOf(view: View, registries: readonly Registry[]): FileSpec {
   const texts = registries.flatMap((registry) => {
     const hosts = registryHosts(registry.servers, ({ host, user }) => `Basic of ${user}, ${markOf(view, host)}`);
@@ -99,7 +103,10 @@ function opaqueChanges(view: View, on: HostId, path: string): Change[] {
   return file.mtime > record.mtime ? [{ summary: `write ${path} again: somebody has changed it` }] : [];
 }
 
-/** Returns the files of registries that the configuration no longer lists. The record is removed with the last of these files. */
+/**
+ * Returns the files that keelson has written for registries that cluster.yaml no longer lists. If no registry is left, the result also includes
+ * `paths.registries`, which is keelson's list of these files.
+ */
 function obsoleteFiles(view: View, on: HostId): readonly string[] {
   const files = factOf(view, on, 'files');
   const wanted = new Set(registriesOf(view.desired).flatMap(pathsOf));

@@ -45,14 +45,18 @@ export const nodeSystem = defineStep({
     ]);
   },
   apply: async (_params, world, view, on) => {
-    // Removed sysctls are restored first, because only the present file knows their previous values.
+    // Sysctls that cluster.yaml no longer sets get their previous values back. This comes first, because `placeFiles` overwrites the only file that records
+    // those values.
     await restoreSysctls(world, removedSysctls(view, on));
     await placeFiles(world, view, on, systemFiles(view, on));
     await must(world, applySysctls(nodeModules(view.desired, on), nodeSysctls(view.desired, on)));
   },
 });
 
-/** Whether the owner of an adopted cluster has configured this node's kernel, and cluster.yaml adds nothing. Its pod network may need other values. */
+/**
+ * Whether keelson leaves this node's kernel settings alone: the owner of the adopted cluster has made them, and cluster.yaml adds none. The owner's pod network
+ * may need other values than keelson would set.
+ */
 function isOwners(view: View, on: HostId): boolean {
   const isNode = standsInAdopted(view, on) && factOf(view, on, 'node')?.kubeletConfigured === true;
   return (
@@ -113,7 +117,7 @@ function modulesThatAre(state: string, view: View, on: HostId): readonly string[
   return ownModules(view.desired, on).filter((name) => factOf(view, on, 'node')?.modules?.get(name) === state);
 }
 
-/** No kernel module adds a sysctl with one of these names. */
+/** Matches sysctls of the kernel's core. If one of them is missing, loading a module will not add it. */
 const OF_CORE = /^(?:vm|kernel|net\.core|net\.ipv[46](?!\.vs\.))\./;
 
 /**

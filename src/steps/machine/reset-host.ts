@@ -97,7 +97,7 @@ export const resetHost = defineStep<Params, Params>({
   },
 });
 
-/** Whether drop-ins have changed a configuration of containerd that the reset does not remove. */
+/** Whether containerd's config.toml stays on the machine after the reset and has settings from drop-ins. The reset must then undo those settings. */
 function keepsDropIns(view: View, on: HostId, { files }: Remains): boolean {
   return replacedSettings(view, on).length > 0 && !files.includes(paths.containerdConfig);
 }
@@ -212,7 +212,7 @@ function carriedByPod({ desired: { loadBalancer } }: View): string | null {
   return balancerImages(loadBalancer).length === 0 ? null : (loadBalancer?.virtualIp ?? null);
 }
 
-/** Whether keelson has installed a pod network of the user's, which may be Cilium. */
+/** Whether the pod network may be Cilium: keelson has installed it, and it is not flannel. */
 function mayBeCilium({ desired: { podNetwork } }: View): boolean {
   return podNetwork.isInstalled && !podNetwork.isFlannel;
 }
@@ -248,8 +248,8 @@ async function endMember(
 }
 
 /**
- * Removes keelson's software. The unit files are removed only after the services and their state. After an interruption, the unit files show keelson that it
- * has installed these programs.
+ * Removes the software that keelson has installed. The systemd unit files are deleted only after the services are stopped and their state is deleted. If the
+ * reset is interrupted, the next run needs the unit files to recognise the programs as keelson's.
  */
 async function removeSoftware(world: World, view: View, remains: Remains, socket: string): Promise<void> {
   const { containerd, files, packages, pki } = remains;

@@ -70,7 +70,8 @@ export const runtimeBesidePackages = defineStep({
     for (const file of files) await sendBundleFile(world, view, artefactOf(bundleOf(view), file), file.name);
     await placeFiles(world, view, on, [dropIn(view)]);
     await must(world, systemctl('daemon-reload'));
-    // A rollback to the packaged containerd also removes the bundle's binaries. Otherwise that containerd would find the newer shim first.
+    // A rollback to the distribution's containerd also removes the bundle's binaries. Otherwise the old containerd would run the bundle's newer shim, which
+    // comes first in PATH.
     const isFirst = !isThere(factOf(view, on, 'files'), paths.runtimeDropIn);
     const previous = isFirst ? [paths.runtimeDropIn, ...files.map(({ install }) => install)] : [];
     await restartService(world, view, containerdService, { previous });

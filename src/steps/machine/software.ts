@@ -265,7 +265,7 @@ export async function importImages(world: World, view: View, on: HostId, bundle:
     imports = () => must(world, importImage(socket, name, path));
   }
   await imports();
-  // The images of the old version keep their pins until the upgrade has ended.
+  // Pins the images, so that the kubelet does not garbage-collect them. During an upgrade, the old version's images stay pinned too (`also`).
   await must(world, pinImages(socket, changeOn(view, on) === null ? 'only' : 'also', bundledImages(view)));
   await must(world, removePaths([...new Set([paths.imageDirectory, ...leftovers(view, on)])]));
   await mustHaveStayed(world, view, on, bundle);
@@ -294,8 +294,8 @@ async function mustHaveStayed(world: World, view: View, on: HostId, bundle: Bund
 }
 
 /**
- * Returns the paths that an interrupted import or reset has left. `containerdSeen` records that a reset has found no foreign containers, and that result is
- * outdated now.
+ * Returns the paths that an interrupted image import or reset has left behind. A reset creates `containerdSeen` to record that containerd had no containers of
+ * other programs. The machine is in use again, so this record is outdated.
  */
 function leftovers(view: View, on: HostId): string[] {
   const files = factOf(view, on, 'files');

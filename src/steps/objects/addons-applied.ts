@@ -81,7 +81,8 @@ export const addonsApplied = defineStep({
         continue;
       }
       await removeReplacedJobs(world, call, view, missing(view, addon));
-      // Readable objects are applied before an unreadable one is reported, because one of them may be the webhook that is needed to read it.
+      // Reading an object may need a webhook that this same add-on installs. So the readable objects are applied first, and an unreadable object is reported
+      // only afterwards.
       await mustApply(world, call, missing(view, addon), earlier);
       earlier.push(...missing(view, addon));
       const [problem] = unreadOf(view, addon);
@@ -147,7 +148,8 @@ function unreadOf(view: View, { manifests }: Addon): readonly string[] {
 
 function missing(view: View, { manifests }: Addon): readonly KubeManifest[] {
   const fact = clusterOf(view)?.addons;
-  // An object that keelson leaves alone counts as applied, and so do the self-deleting Jobs that it records.
+  // An object counts as applied if a GitOps tool owns it or keelson cannot read it. If that is the last object, Jobs that have deleted themselves count as
+  // applied too.
   const applied = new Map(fact?.applied);
   for (const { object } of manifests) {
     const key = keyOf(object);

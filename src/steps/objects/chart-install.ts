@@ -14,12 +14,14 @@ import { waitUntil } from '../lib/wait.ts';
 import { isCrdNeeded, NOT_SERVED_YET } from './chart-plan.ts';
 import { mustApply, mustRemove, START_MS, titleOf } from './manifest-changes.ts';
 
-/** The attempts, 5 s apart, outlast a pod's usual grace period of 30 s. */
+/**
+ * How often helm is tried while the pod of an interrupted hook is still terminating. With 5 s between tries, this covers a pod's usual grace period of 30 s.
+ */
 const HOOK_TRIES = 8;
 
 /**
- * Lets helm install or upgrade a release, if it differs from cluster.yaml, and waits for its pods. `followsOthers` says that earlier objects
- * may still have to start a webhook or define a kind.
+ * Runs helm to install or upgrade a release that differs from cluster.yaml, and waits for the release's pods. `followsOthers` means that other objects were
+ * applied before this release. Their webhooks or custom resource kinds may not be available yet, so helm is retried after such errors.
  */
 export async function installChart(
   world: World,
@@ -52,7 +54,7 @@ export async function installChart(
     throw new KeelsonError('kube.chart', `helm cannot install ${chart.title} as ${id}: ${failure}`, {
       action: `Correct ${entry.values ?? 'the chart'} or the cause in the cluster, and run keelson apply again. helm history ${entry.name} -n ${entry.namespace} lists the revisions for a rollback.`,
     });
-  // A new pod network becomes ready only when the other nodes have joined.
+  // keelson does not wait for the pods when it first installs a pod network. They become ready only after the other nodes have joined.
   if (!release.isPodNetwork || revisions.some(({ status }) => status === 'deployed'))
     await awaitPods(world, call, view, release);
 }

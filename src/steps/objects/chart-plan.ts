@@ -18,10 +18,16 @@ import { objectDiff } from './object-diff.ts';
 /** A line of a plan, with the risk that it brings. */
 export type ChartChange = Change & { risk?: Exclude<Risk, 'safe'> };
 
-/** Matches helm's message for a kind or a webhook that an earlier add-on may still bring. */
+/**
+ * Matches helm's errors for an unknown kind or a failed webhook call. Such an error may be temporary, because an earlier add-on may be about to provide the
+ * kind or the webhook.
+ */
 export const NOT_SERVED_YET = /^(?!.*current release manifest).*(?:no matches for kind|failed calling webhook)/s;
 
-/** The kinds whose deletion also deletes data. */
+/**
+ * Matches helm's errors for an unknown resource kind and for a failed webhook call. Both may disappear once an earlier add-on has installed the CRD or the
+ * webhook.
+ */
 const HOLD_DATA = ['PersistentVolumeClaim', 'PersistentVolume', 'Namespace', 'CustomResourceDefinition'];
 
 /** Returns the plan's lines for a release. The list is empty if helm has nothing to do. */
@@ -70,7 +76,7 @@ function lastRevision(revisions: readonly Revision[]): readonly string[] {
   return [`revision ${last.number} ${last.status === 'failed' ? 'has failed' : 'was interrupted'}${removed}`];
 }
 
-/** Names the keys alone, because values may be passwords. */
+/** Describes which Helm values have changed. Shows only their keys, because the values may be passwords. */
 function changedValues(before: ReadonlyMap<string, string>, { settings }: Chart): readonly string[] {
   const set = [...settings].filter(([key, digest]) => before.get(key) !== digest).map(([key]) => key);
   const unset = [...before.keys()].filter((key) => !settings.has(key));

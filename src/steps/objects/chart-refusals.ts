@@ -34,8 +34,8 @@ function ofPodNetwork(
         action: 'Name the installed chart in cluster.yaml: keelson does not replace one pod network with another.',
       },
     );
-  // The subnet is not checked if the pod network already runs with another one, because its pods have those addresses. Nor is it checked without an API
-  // server, because the release is then unknown.
+  // The chart's pod subnet is normally compared with the one in cluster.yaml. The check is skipped if the installed release already uses a different subnet,
+  // because the pods have their addresses from it. It is also skipped when no API server answers, because the installed release is then unknown.
   const isUnseen = desired.cluster.phase === 'handed-over' && deployed === undefined;
   if (
     isUnseen ||

@@ -6,7 +6,10 @@ import { addonsApplied } from './addons-applied.ts';
 
 const addons = addonsApplied.bind({}, OPERATOR);
 
-/** Applies the add-ons up to that of the cloud controller manager. Until the controller has initialised a node, a taint keeps CoreDNS and other pods away. */
+/**
+ * Applies the cloud controller manager's add-on, and all add-ons that are listed before it. Until the controller has initialised a node, a taint keeps CoreDNS
+ * and other pods off that node.
+ */
 export const cloudController = defineStep({
   kind: 'cloud-controller',
   traits: { changesCluster: true, seenByApi: true, besideEtcd: true, appliesManifests: true },

@@ -8,14 +8,17 @@ import type { Change } from '../lib/types.ts';
 import { titleOf } from './manifest-changes.ts';
 
 /**
- * Returns the Jobs and pods that an older keelson created from Helm or Argo CD hooks, which are now skipped. They are deleted first, because a pending hook
- * could still run.
+ * Returns the Jobs and pods that an older version of keelson created from Helm or Argo CD hooks. The current version skips those hooks. Callers delete these
+ * objects before they apply the manifests, because a pending hook could still run.
  */
 export function startedHooks(view: View, listed: readonly KubeManifest[]): readonly KubeObject[] {
   return listed.flatMap(({ object }) => clusterOf(view)?.hooks?.get(keyOf(object)) ?? []);
 }
 
-/** Adds the plan's lines for skipped Helm and Argo CD hooks among `listed`. Skipping a hook is no change, so it is shown only beside other changes. */
+/**
+ * Returns `changes` with a line for each Helm or Argo CD hook in `listed` that keelson skips. If an older keelson has started the hook, the line says "delete".
+ * Otherwise it says "skip". A "skip" line changes nothing, so it is added only if `changes` is not empty.
+ */
 export function withHooks(view: View, listed: readonly KubeManifest[], changes: readonly Change[]): readonly Change[] {
   const [deleted, skipped]: [Change[], Change[]] = [[], []];
   for (const { object, where } of listed) {

@@ -14,8 +14,8 @@ const ESTABLISH_MS = 30_000;
 export const START_MS = 300_000;
 
 /**
- * Returns the manifests whose current content has not been applied to the cluster. A Job that has deleted itself counts as applied if the last manifest in the
- * list was applied.
+ * Returns the manifests whose current content has not been applied to the cluster. A Job may be missing only because the cluster deleted it when it finished.
+ * The digest of the last manifest covers such Jobs, so they count as applied if that manifest was applied.
  */
 export function unapplied(
   manifests: readonly KubeManifest[],
@@ -37,8 +37,8 @@ export function isWorkload({ apiVersion, kind }: KubeObject): boolean {
 }
 
 /**
- * Applies manifests, and takes their fields over from other managers. `earlier` has the manifests that the step has applied just before. Rejects with
- * `kube.refused`.
+ * Applies manifests, and takes their fields over from other field managers. `earlier` lists the manifests that the step has just applied. If either list has a
+ * workload, a failed apply may be retried, because an operator or a webhook may still be starting. Rejects with `kube.refused`.
  */
 export async function mustApply(
   world: World,
@@ -69,7 +69,10 @@ function awaitsProgram(answer: KubeApplied): boolean {
   return answer.is === 'unknown-kind' || (answer.is === 'refused' && answer.status >= 500);
 }
 
-/** Sends a manifest again until the answer no longer depends on a starting workload. Returns the last answer. */
+/**
+ * Resends a manifest while the API server does not know its kind or answers with a 5xx error. Both may end once an operator or a webhook has started. Returns
+ * the last answer.
+ */
 async function whenStarted(world: World, first: KubeApplied, again: () => Promise<KubeApplied>): Promise<KubeApplied> {
   let answer = first;
   await waitUntil(world, { withinMs: START_MS, everyMs: 2000, mayStop: true, tells: true }, async () => {

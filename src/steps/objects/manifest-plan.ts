@@ -85,7 +85,7 @@ export async function removeReplacedJobs(
   }
 }
 
-/** Returns the plan's lines for the API server's warnings, for its refusal, and for a quota that is too small. */
+/** Returns the warnings that the plan shows for an object after its dry run: the API server's warnings or its error, and any quota that is already exceeded. */
 export function warningsOf(fact: KubeChangeFact | undefined): readonly Change[] {
   if (fact?.dryRun === undefined) return [];
   const { sent, dryRun } = fact;
@@ -106,7 +106,10 @@ function aboveQuota({ sent, used = {} }: KubeChangeFact): readonly string[] {
   });
 }
 
-/** Whether a Job must be recreated because an immutable field changes. The refusal quotes the whole pod template, so "immutable" may be cut off. */
+/**
+ * Whether a Job must be recreated because an immutable field changes. The API server's error message quotes the whole pod template, and may be truncated before
+ * the word "immutable". So the message's beginning is matched too.
+ */
 function isReplaced({ sent, dryRun }: KubeChangeFact): boolean {
   if (sent.apiVersion !== 'batch/v1' || sent.kind !== 'Job' || dryRun?.is !== 'refused') return false;
   return dryRun.status === 422 && /spec\.template: Invalid value|field is immutable/.test(dryRun.message);

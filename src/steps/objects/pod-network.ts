@@ -14,7 +14,10 @@ import { startedHooks, withHooks } from './hooks.ts';
 import { mustApply, mustRemove, unapplied } from './manifest-changes.ts';
 import { disturbsPods, manifestChanges, removeReplacedJobs } from './manifest-plan.ts';
 
-/** Installs the pod network by server-side apply, and then its chart with helm. This step comes before the joins, because a node is Ready only with a pod network. */
+/**
+ * Installs the pod network: first its manifests by server-side apply, then its Helm chart, if it has one. This step runs before other nodes join, because a
+ * node becomes Ready only with a pod network.
+ */
 export const podNetwork = defineStep({
   kind: 'pod-network',
   traits: { changesCluster: true, seenByApi: true, besideEtcd: true, appliesManifests: true },

@@ -40,7 +40,10 @@ export function reachesMachines(view: View, { kind, metadata, roleRef }: KubeObj
   ];
 }
 
-/** Creates a namespace with the level `baseline`. Server-side apply does not own a label that was set in this way, so later applies keep it. */
+/**
+ * Creates a namespace with the Pod Security level `baseline`. The label is set by a create request, not by server-side apply. So a later apply keeps the label,
+ * even though the manifest does not have it.
+ */
 export async function createWithBaseline(world: World, call: KubeCall, name: string): Promise<void> {
   const metadata = { name, labels: { [POD_SECURITY]: 'baseline' } };
   const created = await world.kube.create(call, { apiVersion: 'v1', kind: 'Namespace', metadata });

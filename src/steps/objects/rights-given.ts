@@ -124,7 +124,10 @@ function peopleOf(object: KubeObject | undefined): readonly string[] {
   );
 }
 
-/** Describes the amounts that keelson sets or removes in a ResourceQuota or LimitRange, each with the current value if that differs. */
+/**
+ * Describes the quotas of a ResourceQuota, or the default requests of a LimitRange, that keelson sets or removes. A value that changes is shown as `cpu 2 ->
+ * 4`, and a removed one as `cpu 2 -> none`.
+ */
 function amountsText(before: KubeObject | undefined, after: KubeObject, dryRun?: KubeApplied): string {
   const old = before === undefined ? undefined : amountsOf(before);
   // Server-side apply replaces a LimitRange's list as a whole, but a ResourceQuota keeps the keys that other managers have set.
@@ -140,7 +143,10 @@ function amountsText(before: KubeObject | undefined, after: KubeObject, dryRun?:
     .join(', ');
 }
 
-/** Returns each label that changes. Only the dry run knows which labels are removed, because others may own them too. */
+/**
+ * Describes each label that changes. Removed labels are known only from the dry run, because server-side apply keeps a label that another field manager also
+ * owns.
+ */
 function labelsText(view: View, before: KubeObject, after: KubeObject): string {
   const dryRun = changeFactOf(view, after)?.dryRun;
   const old = before.metadata.labels ?? {};

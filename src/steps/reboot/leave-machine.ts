@@ -77,7 +77,10 @@ function whyServerNeeded(view: View, on: HostId): string | null {
   return down === undefined ? null : `the API server on ${down.host} is not ready: ${down.why}`;
 }
 
-/** Returns `all` without `on` and without the machines that have not joined yet. Nothing depends on those, because they join after the upgrade. */
+/**
+ * Returns the entries of `all` for machines other than `on`. Machines that have not joined yet are left out too: they join only after the upgrade, so the
+ * cluster does not depend on them.
+ */
 function besides<T extends { host: HostId }>(view: View, on: HostId, all: readonly T[]): readonly T[] {
   const ignored = [on, ...notJoined(view)];
   return all.filter(({ host }) => !ignored.includes(host));

@@ -67,7 +67,10 @@ export const machineRebooted = defineStep<{ from: string }, { from: string }>({
   },
 });
 
-/** Reboots a drained worker if it needs a reboot after `spec.upgrade.onDrainedNode` has run, so that the worker is drained only once. */
+/**
+ * The user's command `spec.upgrade.onDrainedNode` may leave a worker in need of a reboot. If so, this reboots the worker while it is still drained, which saves
+ * a second drain.
+ */
 export async function rebootIfAsked(world: World, view: View, on: HostId): Promise<void> {
   if (view.desired.config.spec.upgrade?.onDrainedNode === undefined) return;
   const now = await lookAgain(world, view, on);

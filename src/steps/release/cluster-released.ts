@@ -6,7 +6,10 @@ import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
-/** Records the release in the vault. Before this step, `apply` undoes a release. After it, keelson refuses every other plan. */
+/**
+ * Records in the vault that `keelson release` has ended keelson's management of the cluster. Until this step, `apply` can still undo that command's changes.
+ * After it, keelson refuses every plan except a release.
+ */
 export const releaseRecorded = defineStep({
   kind: 'release-recorded',
   risk: 'safe',

@@ -30,7 +30,7 @@ import { closeSockets } from '../monitoring/metrics-ports.ts';
 
 /**
  * Hands a machine to the user, and restarts nothing. The machine gets the files and keys that plain kubeadm needs, and loses keelson's units and directories.
- * Its record is removed last, so that an interrupted release continues here.
+ * keelson's record on the machine is removed last. So after an interruption, the next `keelson release` still finishes this machine.
  */
 export const machineReleased = defineStep({
   kind: 'machine-released',
@@ -114,7 +114,10 @@ function movedFiles(view: View, on: HostId): readonly FileSpec[] {
   return config === undefined ? [] : [{ path: plainPaths.kubeadmConfig, content: withoutMark(config), mode: '600' }];
 }
 
-/** Returns the files that the machine needs to run, such as units and the load balancer's configuration. Without the mark, they are the user's. */
+/**
+ * Returns the files that the machine still needs after the release, such as units and the load balancer's configuration. Their "Written by keelson" mark is
+ * removed, because they now belong to the user.
+ */
 function keptFiles(view: View, on: HostId): readonly FileSpec[] {
   const { text, at } = factOf(view, on, 'files');
   const gone = ['/etc/keelson/', paths.stateDirectory, ...unitsOn(view, on).unitFiles];
@@ -137,7 +140,7 @@ function secretsOf(view: View, on: HostId): readonly SecretFile[] {
   const { members, controlPlanes, encryption } = view.desired;
   const files = factOf(view, on, 'files');
   const found: SecretFile[] = [];
-  // kubeadm's guide for an external etcd also keeps the key on the first machine only.
+  // Only the first member's machine gets the key of etcd's CA, as in kubeadm's guide for an external etcd.
   if (members[0]?.host === on && !isThere(files, etcdCa.keyPath))
     found.push({
       path: etcdCa.keyPath,

@@ -21,7 +21,10 @@ import { defineStep } from '../lib/types.ts';
 import { deletePods, mustPatch, restartPods } from './restart-pods.ts';
 import { awaitNamespaces } from './trust-published.ts';
 
-/** Removes keys that a rotation has retired from the cluster's objects. This is needed after restoring a backup from before the rotation's end. */
+/**
+ * Removes the remains of retired keys from the cluster's objects, such as ServiceAccount tokens that an old key has signed. A restore brings such remains back
+ * if the backup was made before the end of a key rotation.
+ */
 export const formerKeysCleared = defineStep({
   kind: 'former-keys-cleared',
   traits: { changesCluster: true, seenByApi: true },
@@ -34,7 +37,8 @@ export const formerKeysCleared = defineStep({
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {
     const [cluster, last] = [clusterOf(view), lastRotationOf(view)];
-    // The objects of a backup can be read only after this plan has started an API server.
+    // `cluster` is null while no API server answers, so the objects cannot be read yet. They are assumed to be old if the cluster is being rebuilt from a
+    // backup (`seed`).
     const isOld =
       last !== null && (cluster === null ? view.desired.cluster.seed !== null : (cluster.lastRotation ?? '') < last);
     if (!isOld) return { is: 'satisfied' };
@@ -102,7 +106,10 @@ async function restartClients(world: World, view: View, call: KubeCall): Promise
     );
 }
 
-/** Records in the cluster that its objects contain no key that was dropped by the rotation that began at `begunAt`, or by an earlier one. */
+/**
+ * Records in an annotation that the cluster's objects no longer contain old keys. The record covers the key rotation that began at `begunAt`, and all earlier
+ * rotations.
+ */
 export async function recordCleared(world: World, view: View, begunAt = ''): Promise<void> {
   const cluster = clusterOf(view);
   if (cluster === null) return noApiServer(world, view);

@@ -21,7 +21,7 @@ const NOBODY = 'keelson-proof';
 /** The maximum number of items that one message lists. */
 const MOST_NAMED = 8;
 
-/** A check of one process. `ask` returns the problem; null when the process has the keys of the rotation's current pass. */
+/** A check that one API server or kubelet uses the keys that the current pass of the rotation requires. `ask` returns the problem, or null if there is none. */
 interface Question {
   on: HostId;
   who: string;
@@ -81,7 +81,8 @@ function ofServers({ controlPlanes }: Desired, ask: (on: HostId) => Promise<stri
 }
 
 /**
- * Returns checks that test whether servers accept a client certificate from this CA. The front proxy's client has a fixed name, and acts on behalf of a user.
+ * Returns checks that test whether servers accept a client certificate from this CA. For the front proxy's CA, the test acts as a front proxy: it uses the name
+ * `front-proxy-client`, and sends its request on behalf of a user.
  */
 async function ofClients(
   { pki, kube, signal }: World,

@@ -58,8 +58,8 @@ const STOLEN =
   'the passes run without a pause: from pass 2 on, users’ kubeconfigs and pods that have not restarted no longer trust the API servers; from pass 3 on, programs with an old token are refused';
 
 /**
- * Records in the vault that a pass of the rotation of Kubernetes' keys begins. The previous pass must be verified first, unless the new pass undoes it. With
- * `stolen` the old CA does not cross-sign the new one, and nothing waits for pods.
+ * Records in the vault that a rotation of Kubernetes' keys begins a new pass. The previous pass must be verified first, unless the new pass undoes it. If
+ * `stolen` is set, the old CA does not cross-sign the new one, and keelson does not wait for pods to pick up the new CA or their new tokens.
  */
 export const keysMoved = defineStep<Params, { to: Word; names: string; stolen: 'yes' | 'no' }>({
   kind: 'keys-moved',
@@ -104,7 +104,7 @@ async function nextKeys(
       keys.set(name, await pki.createKeyPair(algorithm));
       continue;
     }
-    // Clients choose a CA by its name, so both CAs must have different ones.
+    // The new CA's name gets a timestamp to differ from the old CA's name, because clients choose a CA by its name.
     const spec = { commonName: `${commonName}-${stampOf(clock.now())}`, algorithm };
     const ca = await pki.createCa({ ...spec, validitySeconds: goDurationSeconds(caValidity) });
     keys.set(name, { public: ca.certificate, key: ca.key });

@@ -52,7 +52,8 @@ export const kubeletKeys = defineStep({
     const lacks = kubeletLacks(view, on);
     const content = view.desired.clusterKeys.get('kubernetes-ca') ?? '';
     const mark = { path: paths.kubeletKeys, mode: '600' };
-    // The marker file is emptied first. That tells the next run that the kubelet still has to restart.
+    // The marker file is emptied first, and filled only after the kubelet's restart. If this run is interrupted in between, the next run sees that the restart
+    // is still due.
     if (needsRestart(lacks)) await placeFiles(world, view, on, [{ ...mark, content: '{}\n' }]);
     if (lacks.caFile) await placeFiles(world, view, on, [{ path: paths.kubernetesCa, content, mode: '644' }]);
     if (lacks.left.length > 0) await must(world, removePaths(lacks.left));

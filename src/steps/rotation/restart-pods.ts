@@ -26,8 +26,9 @@ export async function restartPods(world: World, call: KubeCall, ref: KubeRef, ma
 }
 
 /**
- * Deletes all pods of a DaemonSet. A rolling update would stall at a restored Node whose machine is gone. The pods are kept while an admission webhook for
- * their replacements does not answer, because the webhook's own network or Service may depend on these pods.
+ * Restarts a DaemonSet by deleting all its pods. A rolling update could stall, because a restore can bring back a Node whose machine no longer exists.
+ *
+ * No pod is deleted while an admission webhook for the new pods does not answer. The webhook may need the running pods for its own network or Service.
  */
 export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Promise<void> {
   const [{ kube }, { namespace = '', name }] = [world, ref];

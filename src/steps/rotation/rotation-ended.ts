@@ -4,8 +4,8 @@ import { defineStep } from '../lib/types.ts';
 import { mustBeProved } from './proof.ts';
 
 /**
- * Finishes a rotation of etcd's CA: verifies that every member refuses the dropped CA, and then removes that CA from the vault. `hosts` lists the machines
- * whose processes trusted the dropped CA.
+ * Finishes a rotation of etcd's CA. By now the rotation has dropped one of its two CAs from the trusted ones. The step verifies that every member refuses this
+ * CA, and then removes it from the vault. `hosts` lists the machines whose processes used to trust it.
  */
 export const rotationEnded = defineStep<{ hosts: readonly HostId[] }, { hosts: string }>({
   kind: 'rotation-ended',

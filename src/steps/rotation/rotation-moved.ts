@@ -39,7 +39,7 @@ export const passTexts: Readonly<Record<Word, { title: string; changes: readonly
   },
 };
 
-/** The plan's text for each pass of the CA rotation, where it differs because the old CA cross-signs the new one. */
+/** The plan's texts for a CA rotation in which the old CA cross-signs the new one. A pass that is not listed here uses its text from `passTexts`. */
 const crossSigned: Readonly<Partial<Record<Word, readonly string[]>>> = {
   trust: ['the current CA cross-signs the new one; nothing restarts before the last pass'],
   issue: [
@@ -92,7 +92,10 @@ export const rotationMoved = defineStep<{ to: Word; cross: boolean }, { to: Word
   },
 });
 
-/** Returns the specification of etcd's next CA. The CA's name contains its creation time, so that keelson can detect an outdated copy of the vault. */
+/**
+ * Returns the specification of etcd's next CA. The CA's name contains its creation time. So keelson can see that a machine has a newer CA than the vault, which
+ * means that this copy of the vault is outdated.
+ */
 export function nextCa({ desired }: Pick<View, 'desired'>, now: Date): CaSpec {
   const { algorithm, caValidity } = desired.config.spec.pki;
   return { commonName: `etcd-ca-${stampOf(now)}`, algorithm, validitySeconds: goDurationSeconds(caValidity) };

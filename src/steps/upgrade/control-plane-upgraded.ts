@@ -154,8 +154,8 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     }
     // The programs are already installed. This call only records that keelson has installed them.
     for (const program of installedPrograms(view, to)) await world.host.putArtefact(program, world.signal);
-    // A load balancer uses a restarted API server only after two health checks, a second apart. With only two API servers, the other one must not stop before
-    // that. A load balancer that needs a long shutdown delay takes just as long to notice that a server is back.
+    // Waits until the load balancer uses this API server again, which takes two health checks, a second apart. If there are only two API servers, the other one
+    // must not stop any earlier. A long shutdown delay indicates a slow load balancer, which needs the same time to notice that a server is back.
     const servers = view.desired.controlPlanes.size;
     if (servers === 2 || (servers > 2 && delayMs !== null))
       await world.clock.sleep(Math.max(0, inUseAt - world.clock.monotonicMs()), world.signal);
@@ -175,8 +175,8 @@ function etcdOfHop(view: View, on: HostId, to: string): string {
 }
 
 /**
- * Returns why this control plane must not stop now; null if it may. Other machines have to take over only from components that work now. After a restore, for
- * example, no API server runs.
+ * Returns why this control plane must not stop now; null if it may. If its API server or etcd member works, the other machines must be able to take over. A
+ * component that is already down needs no such check. After a restore, for example, no API server runs.
  */
 function whyNotNow(view: View, on: HostId): string | null {
   if (componentProblem(view, on, 'kube-apiserver') === null) return whyNeeded(view, on);

@@ -22,8 +22,8 @@ interface Rollout {
  * Waits until all CoreDNS pods have been replaced, so that kube-proxy is not replaced at the same time. kube-proxy must be running to remove stopped pods from
  * the DNS Service. Otherwise DNS queries would go to stopped pods for some seconds.
  *
- * A timeout fails the upgrade only if no new pod is ready, or fewer pods are available than in the Deployment `before`, because the user may have
- * configured more replicas than the cluster can schedule.
+ * A timeout alone does not fail the upgrade, because the user may have configured more replicas than the cluster can schedule. The upgrade fails only if no new
+ * pod is ready, or if fewer pods are available than in `before`, the earlier state of the Deployment.
  */
 export async function dnsRolledOut(world: World, view: View, call: KubeCall, before: KubeObject): Promise<void> {
   let last = before;
@@ -36,7 +36,8 @@ export async function dnsRolledOut(world: World, view: View, call: KubeCall, bef
   });
   if (late !== null) {
     const { wanted, available, ready } = countsOf(last);
-    // When the upgrade is run again, `before` is already the stalled rollout. The upgrade still fails here, because no new pod is ready.
+    // If the user repeats a failed upgrade, `before` already shows the stalled rollout, so the number of available pods does not drop. `ready === 0` (no new
+    // pod is ready) still fails the upgrade in that case.
     if (available < wanted && (ready === 0 || available < countsOf(before).available))
       throw await stalled(world, view, call, late);
     world.note(`CoreDNS is not complete yet: ${late}`);

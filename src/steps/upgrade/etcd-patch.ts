@@ -99,7 +99,8 @@ function imageChanges(view: View, on: HostId, version: string): readonly Change[
 
 function isPatched(view: View, on: HostId, version: string): boolean {
   const present = presentEtcd(view, on);
-  // A member that has lost its data is recreated before this step, with the version of the machine's kubeadm.
+  // A member that has lost its data never counts as patched. An earlier step recreates that member with the etcd version of the machine's kubeadm, whichever
+  // version it has now.
   if (present === null || compareVersions(present, version) < 0 || lossOf(view, on) !== null) return false;
   if (manifestVersion(manifestOn(view, on) ?? '') !== version) return true;
   return memberHealth(view, on) === null && !isThere(factOf(view, on, 'files'), paths.heldApiServer);

@@ -20,7 +20,8 @@ const JOB_IS_LATE = /\[ERROR CreateJob\].* did not complete in /;
 /** Runs the preflight checks of `kubeadm upgrade node`. On a control plane they also pull the images of CoreDNS and pause. */
 export async function tryKubeadmOnNode(world: World, view: View, on: HostId, hop: VersionChange): Promise<void> {
   const node = view.desired.nodes.find(({ host }) => host === on);
-  // A node that is not Ready must not stop the upgrade of the others. Its own step runs the checks before its drain.
+  // A node that is not Ready is skipped here, so that it does not stop the upgrade of the other nodes. The step that upgrades this node runs the checks later,
+  // before it drains the node.
   if (node === undefined || nodeFactOf(view, node.name)?.ready !== true || !canTry(view, hop)) return;
   // The checks are skipped, because they would test a containerd that the upgrade is about to replace.
   if (runsOtherContainerd(view, on)) return;
@@ -29,9 +30,9 @@ export async function tryKubeadmOnNode(world: World, view: View, on: HostId, hop
 }
 
 /**
- * Runs the preflight checks of `kubeadm upgrade apply` before the first control plane stops for a new version: the Corefile, the
- * version of CoreDNS, a test Job, and the version skew. They cannot run while the machines are prepared, because the Job
- * may need the new pause image on any node.
+ * Runs the preflight checks of `kubeadm upgrade apply` before the first control plane stops for a new version. They check the Corefile, the version of CoreDNS
+ * and the version skew, and run a test Job. They must wait until the machines have been prepared for the upgrade, because the Job may need the new pause image
+ * on any node.
  */
 export async function tryKubeadmOnCluster(world: World, view: View, on: HostId, hop: VersionChange): Promise<void> {
   if (!triesCluster(view, hop)) return;
@@ -41,7 +42,8 @@ export async function tryKubeadmOnCluster(world: World, view: View, on: HostId, 
   world.note('running kubeadm’s preflight checks');
   const check = () => runKubeadm(world, view, on, { part: 'apply-preflight', version: hop.to, ignored });
   await check().catch((error: unknown) => {
-    // etcd may have restarted just before. Controllers and kubelets can then need more than the test Job's minute to work again.
+    // kubeadm's preflight check gives a test Job one minute to finish. If etcd has just restarted, controllers and kubelets can need longer than that to
+    // recover. So the checks are repeated once after this timeout.
     if (!(error instanceof KeelsonError && JOB_IS_LATE.test(error.details.output ?? ''))) throw error;
     world.note('kubeadm’s test Job has not finished in time; trying once more');
     return check();

@@ -12,9 +12,9 @@ import type { Change } from '../lib/types.ts';
 import { withPresentEtcd } from './new-manifests.ts';
 
 /**
- * Returns the files that the upgrade of a control plane replaces. The diffs show other changes to cluster.yaml, and manual edits that will be lost. The
- * machine's current kubeadm generates the new manifests for the diffs, because planning installs no other version. So the diffs omit changes that only the new
- * kubeadm makes.
+ * Returns the files that the upgrade of a control plane replaces, with diffs. The diffs show settings that changed in cluster.yaml along with the version, and
+ * manual edits that will be lost. They omit changes that only the new kubeadm makes. The reason is that planning does not install the new kubeadm, so the
+ * machine's current kubeadm generates the manifests for the diffs.
  */
 export function manifestChanges(view: View, on: HostId, to: string): readonly Change[] {
   const { components: made, manifests } = view.facts.hosts.get(on) ?? {};

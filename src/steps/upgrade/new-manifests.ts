@@ -50,8 +50,8 @@ export async function newManifests(world: World, view: View, on: HostId, version
 }
 
 /**
- * Returns etcd's manifest with the member's current image, if that is a later patch version. An intermediate version of
- * Kubernetes must not undo the patch version that etcd needs before its next minor version.
+ * Returns `manifest` with the member's current etcd image, if that image is a later patch of the same minor version. An upgrade through an intermediate
+ * Kubernetes version must not downgrade etcd, because etcd needs the later patch before it can move to its next minor version.
  */
 function withLaterPatch(view: View, on: HostId, manifest: string): string {
   const present = factOf(view, on, 'files').text.get(paths.manifest) ?? '';
@@ -63,8 +63,8 @@ function withLaterPatch(view: View, on: HostId, manifest: string): string {
 const ETCD_SERVERS = /--etcd-servers=[^\s"']+/;
 
 /**
- * Returns the manifest with the external etcd members that the machine's API server uses now. Members that cluster.yaml
- * adds may not exist yet: the plan that adds them also updates the API servers.
+ * With an external etcd, returns the manifest with `--etcd-servers` set to the value that the machine's API server has now. cluster.yaml may list new members
+ * that do not exist yet. The plan that adds those members also updates the API servers.
  */
 export function withPresentEtcd(view: View, on: HostId, manifest: string): string {
   if (view.desired.config.spec.etcd.topology !== 'external') return manifest;
@@ -87,8 +87,8 @@ function refuses(on: HostId, version: string, exitCode: number, output: string):
 
 /** Returns the line in the file {@link paths.upgradePrepared} that marks the machine as prepared for this version with the current settings. */
 export function preparedText(view: View, on: HostId, version: string): string {
-  // With preinstalled software, the user installs the new kubelet after kubeadm. This suffix makes the preparation run again at that point, to test the
-  // kubelet.
+  // With preinstalled software, the user installs the new kubeadm first and the new kubelet later. The suffix disappears once the new kubelet is installed. The
+  // line then differs, so the preparation runs again and tests that kubelet.
   const tried = isAwaited(view, on, 'kubelet') ? ' without kubelet' : '';
   return `${version} ${digestOf(manifestConfigsFor(view.desired, on, version))}${tried}\n`;
 }

@@ -19,9 +19,9 @@ import { placeFiles } from '../lib/place-files.ts';
 import type { Change } from '../lib/types.ts';
 import { recordLastApplied } from '../vault/last-applied-settings.ts';
 
-// A node keeps its own config.yaml through an upgrade, with its patches and its edits by hand. Only the fields that decide
-// whether the new kubelet starts are changed first. Other edits of spec.kubelet wait for the next plan, because they may
-// depend on its steps: `clusterDNS` on an add-on, for example.
+// A node keeps its kubelet's config.yaml through an upgrade, including patches and manual edits. The upgrade changes only the fields that decide whether the
+// new kubelet starts. Other edits of `spec.kubelet` wait for the plan that follows the upgrade, because they may depend on that plan's steps. For example,
+// `clusterDNS` may need an add-on.
 
 const PATH = paths.nodeKubeletConfig;
 

@@ -13,8 +13,8 @@ import type { Change } from '../lib/types.ts';
 import { importImages, missingImages, runtimeFiles } from '../machine/software.ts';
 import { lookAgain } from '../reboot/leave-machine.ts';
 
-// Most minor versions use a new sandbox image, which containerd's configuration names. A node gets that file while it is upgraded, so that the next plan
-// need not disturb each node again.
+// Most Kubernetes minor versions use a new sandbox (pause) image, and containerd's config.toml names that image. A node gets the new config.toml during its
+// upgrade. Otherwise the next apply would have to restart containerd on each node afterwards.
 
 /** Returns the change of containerd's configuration that comes with the Kubernetes version `to`, if there is one. */
 export function runtimeChanges(view: View, on: HostId, to: string): readonly Change[] {

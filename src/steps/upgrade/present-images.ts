@@ -44,7 +44,10 @@ export const presentImages = defineStep({
   },
 });
 
-/** Returns the bundle that contains the image. The search covers the new version's bundle, and the additional bundles in its subfolder `way`. */
+/**
+ * Returns the bundle that contains the image. Searches the new version's bundle first, and then the bundles for the intermediate versions of the upgrade (in
+ * its subfolder `way`).
+ */
 export function bundleWith({ desired: { software } }: View, image: string): Bundle | undefined {
   if (software.source !== 'bundle') return undefined;
   return [software.bundle, ...(software.way ?? [])].find(({ manifest }) =>

@@ -19,25 +19,31 @@ import { changeConfigMap } from '../lib/config-map.ts';
 import type { Change } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 
-// kubeadm's phase for kube-proxy is not used. It replaces the whole DaemonSet and ConfigMap, and creates
-// them again where they were deleted. From v1.33 to v1.38 its DaemonSet differs only in the image.
+// keelson upgrades kube-proxy without kubeadm's phase for it. That phase would replace the whole DaemonSet and ConfigMap, and would recreate them in a cluster
+// where somebody has deleted them. From v1.33 to v1.38, the DaemonSet that kubeadm generates differs only in the image.
 
 /** How long to wait for each new kube-proxy pod. Its node already has the image. */
 const STARTS_MS = 180_000;
-/** If all Ready nodes have their new pod after this time, the rollout counts as paused: by a node that is down, or by the strategy `OnDelete`. */
+/**
+ * The minimum wait for the next new kube-proxy pod. After this time, the rollout counts as paused if kube-proxy runs well on all Ready nodes. A node that is
+ * down, or the strategy `OnDelete`, can pause a rollout.
+ */
 const WAITS_MS = 15_000;
 const LOOK_MS = 10_000;
 const POD = { apiVersion: 'v1', kind: 'Pod' };
 /** How long a Service may fail on a node whose kube-proxy has just started. */
 const SERVICES_MS = 60_000;
 
-/** The DaemonSet's annotation that holds {@link Before} until a rollout has succeeded. A later run would otherwise take broken Services for the normal state. */
+/**
+ * The annotation on kube-proxy's DaemonSet that stores {@link Before} until a rollout has succeeded. Without it, the run after a failed rollout would count the
+ * unreachable Services again, and assume that they were broken before the upgrade.
+ */
 const BEFORE = 'keelson.dev/before-upgrade';
 
 /** The state before the rollout. */
 interface Before {
   image: string;
-  /** The number of Services that the machine did not reach. A NetworkPolicy may keep it from reaching CoreDNS. */
+  /** The number of Services that the test machine could not reach even before the rollout. For example, a NetworkPolicy may block its queries to CoreDNS. */
   failed: number;
 }
 
@@ -100,7 +106,8 @@ export async function upgradeProxy(world: World, view: View, call: KubeCall, to:
   const left = noted === null || present === image ? null : await servicesRecover(world, view, failed);
   if (left !== null) throw servicesBroken(world, `since an earlier rollout of kube-proxy: ${left}`, REPAIR_SERVICES);
   await setImage(world, call, image, before);
-  // The pod of this machine is replaced first, so that the test judges the new kube-proxy before it is on many nodes.
+  // This machine's kube-proxy pod is replaced first, because the Services are tested from this machine. A broken kube-proxy is then noticed before it runs on
+  // many nodes.
   const isRolling = daemonSet.spec?.updateStrategy?.type !== 'OnDelete' && nameOf(before.image) !== nameOf(image);
   const own = isRolling ? await ownPodWith(world, view, call, before.image) : undefined;
   if (own !== undefined) await world.kube.remove(call, refOf(own));
@@ -180,7 +187,10 @@ async function setImage(world: World, call: KubeCall, image: string, before: Bef
   });
 }
 
-/** Waits until at most `failed` Services fail on the machine. Returns null then, or the problem after a timeout. While the test cannot run, the problem that was last `seen` counts. */
+/**
+ * Tests Services from the machine until the number of unreachable ones is at most `failed`. Returns null on success, or the problem after a timeout. If a test
+ * cannot run, the previous result still applies. `seen` is the result to assume before the first test.
+ */
 async function servicesRecover(
   world: World,
   view: View,
@@ -195,7 +205,10 @@ async function servicesRecover(
   });
 }
 
-/** Waits until more than `before` new pods have stayed up, and returns their number; null if the rollout goes no further. */
+/**
+ * Waits until the number of updated, available kube-proxy pods exceeds `before`, and returns that number. Returns null if the rollout is complete, or only
+ * waits for nodes that are not Ready.
+ */
 async function morePodsStay(world: World, view: View, call: KubeCall, before: number): Promise<number | null> {
   let running: number | null = null;
   const begun = world.clock.monotonicMs();

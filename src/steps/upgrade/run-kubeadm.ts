@@ -25,8 +25,9 @@ import { presentKubeletConfig } from './next-kubelet-config.ts';
 export type Patches = Readonly<Record<string, string>>;
 
 /**
- * Runs `kubeadm upgrade apply` or `kubeadm upgrade node` with the new kubeadm. kubeadm's phase `kubelet-config` replaces the node's config.yaml with the
- * cluster's ConfigMap. So the phase is skipped unless kubeadm has to change the kubelet's files. If the phase runs, a patch preserves the node's own settings.
+ * Runs `kubeadm upgrade apply` or `kubeadm upgrade node` with the new kubeadm. kubeadm's phase `kubelet-config` would lose the node's own settings, because it
+ * overwrites the kubelet's config.yaml with the cluster's ConfigMap. So this phase runs only if kubeadm has to change the kubelet's files. In that case, a
+ * patch preserves the node's own settings.
  */
 export async function upgradeWithKubeadm(
   world: World,
@@ -67,7 +68,10 @@ function namesSocket(view: View, on: HostId): boolean {
   return typeof socket === 'string' && socket !== '';
 }
 
-/** Returns the patches that preserve the node's own settings: its current config.yaml, or else its patches and its group's and own fields from cluster.yaml. */
+/**
+ * Returns the kubeadm patches that preserve the node's kubelet settings in an upgrade. They are made from the node's current config.yaml. If that file is
+ * missing or damaged, they come from cluster.yaml: the node's patches, and the kubelet fields of the node and of its group.
+ */
 function kubeletPatches(view: View, on: HostId): Patches {
   const text = presentKubeletConfig(view, on);
   if (text !== null) return { [KUBELET_PATCH_FILE]: kubeletUpgradePatch(text) };

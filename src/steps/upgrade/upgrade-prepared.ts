@@ -66,8 +66,8 @@ export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHo
     const { to } = hop;
     await bringAndTry(world, view, on, to, '');
     await tryKubeadmOnNode(world, view, on, hop);
-    // The file has one line for each prepared version, because all intermediate versions are prepared before the first upgrade begins. A rollback discards the
-    // lines of all earlier preparations.
+    // The marker file `paths.upgradePrepared` has one line for each prepared version, because all intermediate versions are prepared before the first upgrade
+    // begins. When the version to prepare is a downgrade, all earlier lines are dropped.
     const lines = compareVersions(to, hop.from) < 0 ? [] : linesIn(view, on);
     await record(world, [...lines.filter((line) => !line.startsWith(`${to} `)), preparedText(view, on, to)]);
   },
@@ -89,7 +89,10 @@ export const upgradeStaged = defineStep<{ from: string; to: string }, StoredHop>
   },
 });
 
-/** Returns the changes that prepare a machine. There are none if it has the version, or if it has the images and has recorded `line`. */
+/**
+ * Returns the changes that prepare a machine for the upgrade to `hop.to`. There are none if the machine already runs that version. There are also none if the
+ * file `paths.upgradePrepared` contains `line`, and no image of an intermediate version is missing.
+ */
 function changesUntil(line: string, view: View, on: HostId, hop: VersionChange): readonly Change[] {
   const isServer = view.desired.controlPlanes.has(on);
   const kubelet = kubeletVersion(view, on);
@@ -131,8 +134,9 @@ function linesIn(view: View, on: HostId): readonly string[] {
 }
 
 /**
- * Returns the bundles of intermediate versions whose images this step imports. A separate step imports those of the final version. A worker is prepared only
- * once, but it runs the kube-proxy and CoreDNS of every intermediate version.
+ * Returns the bundles from which this step imports images, in an upgrade across several minor versions. A control plane needs only the bundle of `to`. A worker
+ * is prepared only once, but runs the kube-proxy and CoreDNS of every intermediate version, so it needs all their bundles. The final version is left out,
+ * because a separate step imports its images.
  */
 function intermediateBundles(view: View, on: HostId, to: string): readonly Bundle[] {
   const versions = view.desired.controlPlanes.has(on)
@@ -141,7 +145,7 @@ function intermediateBundles(view: View, on: HostId, to: string): readonly Bundl
   return versions.flatMap((version) => intermediateBundle(view, version) ?? []);
 }
 
-/** Returns the images of these bundles that the machine lacks, each once. */
+/** Returns the images that the machine still lacks from the bundles of intermediate versions. Each image is listed once. */
 function intermediateImages(view: View, on: HostId, to: string): Bundle['manifest']['images'] {
   const images = intermediateBundles(view, on, to).flatMap((bundle) => missingImages(view, on, bundle));
   return [...new Map(images.map((image) => [image.name, image])).values()];

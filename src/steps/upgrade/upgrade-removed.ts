@@ -32,7 +32,8 @@ export const upgradeRemoved = defineStep({
   },
   apply: async (_params, world, view) => {
     const images = bundledImages(view);
-    // The result is ignored, because a containerd that is down must not block the cleanup. The next import corrects the pins.
+    // Unpins the images that the bundle no longer has. A failure is ignored, because a containerd that is down must not block the cleanup. The next image
+    // import then unpins them.
     if (images.length > 0)
       await world.host.run(pinImages(socketPath(view.desired.criSocket), 'only', images), world.signal);
     await must(world, removeUpgrade(paths.upgradeFolder));

@@ -25,7 +25,7 @@ import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 
-/** These texts are in the units on machines. Another wording would give every cluster a step. */
+/** The descriptions in the jobs' systemd units. Do not reword them: the next apply would have to rewrite the units in every existing cluster. */
 const DESCRIPTIONS = { maintenance: 'Look after etcd’s database', renewal: 'Renew certificates that end soon' };
 /** How long after its scheduled time a maintenance job may still begin, unless cluster.yaml sets another limit. */
 const LASTS = '2h';
@@ -63,7 +63,8 @@ export const upkeepSchedule = defineStep({
         ];
       }),
     ];
-    // The job's settings and the successor certificates depend on certificates and keys that an earlier step of the plan replaces.
+    // An earlier step of the plan may replace certificates or encryption keys. This step is then needed even if nothing differs yet: the renewal job's settings
+    // and the certificates prepared for the next renewal must be updated too.
     const follows = changes.length === 0 && (awaitsCertificates(view, on) || awaitsKeyFile(view, on));
     return needed(follows ? [{ summary: 'prepare the renewal of the new certificates' }] : changes);
   },
@@ -108,12 +109,18 @@ export function endedTimers(view: View, on: HostId): readonly OwnTimer[] {
   return ownTimers.filter(({ name, timerPath }) => !wanted.includes(name) && isThere(files, timerPath));
 }
 
-/** Whether a certificate that the machine renews automatically has to be issued again. Its prepared successor then has to be replaced too. */
+/**
+ * Whether a certificate from the external etcd's CA has to be reissued on a machine with automatic renewal. The machine keeps a spare certificate for that
+ * renewal, and the spare must then be reissued too.
+ */
 export function awaitsCertificates(view: View, on: HostId): boolean {
   return certificatesOfVault(view.desired, on).some((spec) => leafProblems(view, on, spec).length > 0);
 }
 
-/** Whether the plan begins a new encryption pass. The renewal job's copy of kubeadm's configuration refers to the EncryptionConfiguration of that pass. */
+/**
+ * Whether the machine's certificate renewal job must be updated because this plan begins a new pass (stage) of an encryption change. The job has a copy of
+ * kubeadm's configuration, and that copy must refer to the EncryptionConfiguration of the new pass.
+ */
 function awaitsKeyFile(view: View, on: HostId): boolean {
   const { desired } = view;
   const hasCopy = desired.controlPlanes.has(on) && dutiesOf(desired, on).includes('renewal');
@@ -128,8 +135,8 @@ interface Successor {
 }
 
 /**
- * Returns the successor certificates to issue. A successor waits on the machine until the renewal job installs it. It is issued when it is missing or wrong, or
- * when it would expire soon after the current certificate.
+ * Returns the successor certificates to issue. A successor is stored on the machine until the renewal job installs it in place of the current certificate. A
+ * new successor is issued if the stored one is missing or wrong, or would outlast the current certificate by less than half of `leafValidity`.
  */
 function successors(view: View, on: HostId): readonly Successor[] {
   const { text } = factOf(view, on, 'files');
@@ -184,7 +191,8 @@ function upkeepFiles(view: View, on: HostId): readonly FileSpec[] {
       const service = jobService(DESCRIPTIONS[name], `${paths.upkeepJob} ${name}`);
       return [
         { path: servicePath, mode: '644', content: service },
-        // The renewal also runs after each boot, because etcd cannot start if a power failure has interrupted a renewal.
+        // The certificate renewal also runs after each boot, to finish a renewal that a power failure has interrupted. etcd cannot start with a half-replaced
+        // certificate and key.
         {
           path: timerPath,
           mode: '644',

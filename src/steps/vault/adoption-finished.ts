@@ -17,7 +17,7 @@ export const adoptionFinished = defineStep({
   judge: (_params, view) => needed(unfinishedAdoption(view) === undefined ? [] : [{ summary: 'allow keelson apply' }]),
   apply: async (_params, { vault }, view) => {
     const [inventory, { config }] = [inventoryIn(view), view.desired];
-    // The stored configuration tells which security flags are keelson's to remove.
+    // `config` is saved as the last applied configuration. Later runs may remove the security flags in it, because those count as keelson's own.
     if (inventory !== undefined)
       await vault.saveInventory({ ...inventory, configDigest: configDigest(config) }, config);
     await vault.finishAdoption();

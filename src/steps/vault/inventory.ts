@@ -23,7 +23,10 @@ interface Params {
   keep: boolean;
 }
 
-/** Records the applied configuration in the vault. keelson uses this record to detect later changes that it does not support yet. */
+/**
+ * Records the applied configuration in the vault. A later apply compares cluster.yaml with this record, and refuses the kinds of change that keelson does not
+ * support yet.
+ */
 export const inventory = defineStep<Params, { forget?: string; settings?: 'keep' }>({
   kind: 'inventory',
   risk: 'safe',
@@ -125,7 +128,10 @@ function skipsWorkers(view: View): boolean {
   return view.desired.away.length > 0 || workersBehind(view).size > 0;
 }
 
-/** Returns the machines to record. If `keep` is set, new machines are left out, because other steps assume that a recorded machine belongs to the cluster. */
+/**
+ * Returns the machines to record in the inventory. `keep` means that the cluster's state could not be read, so no machine has joined. New machines are then
+ * left out, because other steps assume that a recorded machine belongs to the cluster.
+ */
 function recorded(view: View, keep: boolean): readonly DesiredMachine[] {
   const before = beforeOf(view);
   const { machines } = view.desired;
@@ -202,7 +208,10 @@ function leavingOf({ desired }: View, forget: readonly HostId[]): readonly Leavi
   return desired.leaving.filter(({ host }) => forget.includes(host));
 }
 
-/** Returns what `told.json` must keep after an apply: the settings of skipped workers, and the security flags that have yet to be removed. */
+/**
+ * Returns the unfinished changes that the vault's file `told.json` must still record after an apply. These are the settings of skipped workers, and the
+ * security flags that have yet to be removed.
+ */
 function stillTold(view: View): AppliedSettings | null {
   const { retired } = securityFlags(view);
   const since = skipsWorkers(view) ? appliedSince(view) : null;

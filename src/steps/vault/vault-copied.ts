@@ -57,7 +57,7 @@ interface Marker {
   content: string;
 }
 
-/** Whether machines keep a history of key rotations, or get one in this plan. */
+/** Whether the machines need a file with the history of key rotations: a history already exists, or a rotation in this plan starts one. */
 function hasHistory(view: View): boolean {
   const { rotation, keyRotation, encryption } = view.desired;
   return historyOf(view).serial > 0 || (rotation ?? keyRotation ?? encryption?.rotation?.stolen) !== undefined;
@@ -72,8 +72,8 @@ export function keepersOfCopies(view: View): readonly HostId[] {
 }
 
 /**
- * Returns the planned pass of each rotation. The passes go into the digests in the copied files, so that a plan that advances a rotation also updates the
- * copies.
+ * Returns the pass (stage) that each rotation reaches in this plan. The copied files contain a digest of this value. So when a plan advances a rotation, the
+ * digest changes, and the files are copied again.
  */
 function passesOf({ desired: { rotation, keyRotation, encryption } }: View): unknown {
   return [rotation && wordOf(rotation), keyRotation && wordOf(keyRotation), encryption?.serial].map(
@@ -91,7 +91,7 @@ function historyFile(view: View): readonly Marker[] {
   ];
 }
 
-/** Returns the file that says which keys the machine's encrypted copy of the vault has. It is written after that copy. */
+/** Returns the file that records which keys are in use. It describes the machine's encrypted copy of the vault, and is written after that copy. */
 function keysFile(view: View, on: HostId): readonly Marker[] {
   const { desired, facts } = view;
   if (desired.config.spec.backup === undefined || !desired.members.some(({ host }) => host === on)) return [];

@@ -7,7 +7,7 @@ import { badge, section, table } from './parts.ts';
 import type { Dated } from './time-line.ts';
 import { toned } from './tone.ts';
 
-/** This group has a certificate file's copies on all machines. `first` is the copy that expires first. */
+/** The certificates that have the same file path on different machines. `first` is the one that expires first. */
 interface CertificateFile {
   first: CertificateReport;
   all: readonly CertificateReport[];

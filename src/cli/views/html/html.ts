@@ -20,8 +20,8 @@ export type Html = Markup;
 export type Content = Html | string | number | false | null | undefined | readonly Content[];
 
 /**
- * Creates markup; nothing else may. Escapes every value that is not already markup. In a template, put attributes in double quotes, and never interpolate a
- * URL into one.
+ * Builds HTML from a template literal, and escapes every value that is not already `Html`. No other function may create `Html`. In a template, put attribute
+ * values in double quotes, and never interpolate a URL into an attribute.
  */
 export function html(literals: TemplateStringsArray, ...values: readonly Content[]): Html {
   return new Markup(literals.map((literal, n) => literal.replace(/\n +/g, '\n') + textOf(values[n])).join(''));

@@ -19,7 +19,10 @@ export function withoutSecrets(text: string): string {
   return withoutPrivateKeys(withoutPasswords(text)).replace(ARGUMENT, `$1${HIDDEN}`);
 }
 
-/** Also hides settings that are named like secrets. Use it only for files and program output, because in prose it would hide ordinary words. */
+/**
+ * Hides everything that `withoutSecrets` hides, and also the values of settings such as `password: x`. Use it only for files and program output, because in
+ * prose it would hide ordinary words.
+ */
 export function withoutSecretValues(text: string): string {
   return withoutSecrets(text)
     .replace(PAIR, (pair) => pair.replace(/value: .*/g, `value: ${HIDDEN}`))

@@ -14,13 +14,13 @@ export interface Dated {
   /** In ISO 8601; null if there is no such time. `detail` then says why. */
   at: string | null;
   is: 'end' | 'event';
-  /** By default, the tone of an expiry date depends on how soon it is. */
+  /** The row's colour and symbol. By default they show whether `at` is in the past, soon, or far ahead. */
   tone?: Tone;
 }
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
-/** Dates further ahead than this, such as the expiry of CAs, are off the scale. Otherwise the next months would be too small to see. */
+/** The time line does not stretch to dates further ahead than this, such as the expiry of a CA. Otherwise the coming months would be too narrow to read. */
 const HORIZON = 800 * DAY;
 
 export function timeLine(rows: readonly Dated[], at: string): Content {

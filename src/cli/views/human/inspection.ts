@@ -84,7 +84,7 @@ export function inspectionLines(given: Inspection, screen: Screen): string[] {
   ];
 }
 
-/** A text from a machine must not look like another line of the report. */
+/** Joins a text into one line. Otherwise a line break in a machine's output could fake a line of the report. */
 function oneLine(text: string): string {
   return text.replace(/\s+/g, ' ');
 }

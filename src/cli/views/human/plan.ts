@@ -191,8 +191,9 @@ function byHost({ steps, leaving = [] }: Plan, hosts: PlanReport['hosts']): Grou
 }
 
 /**
- * Groups machines that have the same steps. The groups are ordered by their first machine. Machines with disruptive steps or diffs are grouped only if there
- * are many of them. A reset groups even a few machines, because the differences between them are then easier to see.
+ * Groups machines that have the same steps, so that the plan prints those steps once. The groups are ordered by their first machine. Machines with disruptive
+ * steps or diffs are grouped only if there are many of them. In the plan for a reset, even a few machines with disruptive steps are grouped, so that a machine
+ * with different steps stands out.
  */
 function alike(
   groups: readonly Group[],
@@ -207,7 +208,10 @@ function alike(
     .toSorted(([a], [b]) => (order.get(a as Group) ?? 0) - (order.get(b as Group) ?? 0));
 }
 
-/** Whether machines with identical disruptive steps share one entry. etcd members never do, because each of their steps takes a voter down. */
+/**
+ * Whether so many machines have identical disruptive steps that the plan shows them as one entry. The threshold is at least `voters`, so etcd members are never
+ * merged: each of their steps takes a voter down.
+ */
 export function areMany(machines: number, voters: number): boolean {
   return machines > Math.max(MOST_TWINS + 1, voters);
 }
@@ -304,7 +308,8 @@ export function marginOf(
   if (step.quorum === undefined) return null;
   const { stay, need } = step.quorum;
   const after = plan.steps.filter((s) => step.needs.includes(s.id) && s.risk !== 'safe' && s.on !== step.on);
-  // This step waits for earlier steps that repair etcd members which are unhealthy now. So these members count as up.
+  // `stay` counts only members that are healthy now. The steps in `after` repair unhealthy members before this step begins, so the repaired members are added
+  // to the count.
   const back = Math.min(voters - 1, stay + new Set(after.map(({ on }) => on)).size);
   return { stay: Math.max(stay, back), need, after };
 }

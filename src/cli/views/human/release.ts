@@ -4,7 +4,7 @@ import { summaryLines } from './runs.ts';
 import type { Style } from './style.ts';
 import { harmlessReport, moment, wrap } from './text.ts';
 
-/** Formats the end of a release: the run, and what the user has to do from now on. */
+/** Formats the final output of `keelson release`, which hands a cluster back to plain kubeadm: a summary of the run, and the user's tasks from now on. */
 export function releaseLines(report: ReleaseReport, style: Style, columns: number): string[] {
   const { handover, cluster, outcome } = harmlessReport(report);
   if (outcome === 'nothing-to-do') return [`Nothing to do: keelson does not manage ${cluster}.`];

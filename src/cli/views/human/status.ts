@@ -47,7 +47,10 @@ export function statusLines(given: StatusReport, { style, columns, verbose, rows
   return lines.length < rows ? lines : [...lines, '', ...verdict];
 }
 
-/** Returns an etcd member's problems. If the member's health is unknown, they are joined into one line, because the findings explain the reason. */
+/**
+ * Returns an etcd member's problems, one for each line of the report. A member of unknown health gets only one line for all its problems, because the section
+ * "Findings" already explains why its health is unknown.
+ */
 function problemsOf({ health, problems }: MemberReport): readonly string[] {
   return health === 'unknown' && problems.length > 1 ? [problems.join('; ')] : problems;
 }

@@ -14,7 +14,7 @@ const ADVICE = {
     'A bundle brings its own containerd, and cannot replace one that runs pods. Choose packages or preinstalled. Or set bundle in the same apply in which new machines replace all of these.',
 };
 
-/** Refuses another `spec.software.source` while it would install a second kubelet or container runtime beside the owner's. */
+/** Refuses `packages` or `bundle` as `spec.software.source` if that would install a second kubelet or container runtime on a machine of an adopted cluster. */
 export const adoptedSoftware: PlanRefusal = (view) => {
   const { source } = view.desired.software;
   if (source === 'preinstalled') return [];

@@ -69,7 +69,8 @@ export const changes: PlanRefusal = (view) => {
   if (isOther && !isComing) {
     found.push(refusal('change.ca', 'the CA that cluster.yaml names is not the one that the members trust'));
   }
-  // During a rotation of etcd's CA, the signing CA may differ from the CA in the inventory, because the vault records the rotation separately.
+  // The vault's CA is not compared with the inventory during a rotation of etcd's CA. The rotation is recorded outside the inventory, so the inventory may
+  // still name the old CA.
   const isHeld = desired.rotation !== undefined;
   if (
     !isHeld &&
@@ -81,7 +82,10 @@ export const changes: PlanRefusal = (view) => {
   return found;
 };
 
-/** Whether the kubelet already runs etcd on the machine. If so, kubeadm has created, or is about to create, the API server there. */
+/**
+ * Whether the machine may already have an API server. The test is whether etcd runs there as a static pod: by that time kubeadm has created the API server, or
+ * is about to create it.
+ */
 function isBehindApiServer(view: View, host: HostId): boolean {
   return view.facts.hosts.get(host)?.files.is === 'known' && isStaticPod(view, host);
 }

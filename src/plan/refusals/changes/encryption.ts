@@ -20,7 +20,10 @@ function filesOfServers(view: View): readonly { host: HostId; files: FilesFact }
   });
 }
 
-/** Refuses a copy of the vault that does not know a control plane's encryption keys. With such a copy, keelson would take these keys away. */
+/**
+ * Refuses the plan if this copy of the vault is outdated: a control plane has encryption keys that the copy lacks. Otherwise keelson would remove those keys
+ * from the control plane.
+ */
 export function oldEncryption(view: View): Finding[] {
   const { encryption } = view.desired;
   const isUnknown = (path: string | null): boolean =>
@@ -57,7 +60,10 @@ export const encryptionChanges: PlanRefusal = (view) => {
   return [finding('change.kubernetes-version', 'error', message, { action })];
 };
 
-/** Refuses to begin or continue a rotation of the encryption key when the cluster does not allow that. */
+/**
+ * Refuses to rotate the encryption key if, for example, encryption is off, a CA rotation is in progress, or etcd does not answer. Also refuses to undo the
+ * rotation.
+ */
 export const rotateEncryption: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
   const { config, encryption, rotation, keyRotation } = view.desired;
   if (undo === true) {

@@ -11,7 +11,10 @@ import type { PlanRefusal } from '../types.ts';
 
 const refused = (message: string, action: string): Finding => ({ ...refusal('change.endpoint', message), action });
 
-/** Refuses another endpoint for a cluster whose clients use a load balancer or a DNS name, and what must not coincide with a new endpoint. */
+/**
+ * Refuses to change an endpoint that is already a load balancer or a DNS name. While a cluster gets a new endpoint, also refuses conflicting work, such as an
+ * upgrade, a rotation or the removal of a control plane.
+ */
 export const endpointChanges: PlanRefusal = (view) => {
   const { config, rotation, keyRotation, leaving } = view.desired;
   const [change, running, wanted] = [endpointChange(view), runningEndpoint(view), controlPlaneEndpoint(config)];
@@ -39,7 +42,7 @@ export const endpointChanges: PlanRefusal = (view) => {
   return [refused(`a cluster cannot get an endpoint during ${other}`, action)];
 };
 
-/** Refuses a rotation, whose passes would repeat the steps of the change. */
+/** Refuses a rotation while nodes are moving to a new control plane endpoint, because its passes would repeat the steps of that move. */
 export const rotationInEndpointChange: PlanRefusal = (view) =>
   endpointChange(view) === null
     ? []

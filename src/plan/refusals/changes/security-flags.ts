@@ -3,7 +3,10 @@ import { finding } from '../../../model/finding.ts';
 import { type SecurityFlag, securityFlags } from '../../../state/security-flags.ts';
 import type { PlanRefusal } from '../types.ts';
 
-/** Refuses to remove or change a flag for encryption, authentication, authorization or audit that keelson has not applied. */
+/**
+ * Refuses a plan that would remove or change a security flag that somebody other than keelson has set. Security flags are those for encryption, authentication,
+ * authorization or audit.
+ */
 export const foreignSecurityFlags: PlanRefusal = (view) =>
   securityFlags(view).foreign.map((flag) => {
     const { host, path, name, value } = flag;

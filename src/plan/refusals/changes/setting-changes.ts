@@ -36,7 +36,7 @@ function ofKubeadm(view: View): Finding[] {
   const text = facts.kube.is === 'known' ? (facts.kube.value.cluster?.kubeadmConfig ?? null) : null;
   if (text === null) return [];
   const { imageRepository = KUBEADM_IMAGES, etcd } = kubeadmClusterOf(desired.config);
-  // An adopted cluster's certificates may have names that the ConfigMap never had.
+  // etcd's SANs are not compared for an adopted cluster, because its certificates may have SANs that were never in the kubeadm-config ConfigMap.
   const names = etcd.is === 'local' && desired.cluster.adoptedAt === undefined ? etcd : null;
   const fields: readonly { path: FieldPath; wanted: unknown; none: unknown; where: string }[] = [
     { path: ['imageRepository'], wanted: imageRepository, none: KUBEADM_IMAGES, where: 'controlPlane.imageRepository' },
@@ -110,7 +110,7 @@ function recorded(view: View): Finding[] {
     ({ id, isPodNetwork }) => isPodNetwork && releases?.get(id)?.revisions.length,
   );
   if (told.cni !== cni && !(told.cni === 'none' && isInstalled)) found.push(changed('network.cni.kind', told.cni, cni));
-  // The owner of an adopted cluster lifts a hold by moving its nodes to containerd.
+  // The CRI socket may change in one case: the owner of an adopted cluster has moved all nodes to containerd. That move unblocks operations such as upgrades.
   const hasMoved =
     isAdopted(view) &&
     !told.criSocket.includes('containerd') &&
@@ -121,7 +121,10 @@ function recorded(view: View): Finding[] {
   return found;
 }
 
-/** Refuses to delete a kubelet field that kubeadm computes, because the kubelets would keep the deleted value. */
+/**
+ * Refuses the removal of `clusterDNS` or `resolvConf` from `spec.kubelet`. kubeadm computes their defaults, and keelson cannot restore those. So the kubelets
+ * would keep the removed value.
+ */
 function ofKubeadmsOwn(view: View): Finding[] {
   const text = view.facts.kube.is === 'known' ? (view.facts.kube.value.cluster?.kubeletConfig ?? '') : '';
   const [before, perhaps] = [lastApplied(view)?.kubelet ?? {}, possiblyApplied(view).kubelet];

@@ -32,7 +32,7 @@ export const unverifiedKubelets: PlanRefusal = (view) => {
   return [{ ...refusal('change.setting', message), action }];
 };
 
-/** Matches the kubelet's flags that make it serve another file than the one that keelson signs. */
+/** Matches the flags that give a kubelet its own serving certificate, instead of the certificate that keelson signs. */
 const OWN_CERTIFICATE = /--tls-cert-file|--cert-dir(?![= ]\/var\/lib\/kubelet\/pki\/?(?: |$))/;
 
 /** Returns why API servers would refuse a node's kubelet, although keelson has signed a certificate for it. */

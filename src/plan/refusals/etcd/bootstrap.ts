@@ -27,12 +27,15 @@ export const founding: PlanRefusal = (view) => {
       ];
     }
     const record = facts.record.is === 'known' && facts.record.value.is === 'record' ? facts.record.value.record : null;
-    // There is no vault, and so no cluster uid to compare with. `ownership` has already refused the machine, because its record names a cluster.
+    // The machine's record names a cluster, but without a vault there is no cluster uid to compare it with. A separate check, `ownership`, already refuses such
+    // a machine, so nothing is reported here.
     if (record !== null && view.desired.cluster.uid === null) return [];
-    // keelson's record survives a manual `kubeadm reset`. So it may still name the lost etcd cluster that this bootstrap replaces, which is accepted.
+    // This bootstrap may replace a lost etcd cluster. keelson's record on the machine may still name that cluster, because a manual `kubeadm reset` does not
+    // delete the record. Such a machine is accepted if it has no etcd data.
     const isGivenUp = !holdsData(view, host) && givenUpBy(view.desired.cluster.token) === record?.etcdClusterId;
     if (record?.etcdClusterId !== undefined && !isGivenUp) return [unknownCluster(view, host, record.etcdClusterId)];
-    // Stacked members are nodes, and `foreignNodes` already checks nodes for the files of another control plane.
+    // `strangers` looks for the files of another cluster's control plane. It is skipped for a stacked etcd: those machines are also Kubernetes nodes, and
+    // `foreignNodes` already does this check for nodes.
     const stacked = view.desired.config.spec.etcd.topology === 'stacked';
     return [...dataFindings(view, host, record !== null), ...(stacked ? [] : strangers(view, host))];
   });
@@ -69,7 +72,8 @@ function dataFindings(view: View, host: HostId, recorded: boolean): Finding[] {
   const files = view.facts.hosts.get(host)?.files;
   const config = files?.is === 'known' ? files.value.text.get(paths.kubeadmConfig) : undefined;
   const { token, phase } = view.desired.cluster;
-  // After kubeadm has taken over a stacked member, the member's configuration no longer contains the cluster token.
+  // The cluster token in a member's configuration shows that the data is ours. A stacked member is not checked for the token, because the token is gone once
+  // kubeadm has taken the member over.
   const stacked = view.desired.config.spec.etcd.topology === 'stacked';
   if (phase === 'founding' && recorded && (stacked || (token !== null && config?.includes(token)))) return [];
   return [

@@ -20,8 +20,8 @@ export const expiredRemains: PlanRefusal = (view) =>
   [...view.desired.controlPlanes.keys()].flatMap((host, place) => {
     const end = expiryOn(view, host);
     if (end === null || isKnownMachine(view, host)) return [];
-    // A control plane on which kubeadm has finished is not refused, because other steps renew its certificates. A new cluster's first control plane is
-    // refused, as `kubeadm init` runs before those steps.
+    // If kubeadm has finished on a control plane, other steps renew its certificates, so no refusal is needed. The exception is the first control plane of a
+    // new cluster: there, the plan runs `kubeadm init` before the renewal.
     if (isControlPlane(view, host) && (isMade(view) || place > 0)) return [];
     const message = `kubeadm has yet to finish on ${host}, and would keep the certificates there, which expired at ${end}`;
     return [{ ...refusal('kubeadm.expired', message, host), action: actionFor(view, host) }];

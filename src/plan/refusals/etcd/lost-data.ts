@@ -52,18 +52,21 @@ interface Losses {
 
 /** Returns a refusal if no machine has etcd data in its data directory; otherwise null. */
 function totalLoss(view: View, { members, gone, aside, former }: Losses): Finding | null {
-  // If a leaving member still has its data, the other members can join it again.
+  // The data is not lost while a member that is being removed still has it. The other members can rejoin the cluster through that member.
   if (former.some(({ host }) => holdsData(view, host)) || gone.length < members.length) return null;
   const moved = members.length > 0 ? aside : former.filter(({ host }) => isBetween(view, host));
   if (moved.length > 0) return unfinished('safety.all-data-gone', moved);
-  // If cluster.yaml lists only new machines, the data counts as lost only if all old machines answer and are empty.
+  // cluster.yaml may list none of etcd's existing members. The data then counts as lost only if the machines of all `former` members answer and have no data.
   if (members.length === 0 && former.some(({ host }) => !isEmpty(view, host) || isSilent(view, host))) return null;
   const { cluster, config } = view.desired;
   const message = `no machine of ${cluster.name} has data in ${config.spec.etcd.dataDir} any more: only a backup can bring it back`;
   return refusal('safety.all-data-gone', message);
 }
 
-/** Returns refusals for etcd members without data if the other members cannot form a quorum. A safety rule checks the live quorum before each replacement. */
+/**
+ * Refuses to replace etcd members that have lost their data, if the remaining members are too few for a quorum. This function only counts members. A separate
+ * safety rule checks the live quorum before each replacement.
+ */
 function withoutQuorum(view: View, losses: Losses): Finding[] {
   const { gone, aside, former } = losses;
   const all = voters(view);
@@ -72,7 +75,7 @@ function withoutQuorum(view: View, losses: Losses): Finding[] {
   if (able.length >= quorumOf(all.length) && !isBeginning(view)) return [];
   if (aside.length > 0) return [unfinished('safety.data-gone', aside)];
   if (isBeginning(view)) return gone.map(lostTooEarly);
-  // A leaving member without data counts against the quorum, too.
+  // A member that is leaving the cluster can also cost etcd its quorum, if it has lost its data.
   const lost = gone.length > 0 ? gone : all.filter(({ host }) => emptied.includes(host) && !isSilent(view, host));
   return lost.map(({ host }) => {
     const message = `${host} has lost etcd’s data in ${view.desired.config.spec.etcd.dataDir}: keelson does not start this member again, and can replace it only when the others have a quorum`;
@@ -80,7 +83,10 @@ function withoutQuorum(view: View, losses: Losses): Finding[] {
   });
 }
 
-/** Advises putting leaving members back into cluster.yaml if they can restore the quorum. keelson repairs nothing on leaving machines. */
+/**
+ * Members that were deleted from cluster.yaml may still have data that can restore the quorum. If so, this advises the user to list them again, because keelson
+ * repairs only machines that cluster.yaml lists.
+ */
 function listAgain(view: View, { members, gone, former }: Losses): { action?: string } {
   const held = former.filter(({ host }) => holdsData(view, host) && memberHealth(view, host) !== null);
   const kept = members.length - gone.length;
@@ -95,11 +101,14 @@ function isEmpty({ facts }: View, host: HostId): boolean {
   return data?.is === 'known' && data.value.is !== 'data';
 }
 
-/** Finds members that have started during the bootstrap, and have no data any more. etcd does not let such a member start again. */
+/**
+ * A member has started if a member list shows client URLs for it. A name proves nothing, because initial members are listed by name before they start. The list
+ * of a member without a quorum counts too: a starting etcd asks any member whether it has run before.
+ */
 function lostFounders(view: View): Finding[] {
   if (view.desired.cluster.phase !== 'founding') return [];
-  // Only client URLs prove that a member has started, because initial members have names even before they start. Lists from members without a quorum count
-  // too, because a starting etcd asks any member.
+  // Only client URLs prove that a member has started, because initial members have names even before they start. Member lists from members without a quorum
+  // count too, because etcd itself asks any member at startup whether it has started before.
   const started = memberLists(view).flatMap((list) => list.filter(({ clientUrls }) => clientUrls.length > 0));
   const lost = view.desired.members.filter((member) => {
     const etcdProcess = view.facts.hosts.get(member.host)?.etcdProcess;
@@ -124,7 +133,10 @@ function unfinished(code: ErrorCode, aside: readonly Member[]): Finding {
   });
 }
 
-/** Returns the finding for an unfinished restore that has replaced the data. The vault lacks the restored cluster's id, so `apply` would wait for the old cluster. */
+/**
+ * Returns the finding for an unfinished restore that has already replaced etcd's data. The vault does not have the new etcd cluster id yet. Without this
+ * refusal, `apply` would wait for an etcd with the old id.
+ */
 function halfRestored(host: HostId): Finding {
   const message = `a restore has replaced the etcd data on ${host}, and has not finished`;
   const action =

@@ -15,8 +15,8 @@ import { oldVault } from '../vault/old-vault.ts';
 type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
 
 /**
- * Refuses a rebuild from a backup while machines that cluster.yaml no longer lists still belong to the cluster. They could keep running beside the new one.
- * The vault would also forget these machines, although their private keys stay valid.
+ * Refuses a rebuild from a backup while the cluster still has machines that cluster.yaml no longer lists. These machines could keep running beside the rebuilt
+ * cluster. The vault would also forget them, although their private keys stay valid.
  */
 const heldElsewhere: RestoreRefusal = (view, { destroyed }) => {
   const { cluster, leaving, nodes } = view.desired;

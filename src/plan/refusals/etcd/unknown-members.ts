@@ -8,7 +8,7 @@ import { isBeginning } from './initial-members.ts';
 
 /**
  * Refuses a restore while etcd has a voter that keelson does not know, for example because the vault is an old copy. The restore would neither stop that member
- * nor clear its machine. The check applies only while etcd has a quorum, because otherwise the user could not remove the member.
+ * nor clear its machine. The check is skipped when etcd has no quorum, because the user needs a quorum to remove the member.
  */
 export const missedVoters: PlanRefusal = (view, intent) =>
   currentLists(view).length > 0 ? unknownMembers(view, intent) : [];

@@ -8,8 +8,8 @@ import { balances } from '../../../steps/load-balancer/load-balancer-leave.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
- * Refuses to move the load balancer to other machines until the first apply (or the apply after a restore) has finished. keelson clears the old machines only
- * after that, so the old and the new machines would both hold the virtual IP.
+ * Refuses to move the load balancer to other machines before the first apply (or the apply after a restore) has finished. Until then, keelson does not remove
+ * the load balancer from the old machines. So the old and the new machines would both hold the virtual IP.
  */
 export const abandonedBalancer: PlanRefusal = (view) => {
   const { desired, facts } = view;

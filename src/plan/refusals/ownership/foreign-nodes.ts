@@ -30,7 +30,10 @@ export const foreignControlPlanes: PlanRefusal = (view) =>
     return ofAnotherCluster(view, host).map((found) => ({ ...found, action }));
   });
 
-/** Refuses a restore if the `apply` after it would be refused because a worker is a foreign node. The advice is to leave that worker out for now. */
+/**
+ * Refuses a restore if a worker is not a node of this cluster, for example because it has joined another one. The `apply` after the restore would refuse that
+ * worker. The advice is to take the worker out of cluster.yaml for now.
+ */
 export const foreignWorkers: PlanRefusal = (view, intent) =>
   foreignNodes(view, intent).flatMap((found) =>
     found.host === undefined || view.desired.controlPlanes.has(found.host)
@@ -77,7 +80,8 @@ function joinedByHand(view: View, { host, name, role }: Node): Finding[] {
   if (facts?.record.is !== 'known' || facts.record.value.is !== 'absent') return [];
   const state = facts.node.is === 'known' ? facts.node.value : null;
   if (state === null || isKnownMachine(view, host) || !trustsOurs(view, host)) return [];
-  // Only a restore moves etcd data aside, so this machine was not joined by hand, but has lost its host record. The advice below would delete that data.
+  // Only a restore by keelson moves etcd data aside. A machine with such data was therefore not joined by hand: it has only lost its host record. It must not
+  // be told to run `kubeadm reset`, which would delete that data.
   if (clustersAside(view, host).length > 0) return [];
   if ([...traces(state), ...keys(facts)].length === 0) return [];
   const registered = registeredAs(view, host) ?? name;

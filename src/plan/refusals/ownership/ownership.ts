@@ -63,7 +63,10 @@ export const formerOwnership: PlanRefusal<IntentOf<'restore'>> = (view, { destro
   });
 };
 
-/** Refuses a machine that has no record, and whose machine-id differs from the inventory's. The machine may be empty, but it may also belong to somebody else. */
+/**
+ * Refuses a machine without keelson's host record if its machine-id differs from the one in the inventory. Such a machine may be empty, but it may also belong
+ * to somebody else.
+ */
 function another(view: View, host: HostId): Finding[] {
   const before = inventoryIn(view)?.hosts.find(({ name }) => name === host);
   const machine = view.facts.hosts.get(host)?.machine;

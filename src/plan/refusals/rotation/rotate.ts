@@ -10,7 +10,8 @@ import { another, unready } from './rotate-now.ts';
 export const rotate: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
   const { rotation, config, configuredCa, caCertificate } = view.desired;
   const { vault } = view.facts;
-  // A recovered vault may record rotations of both etcd's CA and Kubernetes' keys. The rotation of etcd's CA may then continue, because it comes first.
+  // A rotation of Kubernetes' keys prevents a new rotation of etcd's CA. But a recovered vault may record both rotations as in progress. In that case the
+  // rotation of etcd's CA may continue, because it must finish before the other.
   if (view.desired.keyRotation !== undefined && rotation === undefined) return [another(view.desired.keyRotation)];
   const isHeld = configuredCa !== null && caCertificate !== null && isSameCertificate(configuredCa, caCertificate);
   if (isHeld && rotation === undefined)

@@ -14,7 +14,7 @@ import { isSettled } from '../../../steps/upgrade/settings-upgraded.ts';
  */
 export function awaitedPrograms(view: View, change: VersionChange): readonly Finding[] {
   const kubelets = awaitedOn(view, 'kubelet');
-  // Old kubelets on workers do not block the upgrade: keelson records the cluster's new version anyway, and upgrades these workers later.
+  // An upgrade is not refused if only workers still have old kubelets. keelson records the cluster's new version anyway, and upgrades these workers later.
   const isDue = isWayBack(change) || (!isWorkLeft(view, change) && kubelets.some((on) => !isWorker(view, on)));
   return nextToInstall(view, change, awaitedOn(view, 'kubeadm'), isDue ? kubelets : []);
 }

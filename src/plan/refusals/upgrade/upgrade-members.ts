@@ -16,7 +16,7 @@ import {
 import { intermediateBundle, intermediateVersion } from '../../../steps/upgrade/new-programs.ts';
 import type { PlanRefusal } from '../types.ts';
 
-/** Refuses an upgrade when control planes are lost, so that the remaining ones cannot be upgraded one at a time. */
+/** Refuses an upgrade if the loss of control planes makes it impossible to upgrade the remaining ones one at a time. */
 export const upgradeMembers: PlanRefusal = (view, intent) => {
   const change = versionChangeOf(view);
   if (change === null) return [];
@@ -35,8 +35,9 @@ export const upgradeMembers: PlanRefusal = (view, intent) => {
 };
 
 /**
- * Refuses to combine a restore of a stacked etcd with an upgrade that no control plane has begun. A restore stops all API servers. The upgrade could not start
- * them again, because it changes a control plane only while the others work. A missing control plane could not join without an API server either.
+ * Refuses to restore a stacked etcd and upgrade Kubernetes in one go, if all control planes still have the old version.
+ * A restore stops all API servers. The upgrade could not start them again, because it changes a control plane only while the others work. And without an API
+ * server, a control plane that is not in the cluster yet could not join.
  */
 export const upgradeAfterRestore: PlanRefusal = (view) => {
   const change = versionChangeOf(view);
@@ -52,7 +53,10 @@ export const upgradeAfterRestore: PlanRefusal = (view) => {
   return [{ ...refusal('change.kubernetes-version', message, OPERATOR), action }];
 };
 
-/** Returns the refusal for a replacement control plane in a multi-minor upgrade. A control plane can join only if it is at most one minor version ahead. */
+/**
+ * Returns the refusal to replace a control plane during an upgrade across several minor versions. A new control plane can join only if it is at most one minor
+ * version ahead of the cluster.
+ */
 function joinsWithNext(view: View, names: string, minor: number): Finding {
   const version = intermediateVersion(view, minor) ?? `a version of v1.${minor}`;
   const folder = intermediateBundle(view, version)?.directory;

@@ -20,7 +20,8 @@ import { intermediateVersion } from '../../../steps/upgrade/new-programs.ts';
 import { awaitedPrograms } from './awaited-programs.ts';
 
 function leavingServers(view: View): readonly string[] {
-  // A machine that was added with the new version and then removed again has never run control plane components.
+  // A machine without control plane manifests runs no API server, so it is left out. Example: a machine was added with the new version, and removed again
+  // before it ran any component.
   const hasNone = (host: HostId): boolean => {
     const node = view.facts.hosts.get(host)?.node;
     return node?.is === 'known' && components.every((name) => node.value?.manifests.has(name) === false);
@@ -34,8 +35,8 @@ function leavingServers(view: View): readonly string[] {
 const MOST_BEHIND = 3;
 
 /**
- * Returns the nodes whose kubelet is too old for `kubeadm upgrade apply`. Dead machines that leave are left out, because their Nodes are deleted before the
- * upgrade.
+ * Returns the nodes whose kubelet is too old for `kubeadm upgrade apply`. An unreachable machine does not count if it is being removed from the cluster,
+ * because its Node is deleted before the upgrade.
  */
 function kubeletsBehind(view: View, to: string): readonly string[] {
   const dead = new Set<string>(view.desired.leaving.filter(({ host }) => isSilent(view, host)).map(({ host }) => host));

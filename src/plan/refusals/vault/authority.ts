@@ -45,7 +45,7 @@ export const authority: PlanRefusal = (view) => {
   return [{ ...refusal('pki.ca-unusable', message), action }];
 };
 
-/** Whether a member needs a certificate that only the lost key of a recovered vault could sign. */
+/** Whether a member needs a new certificate from the old CA, although that CA's private key is lost. A vault can lack the key after `keelson vault recover`. */
 export function needsLostKey(view: View): boolean {
   const { rotation, hosts } = view.desired;
   return (

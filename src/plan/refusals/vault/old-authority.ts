@@ -18,8 +18,8 @@ export function oldAuthority(view: View): Finding[] {
   if (caCertificate === null) return [];
   const trusted = certificatesIn(caCertificate);
   const known = [...trusted, ...certificatesIn(rotation?.other ?? '')];
-  // An unknown CA counts as newer only if it was created after the last apply. Otherwise a recovered vault would look outdated, because it knows only the CA
-  // that was signing at the time of the recovery.
+  // A machine may trust a CA that the vault does not know. That CA counts as newer than the vault only if it was created after the last apply. Otherwise a
+  // recovered vault would look outdated, because such a vault knows only the CA that was signing at the time of the recovery.
   const applied = stampOf(inventoryIn(view)?.appliedAt ?? '');
   const newest = [applied, ...known.map(madeAt)].toSorted().at(-1) ?? '';
   for (const host of appliedMachines(view)) {
@@ -29,7 +29,8 @@ export function oldAuthority(view: View): Finding[] {
     const isOfOthers =
       files?.is === 'known' && present.some((one) => !known.includes(one) && isInUse(files.value, one));
     const isAhead = isOfOthers || (rotation !== undefined && isOfLaterPass(present, trusted, rotation));
-    // If the CA is replaced without a transition period (`outright`), the new CA supersedes all older ones.
+    // An `outright` rotation switches to the new CA without a transition period, and supersedes all older CAs. In that case only a newer CA on the machine
+    // shows that the vault is outdated.
     if (!isNewer && (!isAhead || rotation?.outright === true)) continue;
     const message = `${host} trusts etcd CAs that differ from those in this copy of the vault: etcd’s CA was rotated after the copy was made`;
     return [refusal('safety.vault-old', message, host)];
@@ -63,8 +64,9 @@ function stampOf(time: string): string {
 }
 
 /**
- * Whether a machine's CA file comes from a later rotation pass than the vault records. If the vault records the pass `issue`, a later file holds only one CA.
- * If the vault records another pass, a later file begins with the CA that does not sign yet.
+ * Whether a machine's CA file (`present`) is further along in a CA rotation than the vault. A rotation has three passes: `trust`, `issue` and `drop`.
+ * - If the vault is at `issue`, the file is further along when it holds only one CA.
+ * - At any other pass, the file is further along when its first CA is `other`. According to the vault, that CA does not sign yet.
  */
 export function isOfLaterPass(
   present: readonly string[],

@@ -28,7 +28,8 @@ export const oldCluster: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }
     return silent.map((host) => refusal('host.unreachable', `${host} does not answer`, host));
   const alive = silent.filter((host) => !destroyed.includes(host));
   const among = [votersAmong(view, known, alive), ...listedVoters(view)];
-  // Voters from etcd’s member lists are matched by name. A member that was added by hand has no machine that keelson knows, so it counts as possibly alive.
+  // etcd's member lists give only the voters' names, which are compared with the machines' names. A member that was added by hand matches no known machine.
+  // keelson cannot check such a member, and assumes that it may still run.
   const found = among.flatMap((voters) => {
     const silentVoters = voters.filter((name) => alive.includes(name as HostId) || !known.includes(name as HostId));
     const able = silentVoters.filter((name) => !destroyed.includes(name as HostId));
@@ -48,8 +49,8 @@ export const oldCluster: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }
 };
 
 /**
- * Whether keelson cannot find the data of a restore: the restore has stopped members, the vault does not record it, and no reachable machine has the restored
- * data. That restore was interrupted, or used another copy of the vault. The restored member may run on any unreachable machine, and is a quorum by itself.
+ * Whether an earlier restore has stopped members, but its restored data is on no reachable machine. This vault does not record that restore, because the
+ * restore was interrupted or used another copy of the vault. Any unreachable machine may then run the restored member, which is a quorum by itself.
  */
 function hasLostTrack(view: View, known: readonly HostId[]): boolean {
   return (
@@ -71,15 +72,16 @@ function knownMembers({ desired, facts }: View): readonly HostId[] {
 }
 
 /**
- * Returns the voters of the smallest etcd cluster that the unreachable machines in `alive` could belong to. A reachable machine counts only if it was a member
- * after the last finished apply, because a new machine has no vote yet. After a restore, members rejoin one by one, and keelson cannot tell which unreachable
- * machines have rejoined. So all of them count, together with the restored member.
+ * The unreachable machines in `alive` may still run etcd. Returns the voters of their etcd cluster, assuming that it is as small as possible.
+ * A reachable machine counts only if it was a member after the last finished apply, because a new machine has no vote yet.
+ * After a restore, members rejoin one by one, and keelson cannot tell which have rejoined. So the result is then all machines in `alive`, and the restored
+ * member.
  */
 function votersAmong(view: View, known: readonly HostId[], alive: readonly HostId[]): readonly string[] {
   const on = restoredOn(view);
   if (on !== undefined) return [...new Set([...alive, on])];
   const applied = new Set(inventoryIn(view)?.hosts.map(({ name }) => name));
-  // A manual `kubeadm reset` also removes the member from etcd.
+  // A machine that somebody has cleared with `kubeadm reset` is no voter, because that command also removes the member from etcd.
   const counts = (host: HostId): boolean => applied.has(host) && !wasCleared(view, host);
   return known.filter((host) => alive.includes(host) || counts(host));
 }

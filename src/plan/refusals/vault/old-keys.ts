@@ -8,8 +8,8 @@ import { clusterKeyNames } from '../../../ports/vault.ts';
 import { markOn, type RotationMark } from '../../../state/key-files.ts';
 
 /**
- * Refuses a copy of the vault that is older than a rotation of Kubernetes' keys, or than its current pass. With such a copy, keelson would give control planes
- * keys that the others no longer trust.
+ * Refuses an outdated copy of the vault: since the copy was made, a rotation of Kubernetes' keys has begun, or has moved on to a later pass. With such a copy,
+ * keelson would give a control plane keys that the other control planes no longer trust.
  */
 export function oldKeys(view: View): Finding[] {
   const applied = inventoryIn(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
@@ -27,7 +27,8 @@ function isLater(view: View, mark: RotationMark): boolean {
   const { keyRotation } = desired;
   if (keyRotation?.begunAt === mark.begunAt) return rankOf(mark) > rankOf(keyRotation);
   if (keyRotation !== undefined && mark.begunAt > keyRotation.begunAt) return true;
-  // A vault that was recovered during a key rotation knows only the signing keys, but does not count as outdated.
+  // If the rotation began before the last apply, only the key that signs is compared. A vault that was recovered during a rotation lacks the second trusted
+  // key, but must not count as outdated.
   const isAfterApply = mark.begunAt > (inventoryIn(view)?.appliedAt ?? '');
   return clusterKeyNames.some((name) => {
     const known: readonly (string | null)[] = ownHalves(desired, name).map(publicKeySha256);

@@ -41,8 +41,9 @@ export const oldVault: PlanRefusal = (view) => {
     ...listed,
     ...leaving.map(({ host }) => host).filter((host) => isEnded(host) || hasOurRecord(view, host)),
   ];
-  // The old data and the restored data may be on different machines, and cluster.yaml may list neither. So leaving machines are checked too, but only if a
-  // restore has set this cluster's data aside. Otherwise they may just have missed an earlier restore.
+  // After a restore, the old data and the restored data may be on two different machines, both missing from cluster.yaml. So leaving machines are checked too,
+  // but only if some machine has set aside the data of the vault's cluster. Without that evidence, another cluster id on a leaving machine may only mean that
+  // the machine missed an earlier restore.
   const hosts = all.some(isEnded) ? all : listed;
   const recorded = hosts.flatMap((host) => {
     const fact = view.facts.hosts.get(host)?.record;
@@ -52,7 +53,8 @@ export const oldVault: PlanRefusal = (view) => {
   // The ids of the clusters that restores have replaced. A restore moves the old data to a directory that is named after the old cluster's id.
   const ended = new Set(hosts.flatMap((host) => clustersAside(view, host)));
   const later = recorded.filter(({ id }) => id !== present && !ended.has(id));
-  // After a restore the machines get the new etcd cluster id one by one. A machine that was unreachable during the restore has the old id until it joins again.
+  // Machines with different etcd cluster ids do not prove that the vault is outdated. After a restore, the machines get the new id one by one. A machine that
+  // was unreachable during the restore keeps the old id until it joins again.
   const isOld = ended.has(present) || (restoredOn(view) === undefined && !recorded.some(({ id }) => id === present));
   const [first] = isOld ? later : servedInstead(view, present, ended);
   if (first === undefined) return restoredElsewhere(view, present);
@@ -61,8 +63,8 @@ export const oldVault: PlanRefusal = (view) => {
 };
 
 /**
- * Refuses when a restore has stopped all known members, and none of them has the restored data. A restore writes that data before it stops anything, so that
- * data is on a machine that has joined after this copy of the vault was made.
+ * Refuses when a restore has stopped all known members, but none of them has the restored data. A restore writes its data before it stops any member, so the
+ * data must be on another machine. That machine joined after this copy of the vault was made.
  */
 function restoredElsewhere(view: View, present: string): Finding[] {
   const { members, leaving, config } = view.desired;
@@ -98,7 +100,10 @@ function servedInstead(
   });
 }
 
-/** Refuses a copy of the vault that does not record a key theft that the machines record. With such a copy, nobody would be told to replace the keys. */
+/**
+ * Refuses an outdated copy of the vault: a machine has a record of stolen keys, but the copy has none for those keys. With such a copy, nobody would be told to
+ * replace the keys.
+ */
 function oldHistory(view: View): Finding[] {
   const stolenOn = (host: HostId) => historyOn(view, host)?.thefts.flatMap(({ keys }) => keys) ?? [];
   const applied = inventoryIn(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
@@ -113,7 +118,10 @@ function oldHistory(view: View): Finding[] {
   ];
 }
 
-/** Refuses a copy of the vault from before a release. The machines then still have the cluster's CA, but none has keelson's record or its marked files. */
+/**
+ * Refuses a copy of the vault that was made before `keelson release` ended keelson's management of the cluster. Released machines still have the cluster's CA.
+ * But none has keelson's record (host.json), or files with keelson's marker line.
+ */
 function beforeRelease(view: View): Finding[] {
   const { machines, members, caCertificate, cluster } = view.desired;
   const isLeft = (on: HostId): boolean => {
@@ -122,7 +130,7 @@ function beforeRelease(view: View): Finding[] {
       record?.is === 'known' && record.value.is === 'absent' && isKnownMachine(view, on) && !hasLostRecord(view, on)
     );
   };
-  // The machines get their first records when the adoption is finished.
+  // An unfinished adoption looks like a release, because the machines get their first records only when the adoption is finished.
   if (unfinishedAdoption(view) !== undefined || !machines.every(({ id }) => isLeft(id))) return [];
   if (!members.some(({ host }) => factOf(view, host, 'files').text.get(etcdCa.certPath) === caCertificate)) return [];
   const message = `no machine of ${cluster.name} has keelson’s record any more: the cluster was released after this copy of the vault was made`;

@@ -5,8 +5,8 @@ import { isReleased } from '../../../state/release.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
- * Refuses every plan while the vault cannot be read, or says that the cluster was released. Without the vault, keelson does not know to which cluster the machines belong, or whether it may bootstrap
- * a new cluster.
+ * Refuses every plan while the vault cannot be read. Without the vault, keelson does not know to which cluster the machines belong, or whether it may bootstrap
+ * a new cluster. Also refuses plans after `keelson release` has handed the cluster back to kubeadm.
  */
 export const vault: PlanRefusal = (view, intent) => {
   const { facts, desired } = view;

@@ -31,8 +31,8 @@ import { bootstrapMembers, hardenMembers } from './stacked-etcd.ts';
 import { tellKubeadm } from './upkeep.ts';
 
 /**
- * Lists the steps for control planes and workers, in the order of the page "Creating Highly Available Clusters with kubeadm". `etcd` has the keys of the last
- * steps for an external etcd. Returns the keys of the last steps for the cluster.
+ * Lists the steps for control planes and workers, in the order of the page "Creating Highly Available Clusters with kubeadm". They wait for the last steps that
+ * set up an external etcd, whose step keys are in `etcd`. Returns the keys of the last steps for the cluster.
  */
 export function makeCluster(view: View, identity: string, etcd: readonly string[], add: Add): readonly string[] {
   const site = prepareSite(view, identity, add);
@@ -66,7 +66,7 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
  * differ if the latter is damaged.
  */
 function initHosts({ desired, facts }: View, first: Node): readonly HostId[] {
-  // An adopted cluster keeps its super-admin.conf.
+  // The caller removes super-admin.conf from these machines, but an adopted cluster keeps that file.
   if (desired.cluster.adoptedAt !== undefined) return [];
   const [listed = first.host] = desired.controlPlanes.keys();
   const node = facts.hosts.get(listed)?.node;
@@ -82,15 +82,16 @@ function inOrder({ view, made, standing }: Site): readonly Node[] {
   const controlPlanes = view.desired.nodes.filter((node) => node.role === 'control-plane');
   if (!made) return controlPlanes;
   const stands = ({ host }: Node): boolean => isKnown(view, host) && standing.some((node) => node.host === host);
-  // While no API server answers, new control planes rank the same as those of the last apply: the first machine only has to be able to start an API server.
+  // Control planes from the last apply normally come before new ones. While no API server answers, both rank the same, because the first control plane then
+  // only has to be able to start an API server.
   const others = situationOf(view).api === 'silent' ? () => 1 : ({ host }: Node) => (isKnown(view, host) ? 1 : 2);
   const rank = (node: Node): number => (stands(node) ? 0 : others(node));
   return controlPlanes.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /**
- * Whether all control planes are replaced at once. All existing control planes then leave, and each control plane in cluster.yaml is new or was cleared with
- * `kubeadm reset`.
+ * Whether this apply replaces all control planes at once. That means that every existing control plane leaves the cluster, and that each control plane in
+ * cluster.yaml is a new machine or was cleared with `kubeadm reset`.
  */
 export function isReplaced({ view, made }: Site, first: Node): boolean {
   return made && (!isKnown(view, first.host) || (situationOf(view).api === 'answers' && wasCleared(view, first.host)));
@@ -102,7 +103,7 @@ function beginCluster(site: Site, first: Node, before: readonly string[]): reado
   if (isReplaced(site, first) && !lacksControlPlanes(view))
     return [...before, ...site.encryption.begin([keys, ...before])];
   const own = place(first.host);
-  // Leaving control planes keep the virtual IP until the new ones can take over.
+  // The load balancer is not set up yet if old control planes are still to be removed. They keep the virtual IP until the new ones can take over.
   const balanced = hasLeavingPeer(view) ? [] : placeBalancer(view, first.host, begin, keys, add);
   const founded = bootstrapMembers(site, own);
   const served = [...own, ...founded, ...before];
@@ -130,14 +131,14 @@ function untilOneAnswers(site: Site, begun: readonly string[]): string {
 
 /** The steps for the whole cluster that must be finished before a machine can join. */
 export interface OpenCluster {
-  /** The keys of the steps after which the pod network exists and the endpoint answers. */
+  /** The keys of the steps that a join must wait for. These steps install the pod network, and ensure that the control plane endpoint answers. */
   readonly reached: readonly string[];
   /** Whether the cluster existed before this plan, at least in part. cluster.yaml may have changed since. */
   readonly upkept: boolean;
   readonly replaced: boolean;
 }
 
-/** Lists the steps for kubeadm's settings, the pod network, and the endpoint. */
+/** Lists the steps that update kubeadm's ConfigMaps, install the pod network, and make sure that the endpoint answers. */
 function openCluster(site: Site, first: Node, begun: readonly string[]): OpenCluster {
   const { view, add, made, stacked } = site;
   const replaced = isReplaced(site, first);
@@ -147,7 +148,7 @@ function openCluster(site: Site, first: Node, begun: readonly string[]): OpenClu
     : replaceRestoredSettings(view, begun, add);
   const why = 'a wiped control plane would bootstrap a cluster of its own';
   const safe = stacked ? [add(kubeadmConfigExisting, OPERATOR, begun, why)] : [];
-  // The pod network may name the endpoint, so it waits for a new one.
+  // If the control plane endpoint changes, the pod network is applied afterwards, because it may refer to the endpoint.
   const changed = endpointChange(view) === null ? null : changeEndpoint(site, first.host, [...begun, ...safe, ...told]);
   const network = add(podNetwork, OPERATOR, changed ?? [...begun, ...safe, ...told], 'nodes are Ready only with it');
   const answers = replaced || changed !== null ? [] : endpointAnswers(view, first.host, [...begun, ...safe], add);
@@ -155,8 +156,8 @@ function openCluster(site: Site, first: Node, begun: readonly string[]): OpenClu
 }
 
 /**
- * Lists the step that updates kubeadm's ConfigMap after a restore, if only etcd was lost. `kubeadm init` does not run again on existing control planes, so the
- * other control planes would join with the version and the settings of the backup.
+ * Lists the step that updates kubeadm's ConfigMap after a restore, if only etcd was lost. The restored ConfigMap has the backup's version and settings, and
+ * `kubeadm init` does not run again to replace them. Without this step, new control planes would join with those old values.
  */
 function replaceRestoredSettings(view: View, after: readonly string[], add: Add): readonly string[] {
   const { cluster, controlPlanes } = view.desired;

@@ -8,12 +8,18 @@ import {
 } from '../../../steps/kubernetes/control-plane/component-files.ts';
 import type { Add } from '../../candidate.ts';
 
-/** Lists the step that places the files that the control plane components read. Returns the step's key, or `after` if the machine needs no such files. */
+/**
+ * Adds the step that writes the control plane components' extra files to the machine. Returns the keys of the steps that later steps must wait for: the new
+ * step, or `after` if the machine needs no such files.
+ */
 export function giveFiles(view: View, on: HostId, after: readonly string[], add: Add): readonly string[] {
   return setsOf(view, on).length === 0 ? after : [add(componentFiles, on, after, 'its components read them')];
 }
 
-/** Lists the steps that remove old files. `after` has the keys of the steps after which all components run with the current files. */
+/**
+ * Lists the steps that remove files that the control plane components no longer need. The removal waits for the steps in `after`. Once those have finished, all
+ * components run with the current files.
+ */
 export function removeFormerFiles(view: View, after: readonly string[], add: Add): void {
   for (const on of view.desired.controlPlanes.keys())
     if (formerSets(view, on).length > 0) add(componentFilesRemoved, on, after, 'no component reads them any more');

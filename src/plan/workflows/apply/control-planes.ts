@@ -15,11 +15,14 @@ import { hardenMembers } from './stacked-etcd.ts';
 export interface JoinedControlPlanes {
   /** The keys of the steps after which all control planes are in the cluster. */
   readonly joined: readonly string[];
-  /** The keys of the steps after which no member of a stacked etcd can start a second cluster. */
+  /** The keys of the steps that harden a stacked etcd. After these steps, a member that loses its data cannot bootstrap a new etcd cluster. */
   readonly hardened: readonly string[];
-  /** The keys of the steps after which the endpoint still works if any control plane fails. */
+  /** The ids of the plan steps that make the control plane endpoint highly available. After them it survives the failure of any control plane. */
   readonly carried: readonly string[];
-  /** Whether the members' manifests are hardened only after a control plane has left. Until then etcd has two members, and neither of them may restart. */
+  /**
+   * Whether the steps of `hardenMembers`, which may restart etcd members, must wait until a leaving control plane has been removed. Until then etcd has two
+   * members, so a restart of either would lose the quorum.
+   */
   readonly hardensLast: boolean;
 }
 
@@ -38,7 +41,8 @@ export function joinControlPlanes(
   const hardensLast = stacked && controlPlanes.length === 1 && goingMachines(view).some(isControlPlane);
   // If etcd has only two voters, neither may restart, so a third member joins first. A member that counts for the quorum but has no data also joins first.
   const joinsFirst = stacked && (votersLeft(view) === 2 || rejoining.length > 0);
-  // Existing control planes are repaired after the joins only if all their components work, because a join may depend on a broken component.
+  // Whether the repair of the existing control planes is postponed until the new ones have joined. That is allowed only if all components work. Otherwise a
+  // join might need a component that is still broken.
   const keepsLater =
     joinsFirst && standing.length > 0 && components.every((component) => notAtWork(view, component).length === 0);
   let joined = reached;
@@ -67,8 +71,9 @@ export function joinOneByOne(
 ): Pick<JoinedControlPlanes, 'joined' | 'carried'> {
   const { view, add, stacked, place, ready } = site;
   const { spec } = view.desired.config;
-  // keelson always places the keys itself if etcd is external, because kubeadm's Secret would give all control planes the same client key for etcd.
-  // During a rotation of Kubernetes' keys, a joining control plane also needs files that kubeadm's Secret does not have.
+  // `manual` means that keelson itself copies the certificates and keys to a joining control plane, instead of using the Secret kubeadm-certs. An external etcd
+  // needs this, because the Secret would give all control planes the same client key for etcd. A rotation of Kubernetes' keys needs it too, because the Secret
+  // lacks some files of the rotation.
   const manual = spec.controlPlane?.certificates === 'manual' || !stacked || view.desired.keyRotation !== undefined;
   const waits = { within: spec.timeouts.nodeReady };
   const carried: string[] = [];

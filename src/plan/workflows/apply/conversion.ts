@@ -10,8 +10,8 @@ import type { Add } from '../../candidate.ts';
 import { bringSoftware } from './machines.ts';
 
 /**
- * Lists the steps that give an installer's cluster kubeadm's layout. No other step may run before, because all of them expect that layout. The next plan
- * switches the API servers and kubeadm's ConfigMap.
+ * Lists the steps that convert a cluster from Kubespray or KubeKey to kubeadm's layout, with kubeadm's directories and etcd as static pods. These steps must
+ * run first, because all other steps expect that layout. The API servers and kubeadm's ConfigMap are updated only in the next plan.
  */
 export function convertLayout(view: View, after: readonly string[], add: Add): void {
   const { machines, controlPlanes } = view.desired;
@@ -19,7 +19,7 @@ export function convertLayout(view: View, after: readonly string[], add: Add): v
     add(directoriesConverted, id, after, 'only root may replace keys and manifests'),
   );
   const services = careOrder(view).flatMap(({ host }) => (isService(view, host) ? [host] : []));
-  // Every member is prepared before the first one stops.
+  // All members are prepared for their static pods before the first etcd service is stopped.
   let last = services.flatMap((on) => [
     add(etcdCertificates, on, owned, 'the static pod reads them at kubeadm’s paths'),
     ...(controlPlanes.has(on) ? [] : [add(kubeletService, on, bringSoftware(view, on, owned, add), 'it runs the pod')]),

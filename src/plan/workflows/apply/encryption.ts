@@ -19,8 +19,8 @@ import { formerValuesCleared, objectsRewritten } from '../../../steps/encryption
 import type { Add } from '../../candidate.ts';
 
 /**
- * Returns the view as it will be once the next pass of an encryption change has begun. Returns the view unchanged if no pass can begin. If `rotation` is set,
- * the pass introduces a new key.
+ * Returns a copy of `view` with the desired encryption at rest of the next pass. A pass is one stage of a change to the encryption. Returns `view` itself if no
+ * pass can begin. If `rotation` is set, the pass introduces a new key.
  */
 export function atNextPass(view: View, rotation?: EncryptionState['rotation']): View {
   const next = view.desired.controlPlanes.size === 0 ? null : nextPass(view, rotation);
@@ -28,11 +28,14 @@ export function atNextPass(view: View, rotation?: EncryptionState['rotation']): 
 }
 
 /**
- * Functions that add the steps that an API server needs before it starts with the vault's encryption keys. They add each step only once, and return the step
- * keys to wait for.
+ * An API server must get the vault's encryption keys before it starts. These functions add the steps for that to the plan, each step only once. They return the
+ * keys of the steps to wait for.
  */
 export interface EncryptionKeys {
-  /** Begins the encryption pass, and copies the encryption keys to etcd and all existing control planes. The steps in `after` must leave etcd running. */
+  /**
+   * Adds the steps that begin the next pass (phase) of an encryption change, and that copy the encryption keys to etcd and all existing control planes. etcd
+   * must be running once the steps in `after` have finished.
+   */
   readonly begin: (after: readonly string[]) => readonly string[];
   readonly give: (on: HostId, after: readonly string[]) => readonly string[];
 }
@@ -75,7 +78,10 @@ function movePass(view: View, state: EncryptionState, after: readonly string[], 
   return after;
 }
 
-/** Lists the steps that complete an encryption pass. They follow the inventory step, which drops removed control planes that had other encryption keys. */
+/**
+ * Lists the steps that complete the current pass (`read`, `write` or `drop`) of an encryption change. They must follow the step that updates the inventory.
+ * Until then the inventory still lists removed control planes, which had other encryption keys.
+ */
 export function completePass(view: View, after: readonly string[], add: Add): void {
   const { desired } = view;
   const state = stateOf(view);

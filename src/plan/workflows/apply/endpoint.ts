@@ -13,8 +13,8 @@ import { endpointAnswers } from './load-balancer.ts';
 import type { Site } from './site.ts';
 
 /**
- * Lists the steps that give a running cluster its endpoint. No client changes until every node has reached the API there. kube-proxy moves later, with its
- * other settings. Returns the keys of the last steps.
+ * Lists the steps that add a control plane endpoint to a running cluster. No client is switched to the endpoint until every node has reached the API through
+ * it. kube-proxy is switched later, when its other settings are applied. Returns the keys of the last steps.
  */
 export function changeEndpoint(site: Site, first: HostId, after: readonly string[]): readonly string[] {
   const { view, add, upkeep, ready } = site;
@@ -27,7 +27,10 @@ export function changeEndpoint(site: Site, first: HostId, after: readonly string
   return [last];
 }
 
-/** Lists the end of the change. A worker that is down still has to move, so the change stays unfinished until it is back. */
+/**
+ * Adds the step that ends a change of the control plane endpoint. The step is left out while a worker is down, because that worker still has to switch to the
+ * new endpoint.
+ */
 export function endEndpointChange(view: View, after: readonly string[], add: Add): readonly string[] {
   if (endpointChange(view) === null || view.desired.away.length > 0) return after;
   return [add(endpointChangeEnded, OPERATOR, after, 'the first control plane may leave from now on')];

@@ -7,7 +7,10 @@ import { etcdCorrupt } from '../../../steps/etcd/etcd-corrupt.ts';
 import { etcdDefragment, etcdSpace } from '../../../steps/etcd/etcd-space.ts';
 import type { Add } from '../../candidate.ts';
 
-/** Lists the steps that make a full or corrupt etcd accept writes again. They come first, because most other steps write to etcd. Returns the last key. */
+/**
+ * Lists the steps that make a full or corrupt etcd accept writes again. They come first, because most other steps write to etcd. Returns the key of the last
+ * step, for later steps to wait for.
+ */
 export function letWrite(view: View, after: readonly string[], add: Add): readonly string[] {
   const why = 'etcd currently refuses writes';
   const whole = isCorrupt(view) ? [add(etcdCorrupt, OPERATOR, after, why)] : after;

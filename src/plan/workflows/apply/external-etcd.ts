@@ -65,8 +65,8 @@ function keepMembers(view: View, claimOf: ClaimOf, add: Add): readonly string[] 
   const standing = hosts.filter((on) => !joining.includes(on));
   const address = (on: HostId, after: readonly string[]): string =>
     add(etcdMemberAddress, on, after, 'the other members must reach it at that address');
-  // The member list cannot be updated without a quorum. In that case, members with new addresses must start first, and connect to a member that still has its
-  // old address.
+  // Normally a member's new address is written to etcd's member list before the member starts. Without a quorum the list cannot be updated, so the order is
+  // reversed: the member starts first, and connects to a member whose address has not changed.
   const toldLater = currentLists(view).length === 0 || hosts.length === 1;
   const keep = (on: HostId, before: readonly string[]): readonly string[] => {
     const begin = [claimOf(on), ...repaired.values(), ...before];
@@ -78,8 +78,8 @@ function keepMembers(view: View, claimOf: ClaimOf, add: Add): readonly string[] 
   };
   const isUnhealthy = (on: HostId): boolean => memberHealth(view, on) !== null;
   const ill = standing.filter(isUnhealthy);
-  // Members with new addresses cannot find each other. So at first, only enough of them start to form a quorum. The rest start after the member list has all
-  // new addresses.
+  // Two members cannot find each other if both have new addresses. So at first, only as many moved members start as the quorum needs. With that quorum, the
+  // member list gets all new addresses. Then the remaining members start.
   const moved = toldLater ? ill.filter((on) => formerPeerUrl(view, on) !== null) : [];
   const late = moved.slice(Math.max(0, quorumOf(hosts.length) - (hosts.length - moved.length)));
   const run = ill.filter((on) => !late.includes(on)).flatMap((on) => keep(on, []));
@@ -97,7 +97,7 @@ function joiningMembers(view: View, hosts: readonly HostId[]): readonly HostId[]
 
 interface BeforeJoin {
   claimOf: ClaimOf;
-  /** The keys of the steps that first replace damaged certificates. */
+  /** For each machine with damaged certificates, the key of the step that replaces them before the join. */
   repaired: ReadonlyMap<HostId, string>;
   after: readonly string[];
 }
@@ -121,8 +121,8 @@ function joinMembers(
 }
 
 /**
- * Lists the steps with which dedicated etcd machines join during an upgrade. They come before the control planes,
- * because the new manifests of the API servers name the members of cluster.yaml.
+ * Lists the steps that join new machines to an external etcd during an upgrade. These steps run before the control planes are upgraded, because the API
+ * servers' new manifests list every etcd member in cluster.yaml, including the new ones.
  */
 export function joinNewMembers(view: View, before: BeforeJoin, add: Add): readonly string[] {
   if (view.desired.config.spec.etcd.topology !== 'external') return before.after;

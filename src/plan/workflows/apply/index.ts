@@ -32,8 +32,8 @@ import { upgradeBehind } from './upgrade-workers.ts';
 import { scheduleUpkeep } from './upkeep-schedule.ts';
 
 /**
- * Lists all steps that create a cluster or update it to match cluster.yaml, in order. `after` has the keys of steps that
- * come before all of them. The nodes in `held` are not upgraded; by default no node is.
+ * Lists, in order, all steps that create a cluster or update it to match cluster.yaml. The listed steps wait for the steps whose keys are in `after`. The nodes
+ * in `held` are not upgraded. By default, `held` contains every node.
  */
 export function applyCandidates(view: View, after: readonly string[] = [], held = heldIn(view)): readonly Candidate[] {
   const { found, add } = candidateList();
@@ -57,7 +57,7 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
   const etcd = external ? makeEtcd(view, identity, add) : [];
   if (awaitsRestoredData(view)) return etcd.at(-1) ?? identity;
   const before = [...etcd, ...closeMetrics(view, [identity], add)];
-  // The API servers must know the new members of etcd before the old members leave.
+  // If there are nodes, `makeCluster` calls `leaveMachines` later, because the API servers must know etcd's new members before the old ones leave.
   const done =
     nodes.length === 0 ? leaveMachines(view, before, add) : closeCluster(makeCluster(view, identity, before, add), add);
   const last = defragment(view, done, add);
@@ -68,7 +68,7 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
     if (isUpgradeLeft(view, host) && !workersBehind(view).has(host))
       add(upgradeRemoved, host, last, 'no pending upgrade needs these files');
   const unseen = situationOf(view).api === 'silent';
-  // No step may depend on the step that scales CoreDNS, because a saved plan without that step must still run.
+  // No step may depend on the step that scales CoreDNS. A plan that was saved earlier may lack this step, and must still be able to run.
   if (nodes.length > 0 && !unseen)
     add(dnsSized, OPERATOR, last, 'DNS must scale with the cluster, and stay up during drains');
   const recorded = add(inventory, OPERATOR, [...last, ...access, ...kept], 'later changes are measured against it', {
@@ -76,7 +76,7 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
     ...(unseen ? { settings: 'keep' } : {}),
   });
   completePass(view, [recorded], add);
-  // The first backup is made at once. It has to include the vault with the inventory.
+  // Enabling scheduled backups starts the first backup at once. That backup must include the new inventory, so the vault is copied to the machines first.
   const copied = keepersOfCopies(view).map((on) =>
     add(vaultCopied, on, [recorded], 'the vault may be lost, or an old copy of it used', { after: 'inventory' }),
   );
@@ -103,8 +103,8 @@ function closeCluster(made: readonly string[], add: Add): readonly string[] {
 }
 
 /**
- * Returns the machines whose removal is complete when the inventory is written. While no API server answers, no machine leaves, and only dead members of etcd
- * are removed.
+ * Returns the `forget` parameter of the `inventory` step. It lists the leaving machines that this plan removes completely, so that the vault can forget them.
+ * While no API server answers, the plan removes no node, only dead etcd members.
  */
 function forgotten(view: View): { forget?: string } {
   const { etcd, api } = situationOf(view);

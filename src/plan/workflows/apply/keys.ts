@@ -10,8 +10,8 @@ import { trustPublished } from '../../../steps/rotation/trust-published.ts';
 import type { Add } from '../../candidate.ts';
 
 /**
- * Lists the steps that update the kubelets to the vault's keys during and after a rotation. Control planes are updated one by one, then as many workers at a
- * time as may be unavailable. So a failed restart affects only a few nodes. Returns the keys of the last steps.
+ * Lists the steps that give the kubelets the vault's current certificates and keys, during and after a key rotation. Control planes are updated one by one.
+ * Workers follow, as many at a time as may be unavailable. So a failed kubelet restart affects only a few nodes. Returns the ids of the last steps.
  */
 export function giveKeys(view: View, after: readonly string[], add: Add): readonly string[] {
   if (formerKeyStillSigns(view)) return [];
@@ -30,8 +30,8 @@ export function giveKeys(view: View, after: readonly string[], add: Add): readon
 }
 
 /**
- * Lists the step that updates the cluster's objects in a key rotation. If the Kubernetes CA is rotated, the step is postponed while a worker is down, because
- * pods cannot restart on that worker.
+ * Lists the key rotation step that updates the CAs and tokens in the cluster's objects, and restarts system pods. In a rotation of the Kubernetes CA, the step
+ * is postponed while a worker is down, because pods cannot restart on that worker.
  */
 export function publishKeys(view: View, after: readonly string[], add: Add): readonly string[] {
   const { desired } = view;
@@ -40,7 +40,10 @@ export function publishKeys(view: View, after: readonly string[], add: Add): rea
   return waits ? after : [add(trustPublished, OPERATOR, after, 'pods have to trust the API servers')];
 }
 
-/** Lists the step that updates objects restored from a backup that is older than a key rotation. No Service works until it has run. */
+/**
+ * Adds the step that removes retired keys from the cluster's objects. The objects contain such keys after the restore of a backup from before a key rotation.
+ * In that case no Service works until the step has run.
+ */
 export function clearFormerKeys(view: View, after: readonly string[], add: Add): readonly string[] {
   return lastRotationOf(view) === null
     ? after

@@ -9,8 +9,9 @@ import { kubeletServing } from '../../../steps/kubernetes/kubelet/kubelet-servin
 import type { Add } from '../../candidate.ts';
 
 /**
- * The points of a plan at which kubelets get their serving certificates, each with its reason. If API servers verify these certificates, `kubectl logs` and
- * `exec` fail on a node whose certificate is self-signed. So such a node gets its certificate before any API server restarts, or right after its join.
+ * The three moments in a plan at which a kubelet can get its serving certificate. Each value is the reason that the plan gives. If API servers verify these
+ * certificates, `kubectl logs` and `exec` fail on a node with a self-signed one. So such a node gets its certificate before any API server restarts (`first`),
+ * or right after its join (`joined`).
  */
 const turns = {
   first: 'the API servers will verify it',

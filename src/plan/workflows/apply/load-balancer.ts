@@ -16,8 +16,9 @@ import { goingMachines } from './leaving.ts';
 import type { Site } from './site.ts';
 
 /**
- * Lists the load balancer's steps that can run before the first API server exists. `begin` returns the keys of the steps that must finish before anything else
- * runs on a machine. Returns the keys of the steps that `kubeadm init` depends on.
+ * Adds to the plan the load balancer's steps that can run before the first API server exists. Returns the steps that `kubeadm init` must wait for, as step
+ * keys.
+ * `begin(on)` gives the steps that must finish before anything else runs on the machine `on`.
  */
 export function placeBalancer(
   view: View,
@@ -29,7 +30,7 @@ export function placeBalancer(
   const { loadBalancer, endpoint } = view.desired;
   if (endpoint === null) return [];
   if (loadBalancer?.kind === 'kube-vip') {
-    // kube-vip takes the virtual IP only after the first API server has granted the lease.
+    // The endpoint is not tested yet. kube-vip takes the virtual IP only when it holds its Lease, and that needs a running API server.
     const why = 'kube-vip provides the virtual IP from the start';
     return [add(kubeVip, first, begin(first), why, { config: 'super-admin' })];
   }
@@ -67,7 +68,10 @@ function balance(
   return placed;
 }
 
-/** Lists the steps that bring the load balancer's own settings up to date. `claimOf` first writes keelson's record to a new machine. */
+/**
+ * Lists the steps that update the settings of haproxy and keepalived. On a new machine they wait for the step from `claimOf`, which marks the machine as part
+ * of this cluster.
+ */
 export function keepBalancer(
   view: View,
   after: readonly string[],
@@ -87,13 +91,16 @@ function knownFirst(view: View, { hosts }: HaproxyKeepalived): readonly HostId[]
   return hosts.map(({ host }) => host).toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** Returns the dedicated load balancer machines that leave and still work. */
+/** Returns the dedicated load balancer machines that are being removed, but still run haproxy and keepalived. */
 function servingOnes(view: View): readonly HostId[] {
   const going = goingMachines(view).filter(({ role, host }) => role === 'load-balancer' && balances(view, host));
   return going.map(({ host }) => host);
 }
 
-/** Returns the step parameter that names dead load balancer machines, which the remaining machines drop from their configuration. Only the first step gets it. */
+/**
+ * Returns the step parameter `dead`: the unreachable load balancer machines that the remaining machines drop from their configuration. A step with this
+ * parameter waits in case they come back, so callers pass it only to the first load balancer step.
+ */
 function deadOnes(view: View): { dead?: string } {
   const dead = view.desired.leaving.filter(
     ({ host, role, replaced }) => role === 'load-balancer' && !replaced && isSilent(view, host),
@@ -102,8 +109,9 @@ function deadOnes(view: View): { dead?: string } {
 }
 
 /**
- * Whether a machine that cluster.yaml no longer lists may still run keepalived, even if it cannot leave in this plan. The other machines must then keep it as
- * a peer. An unreachable control plane counts while no API server answers, because it may still be booting after a power cut.
+ * Whether a machine that was removed from cluster.yaml may still run keepalived. If so, the other machines must keep it as a keepalived peer, even if this plan
+ * cannot remove it from the cluster.
+ * An unreachable machine is ignored, with one exception: while no API server answers, an unreachable control plane may still be booting after a power cut.
  */
 export function hasLeavingPeer(view: View): boolean {
   const awaitsApi = situationOf(view).api === 'silent' && standingControlPlanes(view).length > 0;
@@ -129,7 +137,7 @@ export function moveBalancer({ view, begin, add }: Site, after: readonly string[
   const out = outOfBalancer(view, begin, after, add);
   const why = 'removed machines are no longer peers';
   const told = balance(view, (on) => [...begin(on), ...out], add, why);
-  // kube-vip has no list of peers to update.
+  // `told` is empty for kube-vip, which has no list of peers to update.
   return told.length === 0 ? out : told;
 }
 
@@ -155,8 +163,8 @@ function outOfBalancer(
 }
 
 /**
- * Lists the steps that run before working dedicated load balancer machines leave. The steps repair the other machines and add the new ones, so that the number
- * of working machines never drops. During these steps, the leaving machines stay in the list of peers.
+ * Lists the steps that must run before the `leaving` machines are removed. These are dedicated load balancer machines that still work. The steps repair the
+ * remaining machines and add the new ones, so that the number of working load balancers never drops. Meanwhile the leaving machines stay in the list of peers.
  */
 function besideLeaving(
   view: View,
@@ -168,9 +176,10 @@ function besideLeaving(
 ): readonly string[] {
   const hosts = knownFirst(view, balancer);
   const added = hosts.filter((host) => !isKnown(view, host));
-  // The machines keep the order of the last apply, so that their configuration changes only if a machine is added.
+  // Lists the existing load balancer machines in the same order as the last apply did. Their configuration depends on that order, and should change only if a
+  // machine is added.
   const there = (appliedLast(view) ?? []).filter((host) => leaving.includes(host) || hosts.includes(host));
-  // `leaving` may contain machines that an interrupted run has added, and that no finished apply has recorded.
+  // `leaving` is added as well, because `there` may lack some of its machines. An interrupted run may have added a machine that no finished apply has recorded.
   const among = [...new Set([...there, ...added, ...leaving])].join(',');
   let last = after;
   let dead = deadOnes(view);
@@ -184,11 +193,15 @@ function besideLeaving(
   return last;
 }
 
-/** Lists the load balancer's steps that are possible as soon as the first API server runs. Returns the keys of the steps that the joins need. */
+/**
+ * Lists the load balancer's steps that can run once the first API server is up. Returns the keys of the steps that must finish before other nodes join the
+ * cluster.
+ */
 export function endpointAnswers(view: View, first: HostId, after: readonly string[], add: Add): readonly string[] {
   if (view.desired.endpoint === null) return after;
   const moved = carryEndpoint(view, [first], after, add);
-  // Only the control planes in `endpointWatchers` probe the endpoint. If such a control plane has yet to join, it tests the endpoint after its join.
+  // Only the control planes in `endpointWatchers` test the endpoint, and `first` may not be one of them. A control plane in that list may not have joined yet.
+  // It then tests the endpoint after it has joined.
   if (!endpointWatchers(view.desired).includes(first)) return [...after, ...moved];
   const why = 'the others join through it';
   return [add(controlPlaneEndpoint, first, [...after, ...moved], why, { state: 'answers' })];

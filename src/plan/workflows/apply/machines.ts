@@ -33,7 +33,10 @@ import { bundleImages, bundlePrograms, containerRuntime, runtimePrograms } from 
 import type { Add } from '../../candidate.ts';
 import { giveFiles } from './component-files.ts';
 
-/** Returns a function that adds, once for each machine, the step that writes keelson's record to the machine. */
+/**
+ * Returns a function that adds the step `hostRecord` for a machine. That step writes host.json, which names the machine's cluster. A second call for the same
+ * machine adds nothing.
+ */
 export function claims(after: readonly string[], add: Add): (on: HostId) => string {
   const made = new Map<HostId, string>();
   return (on) => {
@@ -73,7 +76,7 @@ export function bringSoftware(view: View, on: HostId, claimed: readonly string[]
   return [add(runtimeBesidePackages, on, installed, 'spec.software.containerdFrom names it')];
 }
 
-/** Lists the import of the bundle's images. A containerd that does not run is first replaced by the bundle's. */
+/** Adds the step that imports the bundle's images to the plan. If containerd is not running, earlier steps replace it with the bundle's containerd. */
 export function bringImages(view: View, on: HostId, after: readonly string[], add: Add): readonly string[] {
   if (view.desired.software.source !== 'bundle') return after;
   const begin = isContainerdDown(view, on)
@@ -158,8 +161,8 @@ export function prepareNode(view: View, on: HostId, begin: readonly string[], cl
 }
 
 /**
- * Lists the step that keeps a node's name fixed, and returns the step's key if other steps must wait for it. They need not wait if the host name is right and
- * no other step writes the kubelet's flags. So a saved plan that lacks this step can still run.
+ * Adds a step to the plan that pins the node's name in the kubelet's flags. Returns the step's key only if later steps must wait for it. They need not wait if
+ * the host name equals the node's name and no other step writes the kubelet's flags. Avoiding this dependency lets a saved plan without the step still run.
  */
 function keepNodeName(view: View, on: HostId, after: string, add: Add): readonly string[] {
   if (flagsWithNodeName(view, on) === null && wrongNodeName(view, on) === null) return [];

@@ -35,8 +35,8 @@ export function joinNodes(
   const settings = nodes.map(({ host }) => {
     const join = joins.get(host);
     const before = join === undefined ? [...joined, ...hardened] : [join];
-    // An existing control plane registers again right before its settings are applied. Its kubelet registers the Node without taints, so the taint must follow
-    // at once.
+    // If a control plane's Node was deleted, its kubelet must register the Node again. The kubelet does so without taints, so this step comes right before
+    // `nodeSettings`, which puts the taint back.
     const present = standing.some((node) => node.host === host)
       ? [add(nodeRegistered, host, before, 'a deleted Node comes back with its kubelet')]
       : before;

@@ -18,8 +18,8 @@ export interface Repairs {
   /** The keys of the steps that remove dead machines from the cluster. */
   readonly forgotten: readonly string[];
   /**
-   * Lists the steps that replace stacked members with lost or damaged data, one at a time, and returns the last keys.
-   * `ready` returns the keys of the steps after which a machine can run a member.
+   * Lists the steps that replace stacked etcd members with lost or damaged data, one member at a time. Returns the key of the last of these steps, or `after`
+   * if there are none. `ready` returns the keys of the steps that must finish before a machine can run a member.
    */
   readonly replaceLost: (after: readonly string[], ready: (on: HostId) => readonly string[]) => readonly string[];
   /** Control planes that have lost their stacked member, and must join again with kubeadm, which creates a new one. */
@@ -42,9 +42,11 @@ export function repairCluster(
   const standing = standingControlPlanes(view);
   const stacked = view.desired.config.spec.etcd.topology === 'stacked';
   const lost = stacked ? hosts.filter((on) => lossOf(view, on) !== null) : [];
-  // These machines have no kubelet that could run a member, after a manual `kubeadm reset` or an interrupted removal.
+  // `cleared` lists the machines that have lost both their etcd member and the kubelet that could run a new one. This happens after a manual `kubeadm reset` or
+  // an interrupted removal.
   const cleared = goal === 'bootstrap' ? [] : lost.filter((on) => !standing.some(({ host }) => host === on));
-  // If etcd has no quorum, this plan starts the stopped members, and the next plan replaces the lost ones.
+  // Replacing a lost member needs a quorum, except during the bootstrap. Without a quorum, this plan starts the stopped members, and the next plan replaces the
+  // lost ones.
   const canReplace = goal === 'bootstrap' || currentLists(view).length > 0;
   const replaceLost: Repairs['replaceLost'] = (begin, ready) => {
     let last = begin;
@@ -55,7 +57,8 @@ export function repairCluster(
     }
     return last;
   };
-  // With stacked etcd, an API server can run only if the etcd member on its own machine can.
+  // A stacked control plane is left out if its etcd member has lost its data and this plan cannot replace the member. Its API server cannot run without that
+  // member.
   const able = standing.filter(({ host }) => canReplace || !stacked || lossOf(view, host) !== 'data');
   return { repaired, forgotten, replaceLost, rejoining: api === 'answers' ? cleared : [], able };
 }

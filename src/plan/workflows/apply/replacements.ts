@@ -14,10 +14,9 @@ import { type JoinSite, placing } from './site.ts';
 import { tellKubeadm } from './upkeep.ts';
 
 /**
- * Lists the steps that join replacements for lost control planes before the upgrade stops anything. Also updates the load balancer.
- *
- * The replacements join with the new version, because only its programs are available. This is allowed: API servers may be one minor version apart, and the
- * kubelet of a control plane uses the API server on its own machine.
+ * Lists the steps in which new machines join in place of lost control planes, before the upgrade stops anything. The steps also update the load balancer.
+ * The new machines join with the upgrade's new Kubernetes version, because they have only that version's binaries. The version skew policy allows this: API
+ * servers may be one minor version apart, and the kubelet of a control plane uses the API server on its own machine.
  */
 export function joinReplacements(
   view: View,

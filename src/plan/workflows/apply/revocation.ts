@@ -4,13 +4,16 @@ import { situationOf } from '../../../state/situation.ts';
 import { rightsRevoked } from '../../../steps/access/rights-revoked.ts';
 import { type Add, type Candidate, candidateList } from '../../candidate.ts';
 
-/** Lists the step that revokes permissions. No step may wait for it, because a saved plan without this step must still run. */
+/**
+ * Lists the step that revokes permissions. No other step may depend on this one. A plan that was saved earlier may lack the step, and that plan must still be
+ * able to run.
+ */
 export function revokeRights(view: View, after: readonly string[], add: Add): void {
   if (situationOf(view).api === 'answers')
     add(rightsRevoked, OPERATOR, after, 'revoking permissions must not wait for any machine');
 }
 
-/** Lists the steps that `apply` takes although its plan is refused. */
+/** Lists the steps that revoke permissions. `apply` runs them even when the rest of its plan is refused. */
 export function revocationCandidates(view: View): readonly Candidate[] {
   const { found, add } = candidateList();
   revokeRights(view, [], add);

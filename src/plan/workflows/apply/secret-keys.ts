@@ -3,7 +3,10 @@ import type { HostId } from '../../../model/ids.ts';
 import { keeperOfKeys, secretKeys } from '../../../steps/kubernetes/control-plane/secret-keys.ts';
 import type { JoinSite, Site } from './site.ts';
 
-/** Lists the steps that include the encryption keys for Secrets in backups, and place these keys on the first control plane. */
+/**
+ * Lists the steps for the keys that encrypt Secrets. The steps store an encrypted copy in etcd, so that backups contain the keys. They also give the keys to
+ * the first control plane.
+ */
 export function keepSecretKeys({ view, add }: Site, first: HostId, after: readonly string[]): readonly string[] {
   if (secretKeysFile(view.desired.config) === null) return [];
   let last = after;

@@ -25,12 +25,15 @@ export interface JoinSite {
   readonly encryption: EncryptionKeys;
 }
 
-/** Everything that the stages of a Kubernetes cluster's plan share. The functions of this interface return the keys of the steps for which a stage must wait. */
+/**
+ * The data that all stages share while they build the plan for a Kubernetes cluster. Each step in a plan is identified by a key. The functions of this
+ * interface return such keys, so that a stage can wait for those steps.
+ */
 export interface Site extends JoinSite {
   /** Whether the cluster has been completely set up at least once. */
   readonly made: boolean;
   readonly keys: string;
-  /** The keys of the steps that first replace damaged certificates, for each machine with an etcd member. */
+  /** For each machine with damaged etcd certificates: the key of the step that replaces them before any member starts. */
   readonly repaired: ReadonlyMap<HostId, string>;
   /** The keys of the steps that remove dead machines from the cluster, and replace members that have lost their data. */
   readonly cleared: readonly string[];
@@ -87,12 +90,16 @@ export function prepareSite(view: View, identity: string, add: Add): Site {
   };
 }
 
-/** Returns the function `place` of a {@link JoinSite}. It adds each step once. */
+/**
+ * Returns the function `place` of a {@link JoinSite}, which plans the steps that copy keys and certificates to a control plane. Repeated calls add no step
+ * twice.
+ */
 export function placing(view: View, keys: readonly string[], ready: JoinSite['ready'], add: Add): JoinSite['place'] {
   const placed = new Map<HostId, readonly string[]>();
   return (on) => {
     const before = [...keys, ...ready(on)];
-    // A restarted kubelet starts the API server, so etcd's new CA must be on the machine before that.
+    // If the machine still lacks etcd's new CA, the step that brings the CA does not wait for `ready`. Those steps may restart the kubelet, which then starts
+    // the API server.
     const client = isKnown(view, on) && isCutOff(view, on) ? keys : before;
     const steps = placed.get(on) ?? [
       add(controlPlaneKeys, on, before, 'kubeadm uses the keys that are already there'),

@@ -13,8 +13,9 @@ import { hostRecord } from '../../../steps/machine/host-record.ts';
 import type { Site } from './site.ts';
 
 /**
- * Lists the steps that bootstrap a stacked etcd. All members start at once and without the kubelet, as for an external etcd. So no machine ever has a manifest
- * with the initial cluster state `new`, and a join does not have to add a member. `own` has the keys of the steps that prepare the first control plane.
+ * Lists the steps that bootstrap a stacked etcd. As for an external etcd, all members start at once, in containers that the kubelet does not manage. So no
+ * static pod manifest ever needs `--initial-cluster-state=new`, and `kubeadm join` does not have to add a member. `own` has the keys of the steps that prepare
+ * the first control plane.
  */
 export function bootstrapMembers({ view, add, stacked, ready }: Site, own: readonly string[]): readonly string[] {
   const { nodes, cluster } = view.desired;

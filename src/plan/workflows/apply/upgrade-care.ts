@@ -20,13 +20,16 @@ import { revokeRights } from './revocation.ts';
 import { placing } from './site.ts';
 import { controlPlaneUpkeep } from './upkeep.ts';
 
-/** The repairs and renewals that do not wait for the upgrade of the control planes. The functions return the keys of the last steps. */
+/**
+ * The repairs and certificate renewals that need not wait for the upgrade of the control planes. Each function adds steps to the plan, and returns the keys of
+ * the last ones, so that later steps can wait for them.
+ */
 export interface Care {
-  /** The keys of the steps after which etcd accepts writes, dead machines are removed, and certificates are in place. */
+  /** The keys of the steps that come first. These steps make etcd accept writes, remove dead machines, and put certificates in place. */
   readonly cleared: readonly string[];
-  /** Lists the steps after which etcd has all its members. No member may restart until then. */
+  /** Adds the steps that replace lost etcd members and join new ones. No member may restart until these steps are done. */
   readonly completeEtcd: (after: readonly string[]) => readonly string[];
-  /** Lists the renewals that need working control planes, and the changes of permissions. */
+  /** Adds the steps that renew certificates and kubeconfigs, which need working control planes. Also adds the step that updates RBAC permissions. */
   readonly renew: (after: readonly string[]) => readonly string[];
 }
 
@@ -62,7 +65,7 @@ export function careFirst(view: View, add: Add): Care | null {
       return joinNewMembers(view, { claimOf, repaired, after: replaced }, add);
     },
     renew: (after) => {
-      // As in every other plan, no step depends on the step that grants permissions.
+      // The next step grants permissions. Its key is not returned, so the steps of the upgrade do not wait for it. Other plans treat it in the same way.
       if (nodes.length > 0 && api === 'answers')
         add(rightsGiven, OPERATOR, after, 'permission changes must not wait for an upgrade');
       const renewed = members

@@ -27,7 +27,7 @@ export function upgradeBehind(view: View, held: ReadonlySet<HostId>, after: read
 }
 
 /**
- * Lists the upgrade of each worker in `prepared`, which has the keys of their preparations. Returns the key of each
+ * Adds the steps that upgrade the workers to the plan. `prepared` maps each worker to the key of the step that prepares its upgrade. Returns the key of each
  * worker's last step.
  */
 export function upgradeWorkers(
@@ -41,8 +41,8 @@ export function upgradeWorkers(
   const rank = (on: HostId): number => (isUnfinished(view, on) || isClosed(view, on) ? 0 : 1);
   const hosts = [...prepared.keys()].filter((on) => canChange(view, on, hop)).toSorted((a, b) => rank(a) - rank(b));
   const atOnce = workersAtOnce(view);
-  // The disruption budget does not limit the steps that replace containerd. Each of them waits for an earlier worker's upgrade instead, so that a faulty
-  // containerd does not reach all workers. In a downgrade, containerd changes in the next plan.
+  // A faulty containerd must not reach all workers, but the disruption budget does not limit the steps that replace containerd. So the first `atOnce` workers
+  // get the new containerd, and each further worker waits until an earlier one is upgraded. In a downgrade, containerd changes in the next plan.
   const renewed: string[] = [];
   const addWorker = (on: HostId, before: readonly string[]): string => {
     const isRenewed = !isWayBack(hop) && renewsRuntime(view, on);
@@ -58,8 +58,9 @@ export function upgradeWorkers(
 }
 
 /**
- * Whether a worker can change to the target version now. It cannot while the user has yet to install a binary. Nor can it change in the opposite direction to
- * the cluster. For example, a worker may be older than the version to which the control planes are downgraded.
+ * Whether a worker can change to the target version now. It cannot while the user has yet to install that version's kubelet or kubeadm. Also, a downgrade of
+ * the cluster never upgrades a worker, and an upgrade never downgrades one. For example, a worker at 1.36.1 stays there when the control planes go down from
+ * 1.36.3 to 1.36.2.
  */
 function canChange(view: View, on: HostId, hop: VersionChange): boolean {
   if (isAwaited(view, on, 'kubelet') || isAwaited(view, on, 'kubeadm')) return false;
@@ -75,7 +76,8 @@ export function prepare(on: HostId, hops: readonly VersionChange[], after: reado
 }
 
 /**
- * Lists the step that installs a node's new packages after the step `upgraded`, when the node already runs their binaries. Returns the key of the last step.
+ * Lists the step that installs a node's new packages. It waits for the step with the key `upgraded`, so the node already runs the new binaries by then. Returns
+ * the new step's key, or `upgraded` if the cluster does not use packages.
  */
 export function installPackages(view: View, on: HostId, hop: VersionChange, upgraded: string, add: Add): string {
   if (view.desired.software.source !== 'packages') return upgraded;

@@ -38,21 +38,24 @@ import { careFirst } from './upgrade-care.ts';
 import { installPackages, prepare, removeStaged, upgradeWorkers } from './upgrade-workers.ts';
 
 /**
- * Lists the steps that change the Kubernetes version of an existing cluster, apart from the nodes in `held`. Repairs and
- * renewals go first. Most other changes of cluster.yaml wait for the next plan.
+ * Lists the steps that change the Kubernetes version of an existing cluster, apart from the nodes in `held`. Repairs and certificate renewals go first. Most
+ * other changes of cluster.yaml wait for the next plan.
  *
- * Nothing is stopped until the new programs have accepted the current settings on every machine. The engine ensures
- * this: it runs all ready safe steps first, and starts no disruptive step after a failure.
+ * Nothing is stopped until the new programs have accepted the current settings on every machine. The engine ensures this: it runs every safe step that can
+ * start before any disruptive step, and starts no disruptive step after a failure.
  *
- * If etcd changes its minor version, its members first get the patch version that it requires for that. Control planes are
- * upgraded one by one, and then the cluster's settings. This repeats for each intermediate minor
- * version. Then the version is recorded, so that a run that stops at a worker leaves only workers to upgrade. In a downgrade,
- * workers come first, because a kubelet must never be newer than an API server.
+ * The order of the upgrade is:
+ * - If etcd gets a new minor version, its members first get the patch release that etcd requires before that upgrade.
+ * - The control planes are upgraded one by one, and then the cluster's settings. This repeats for each intermediate minor version.
+ * - The new version is recorded before the workers are upgraded. If the run stops at a worker, the next run therefore has only workers to upgrade.
+ *
+ * In a downgrade, workers come first, because a kubelet must never be newer than an API server.
  */
 export function upgradeCluster(view: View, change: VersionChange, held: ReadonlySet<HostId>, add: Add): void {
   const care = careFirst(view, add);
   if (care === null) return;
-  // A certificate renewal never upgrades anything, even in a cluster that has only etcd machines and no nodes.
+  // A certificate renewal must never upgrade anything. Normally it puts all nodes in `held` to ensure this. A cluster with only etcd machines has no nodes, so
+  // it needs this separate check.
   const onlyRenews = view.desired.renewal !== undefined && view.desired.nodes.length === 0;
   const waits = onlyRenews || heldControlPlanes(view, held).length > 0;
   const way = hopsOf(view, change);
@@ -66,11 +69,12 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
     .map(({ host }) => host)
     .filter((on) => !waits || !held.has(on));
   const imported = importInTurn(view, [...servers, ...workers], care.cleared, add);
-  // After a restore, etcd's data may need encryption keys that the control planes no longer have.
+  // The control planes get the encryption keys before the upgrade, because etcd's data may need keys that they no longer have after a restore.
   const keyed = encryptionKeys(view, () => [], add).begin(care.cleared);
   const filesOf = (on: HostId) => giveFiles(view, on, [...imported(on), ...keyed], add);
   const ready = servers.map((on) => prepare(on, hops, filesOf(on), add));
-  // A worker in `held` is prepared only to get the kube-proxy and CoreDNS images of intermediate versions.
+  // `held` has the machines that are held back from this upgrade. Such a worker is still prepared if the upgrade has intermediate versions, because it needs
+  // their kube-proxy and CoreDNS images.
   const toPrepare = workers.filter((on) => !held.has(on) || way.length > 1);
   const prepared = toPrepare.map((on) => [on, prepare(on, [hop], imported(on), add)] as const);
   const unheld = new Map(prepared.filter(([on]) => !held.has(on)));
@@ -94,7 +98,8 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
       return [key];
     };
     const turns = servers.filter((on) => !held.has(on));
-    // A renewal may restart components, which is allowed only when all control planes work again.
+    // Broken control planes are upgraded before certificates and kubeconfigs are renewed. Renewing may restart components, which is allowed only when all
+    // control planes work.
     last = turns.filter((on) => isBroken(view, on)).reduce(exchange, last);
     if (one === hops[0]) last = care.renew(last);
     last = turns.filter((on) => !isBroken(view, on)).reduce(exchange, last);
@@ -121,7 +126,9 @@ function patchEtcd(view: View, after: readonly string[], add: Add): readonly str
     .reduce((last, { host }) => [add(etcdPatched, host, last, 'one member at a time', { version })], after);
 }
 
-/** Lists restarts, with the current settings, of components that already have the new version but do not work. */
+/**
+ * Lists the steps that restart control plane components that already have the new version but do not work. The components restart with the current settings.
+ */
 function restartComponents(view: View, hop: VersionChange, after: readonly string[], add: Add): readonly string[] {
   let last = after;
   for (const on of inOrder(view).filter((host) => isControlPlaneAt(view, host, hop)))
@@ -156,8 +163,9 @@ function bringSettings(
 }
 
 /**
- * Imports the bundle's images, and returns a function that gives each machine's last step. Machines with an etcd member
- * take turns: an import keeps the disk busy, and writes to etcd wait when that happens on a majority of the members.
+ * Adds the steps that import the bundle's images. Returns a function that tells, for a machine, which steps later work must wait for.
+ * Machines with an etcd member import one at a time, because an import keeps the disk busy. Writes to etcd would stall if a majority of the members had busy
+ * disks.
  */
 export function importInTurn(
   view: View,

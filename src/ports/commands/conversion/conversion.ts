@@ -3,7 +3,10 @@ import { quote } from '../../../model/shell-word.ts';
 import { type BuilderName, script, type WriteCommand, writeCommand } from '../../command.ts';
 import { UNITS } from '../kubeadm/replace-static-pod.ts';
 
-/** Builds a command that must not stay half done. Its last argument is its own recovery script, which runs it again without that argument. */
+/**
+ * Builds a command that must not stay half done. The command gets a recovery script as an extra, last argument, and installs it on the machine. After an
+ * interruption, that script runs the same command again with only `args`.
+ */
 function toItsEnd(builder: BuilderName, text: string, args: readonly string[]): WriteCommand {
   const again = `set -- ${args.map(quote).join(' ')}\n${text}\n`;
   return writeCommand(builder, script(text, [...args, again]), { mayBeLong: true, timeoutMs: 180_000 });
@@ -14,7 +17,7 @@ export function reverseLink(link: string, directory: string, units = UNITS): Wri
   return toItsEnd('reverse-link', shellFile(import.meta.url, './reverse-link.sh'), [units, link, directory]);
 }
 
-/** Stops and masks etcd's service, and only then places the prepared manifest. `copy` gets the text of the unit file. */
+/** Stops and masks etcd's service, and only then places the prepared manifest. The service's unit file is first saved to the path `copy`. */
 export function serviceToPod(unit: string, copy: string, prepared: string, manifest: string): WriteCommand {
   const text = shellFile(import.meta.url, './service-to-pod.sh');
   return toItsEnd('service-to-pod', text, [UNITS, unit, copy, prepared, manifest]);

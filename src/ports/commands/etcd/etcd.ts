@@ -2,12 +2,15 @@ import { shellFile } from '../../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
 import { NOT_INSTALLED } from '../machine.ts';
 
-/** The exit code of {@link etcdManifest} when it created nothing, because kubeadm has not changed since it generated the current manifest. */
+/**
+ * The exit code of {@link etcdManifest} when it generates no manifest. The kubeadm binary is still the one that generated the current manifest, so a new run is
+ * not needed.
+ */
 export const SAME_KUBEADM = 77;
 
 /**
- * The exit codes with which a kubeadm dry run has a valid result. kubeadm fails with 1, or with 3 for an invalid configuration. 2 is left out, because kubeadm
- * exits with 2 when it cannot get memory or a thread.
+ * The exit codes with which keelson trusts the output of a kubeadm dry run. They include kubeadm's ordinary failures: 1, and 3 for an invalid configuration. 2
+ * is left out, because kubeadm exits with 2 when it cannot get memory or a thread.
  */
 export const KUBEADM_ANSWERS = [0, 1, 3, SAME_KUBEADM, NOT_INSTALLED];
 
@@ -31,7 +34,10 @@ export function etcdManifest(kubeadmConfig: string, known = ''): ReadCommand {
   });
 }
 
-/** Returns the script argument that says whether kubeadm patches follow the configuration. Without patches the script starts fewer programs. */
+/**
+ * Returns the shell script's argument: `patched` if the kubeadm configuration has patches appended as `#patch` lines, otherwise an empty string. Without
+ * patches, the script starts fewer programs.
+ */
 export function isPatched(config: string): string {
   return config.includes('\n#patch ') ? 'patched' : '';
 }
@@ -75,7 +81,10 @@ export function etcdDamage(dataDir: string): ReadCommand {
   return readCommand('etcd-damage', script(text, [DAMAGE.join('|'), dataDir]));
 }
 
-/** Prints the last log lines of the member in the bootstrap container, if that member has exited. Prints nothing while the member runs. */
+/**
+ * A new etcd member first runs in a separate container, without the kubelet. This command prints that member's last log lines if it has exited, and nothing
+ * while it runs.
+ */
 export function readInitialCluster(): ReadCommand {
   const text = shellFile(import.meta.url, './founding-words.sh');
   return readCommand('founding-words', script(text, []));

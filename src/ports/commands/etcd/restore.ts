@@ -4,7 +4,10 @@ import { script, type WriteCommand, writeCommand } from '../../command.ts';
 /** The prefix of the directories in etcd's data directory that contain the data from before a restore. */
 export const BEFORE_RESTORE = '.etcd-before-';
 
-/** The text that replaces the cluster id in the name of a set-aside data directory. It is used if a restore or etcdctl has removed the member from etcd. */
+/**
+ * Old etcd data is normally moved to `.etcd-before-<cluster id>`. If a restore or etcdctl has removed the member from etcd, its data is moved to
+ * `.etcd-before-removed` instead. This constant is the last word of that name.
+ */
 export const LET_GO = 'removed';
 
 /** The prefix of a directory with restored etcd data that no etcd has used yet. The name ends with the restore's unique token. */
@@ -17,8 +20,9 @@ export const RESTORED = '.etcd-restored-';
 export const INSTEAD_OF = '.restored-instead-of-';
 
 /**
- * Moves a member's data into a directory beside it, which is named after the member's cluster. If `restored` is the token of a restore, that restore's data then
- * takes its place. Nothing is deleted. Data from an interrupted restore is kept under a separate name, because it may have served clients.
+ * Moves etcd's `member` directory into a sibling directory, whose name contains `clusterId`. Nothing is deleted.
+ * `restored` is empty, or the unique token of a restore. With a token, the data of that restore becomes the new `member` directory.
+ * If the old data came from an interrupted restore, it is kept under a separate name, because etcd may have served clients from it.
  */
 export function putAside(dataDir: string, clusterId: string, restored = ''): WriteCommand {
   const text = shellFile(import.meta.url, './put-aside.sh');
@@ -35,11 +39,12 @@ export function putBack(dataDir: string, clusterId: string): WriteCommand {
 }
 
 /**
- * Creates a member's data for a new cluster from a snapshot, with the `etcdutl` of etcd's image. The data gets its final name only when it is complete.
+ * Restores a member's data for a new cluster from a snapshot, with the `etcdutl` of etcd's image. The data is written to a temporary directory, and moved into
+ * place only when it is complete.
  * - `bump` is added to the revision.
  * - `insteadOf` is the id of the cluster that the data replaces, or empty.
- * - `restore` is the token of a restore, or empty. If it is set, the member keeps running, and the new data is stored beside the member's data.
- *   {@link putAside} then swaps the two.
+ * - `restore` is a token that identifies the restore operation, or empty. If it is set, the member keeps running, and the new data is stored beside the current
+ *   data. {@link putAside} later swaps the two.
  */
 export function restoreMember(
   place: { socket: string; image: string; dataDir: string; snapshot: string },

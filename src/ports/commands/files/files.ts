@@ -33,9 +33,11 @@ export function readSecretFiles(paths: readonly string[]): ReadCommand {
 }
 
 /**
- * Prints `file|PATH|MODE|OWNER:GROUP|SIZE|LINK|CONTENT` for each regular file, and `unread|PATH|WHY` for each that cannot be read or has more than 4 MiB. PATH,
- * LINK and CONTENT are in base64. It follows links, and LINK is the target of a file that is one. A path that ends with a slash stands for the files in this
- * directory. The output never appears in an error.
+ * Prints one line for each file:
+ * - `file|PATH|MODE|OWNER:GROUP|SIZE|LINK|CONTENT` for a regular file.
+ * - `unread|PATH|WHY` for a file that is unreadable or larger than 4 MiB.
+ * PATH, LINK and CONTENT are in base64. Symbolic links are followed. LINK is the target if PATH is a symbolic link, and otherwise empty. A path with a trailing
+ * slash stands for the files in that directory. The output never appears in an error.
  */
 export function wholeFiles(paths: readonly string[]): ReadCommand {
   const argv = script(shellFile(import.meta.url, './whole-files.sh'), [String(4 * 2 ** 20), ...paths]);
@@ -63,7 +65,10 @@ export function publicKeys(paths: readonly string[]): ReadCommand {
   return readCommand('public-keys', script(text, paths));
 }
 
-/** Makes a directory that belongs to root, and its parents with mode 0755. Sets the mode of a directory that exists. */
+/**
+ * Creates a directory with the owner root and the given mode. Missing parent directories are created with mode 0755. If the directory already exists, it gets
+ * the given mode.
+ */
 export function makeDirectory(path: string, mode: string): WriteCommand {
   return writeCommand('make-directory', ['install', '-d', '-o', 'root', '-g', 'root', '-m', mode, '--', path]);
 }
@@ -73,7 +78,10 @@ export function ownByRoot(paths: readonly string[]): WriteCommand {
   return writeCommand('own-by-root', ['chown', '-h', 'root:root', '--', ...paths]);
 }
 
-/** Makes a file accessible only to its owner. The modification time is kept, because keelson uses it to see which services have not read the file yet. */
+/**
+ * Makes a file accessible only to its owner. `chmod` does not change the modification time. This matters because keelson compares that time with a service's
+ * start time, to tell whether the service has read the file.
+ */
 export function closeFile(path: string): WriteCommand {
   return writeCommand('close-file', ['chmod', '600', '--', path]);
 }

@@ -93,9 +93,12 @@ export function setServer(url: string, files: readonly string[]): WriteCommand {
 export const ISSUED = '/run/keelson/issued';
 
 /**
- * Makes kubeadm issue new certificates for an API server. `names` are kubeadm's own names for the certificates, and the configuration's `certificatesDir` is
- * {@link ISSUED}. Key and certificate replace the old files one after the other. An API server that has read one new and one old file keeps its previous pair,
- * and reads the files again later. `chain` is added to the certificate that the server presents.
+ * Makes kubeadm issue new certificates for an API server.
+ * - `names` lists the certificates as `kubeadm init phase certs` calls them, such as `apiserver`.
+ * - `config` is kubeadm's configuration. Its `certificatesDir` must be {@link ISSUED}.
+ * - `chain` is appended to the serving certificate.
+ * Each key is replaced just before its certificate. If an API server reads the two files in between, it keeps its previous pair, and reads the files again
+ * later.
  */
 export function kubeadmCertificates(names: readonly string[], config: string, chain = ''): WriteCommand {
   const text = shellFile(import.meta.url, './kubeadm-certificates.sh');

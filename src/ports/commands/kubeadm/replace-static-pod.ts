@@ -10,7 +10,8 @@ import { script, type WriteCommand, writeCommand } from '../../command.ts';
 export const UNITS = '/etc/systemd/system';
 
 /**
- * Returns the script that puts removed manifests back, with its arguments. The command stores this script on the machine, in case the command is interrupted.
+ * Returns a shell script that moves static pod manifests back into place. Its arguments are built in. A command that removes manifests stores this script on
+ * the machine, so that they can be put back if the command is interrupted.
  */
 function puttingBack(
   units: string,
@@ -38,7 +39,7 @@ export function killRound(delayMs: number): string {
 export interface HeldManifest {
   manifest: string;
   held: string;
-  /** The time that the pod gets to stop, if it needs more than 3 s. */
+  /** The API server's shutdown delay, if it is longer than 3 s. The pod gets this long to stop. */
   delayMs?: number | null;
 }
 

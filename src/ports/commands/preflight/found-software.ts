@@ -2,8 +2,9 @@ import { shellFile } from '../../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script } from '../../command.ts';
 
 /**
- * Finds software that was installed before keelson, at the paths where a bundle's software is installed. Prints `program=PATH|SHA256` for each file at these
- * paths that is not in keelson's list of placed files, and `state=FOLDER` if containerd has stored anything in that directory.
+ * Finds software that was on the machine before keelson. `programs` are the paths at which keelson installs the programs of a bundle. The file `stamps` lists
+ * the files that keelson has placed. Prints `program=PATH|SHA256` for each existing program that is not in that list. Prints `state=FOLDER` if containerd has
+ * stored anything in the directory `state`.
  */
 export function foundSoftware(stamps: string, state: string, programs: readonly string[]): ReadCommand {
   const text = shellFile(import.meta.url, './found-software.sh');

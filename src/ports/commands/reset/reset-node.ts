@@ -28,7 +28,7 @@ export interface PodNetwork {
   flannel: boolean;
   /** Whether flannel's own pod installed the flannel CNI plug-in. */
   flannelPlugin: boolean;
-  /** Whether the traces of Cilium, if there are any, belong to this cluster. */
+  /** Whether this cluster's pod network may be Cilium. If so, Cilium's leftovers, such as eBPF programs and interfaces, are removed. */
   cilium?: boolean;
   /** Whether CNI has no other user on the machine. This is true when keelson installed the only container runtime, and is now removing it. */
   onlyCni: boolean;

@@ -4,12 +4,11 @@ import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand 
 // These commands undo the setup of a machine. Each may be interrupted at any point and run again. A symbolic link inside a directory is removed, never followed.
 
 /**
- * Removes etcd's static pod, and waits until its process and the kubelet's directory of the pod are gone. Also kills a member in its bootstrap container.
- *
- * If the kubelet has not stopped etcd after 2 s, or no kubelet runs, the command kills etcd. Without reachable peers etcd would need 7 s to shut down, and its
- * raft log survives a kill just as it survives a power failure.
- *
- * If any other etcd process uses the directory, the command leaves it alone and fails, because that process does not belong to keelson.
+ * Removes etcd's static pod. Waits until the etcd process and the pod's directory in /var/lib/kubelet/pods are gone. Also kills an etcd that still runs in the
+ * container in which it was bootstrapped.
+ * If the kubelet has not stopped etcd after 2 s, or no kubelet runs, the command kills etcd. Without reachable peers, etcd would need 7 s to shut down. The
+ * kill is safe: the Raft log survives it just as it survives a power failure.
+ * If any other etcd process uses `dataDir`, the command fails and leaves that process running, because it does not belong to keelson.
  */
 export function endStaticPod(manifest: string, dataDir: string): WriteCommand {
   const text = shellFile(import.meta.url, './end-static-pod.sh');
@@ -38,8 +37,9 @@ const podFilters: Readonly<Record<WhosePods, string>> = {
 export const UNSEEN = 72;
 
 /**
- * Prints `NAMESPACE/ID` for each container that does not belong to `pods`. In the kubelet's namespace only running containers count. In other namespaces all
- * containers and images count. If such a namespace has neither, its snapshots and content count.
+ * Prints `NAMESPACE/ID` for everything in containerd that does not belong to the pods chosen by `pods`:
+ * - In the kubelet's containerd namespace, it prints only running containers.
+ * - In any other namespace, it prints all containers and images. If there are none, it prints snapshots and content instead.
  *
  * A stopped containerd cannot be queried. The command then exits with {@link UNSEEN}, unless the directory `state` is empty or the file `seen` exists. A reset
  * creates `seen` after this check, before it stops containerd.
@@ -63,8 +63,9 @@ export function removePod(socket: string, pods: WhosePods): WriteCommand {
 }
 
 /**
- * Deletes the state directories of containerd and of the kubelet, after both have been stopped. First it removes the mounts that containers have left there.
- * Pass `socket` if containerd is stopped permanently: the command then also kills the kubelet's containers of that containerd.
+ * Deletes the state directories of containerd and of the kubelet, after both have been stopped. First it removes the mounts that containers have left there. If
+ * containerd is stopped permanently, pass its socket as `socket`. The command then also kills the processes of all pods, except those that another containerd
+ * runs.
  * - A directory that is a mount point is emptied.
  * - Any other mount below a directory makes the command fail.
  * - A directory behind a symbolic link belongs to the user. Only the programs' own files are removed from it, and each other file is printed as `kept|PATH`.
@@ -90,9 +91,9 @@ export function sweepFolders(folders: readonly string[], own: readonly string[])
 }
 
 /**
- * The last command of a reset. It deletes keelson's own two folders, except the fencing number and the files of the lock, and flushes the disks. The fencing
- * number stays, because writes of an earlier lock holder must still be refused. The machine's record is deleted last, because keelson recognises an interrupted
- * reset by it.
+ * The last command of a reset. It deletes the contents of keelson's own two directories, and flushes the disks. The lock's files and the file with the fencing
+ * number stay, because writes of an earlier lock holder must still be refused. The machine's record is deleted last, because a leftover record tells keelson
+ * that a reset was interrupted.
  */
 export function forgetMachine(record: string, stateDirectory: string, flushed: readonly string[]): WriteCommand {
   const text = shellFile(import.meta.url, './forget-machine.sh');

@@ -2,18 +2,21 @@ import { shellFile } from '../../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
 
 /**
- * Imports a docker archive into the kubelet's namespace of containerd, and pins its image. On a nearly full disk, the kubelet would otherwise remove the image
- * while its pod restarts, and no registry might bring it back.
+ * Imports a docker archive into the kubelet's namespace of containerd, and pins the image. On a nearly full disk, the kubelet would remove an unpinned image
+ * while its pod restarts. The machine may have no registry from which to pull the image again.
  *
- * `--local` avoids the newer transfer service, which needs 2.5 times as much CPU time, and takes twice as long. Without `--sync-fs`, a power cut leaves an
- * image of empty files, which containerd reports as complete.
+ * `--local` avoids containerd's newer transfer service, which needs 2.5 times as much CPU time, and takes twice as long. Without `--sync-fs`, a power cut
+ * leaves an image of empty files, which containerd reports as complete.
  */
 export function importImage(socket: string, name: string, archive: string): WriteCommand {
   const text = shellFile(import.meta.url, './import-image.sh');
   return writeCommand('import-image', script(text, [socket, name, archive]), { mayBeLong: true, timeoutMs: 300_000 });
 }
 
-/** Pins those of `names` that containerd has. With `only`, unpins all others that keelson has pinned, unless a container uses them. */
+/**
+ * Pins the images in `names`, and skips any that containerd does not have. In the mode `only`, also unpins every other image that keelson has pinned, unless a
+ * container uses it.
+ */
 export function pinImages(socket: string, mode: 'only' | 'also', names: readonly string[]): WriteCommand {
   const text = shellFile(import.meta.url, './pin-images.sh');
   return writeCommand('pin-images', script(text, [socket, mode, ...names]), { mayBeLong: true, timeoutMs: 120_000 });

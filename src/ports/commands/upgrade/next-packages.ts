@@ -7,8 +7,8 @@ import { script, type WriteCommand, writeCommand } from '../../command.ts';
 const LONG = { mayBeLong: true, timeoutMs: 900_000 } as const;
 
 /**
- * Downloads packages in the exact version (`1.36.3`), with their dependencies, into `FOLDER/packages`, and extracts their programs into the directory. kubectl is
- * downloaded too if the machine has it installed. Nothing is installed. The output is that of apt or dnf.
+ * Downloads packages of exactly this version (such as `1.36.3`), with their dependencies, into `folder/packages`. Extracts the packages' programs into
+ * `folder`. kubectl is downloaded too if the machine has it installed. Nothing is installed. The output is that of apt or dnf.
  */
 export function fetchPackages(
   manager: 'apt' | 'dnf',

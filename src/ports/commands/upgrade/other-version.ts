@@ -54,12 +54,13 @@ export function tryServer(
 }
 
 /**
- * Returns arguments with which an API server reads its admission configuration although it has no etcd. From 1.36 on, the proxy between API servers is on by
- * default, and waits for etcd before that file is read. So these arguments switch the proxy off, and omit the `--peer-` flags, which require the proxy.
+ * Adjusts the arguments for a trial start of an API server without etcd, so that the server gets as far as reading its admission configuration. From Kubernetes
+ * 1.36 on, the proxy between API servers is on by default, and waits for etcd before that file is read. So this function switches the proxy off. It also
+ * removes the `--peer-` flags, which require the proxy.
  */
 function readingAdmission(argv: readonly string[]): readonly string[] {
   if (!argv.some((word) => word.startsWith('--admission-control-config-file='))) return argv;
-  // Either all feature gates name their component, or none does.
+  // The prefix `kube:` must be on all feature gates or on none, so the new gate follows the others.
   const component = argv.some((word) => /^--feature-gates=(?:.*,)?kube:/.test(word)) ? 'kube:' : '';
   const gate = `--feature-gates=${component}UnknownVersionInteroperabilityProxy=false`;
   return [...argv.filter((word) => !word.startsWith('--peer-')), gate];
@@ -80,7 +81,10 @@ export function etcdV2Requests(dataDir: string): ReadCommand {
   return readCommand('etcd-v2-requests', script(text, [dataDir]), { timeoutMs: TRY_MS });
 }
 
-/** A program in the directory of the new version, and the path where the machine runs it. */
+/**
+ * A program that an upgrade replaces, such as the kubelet. `name` is its file in the directory with the new programs. `path` is where it is installed on the
+ * machine.
+ */
 export interface PlacedProgram {
   name: string;
   path: string;
@@ -157,7 +161,10 @@ const kubeadmParts = {
 } as const;
 export type KubeadmPart = keyof typeof kubeadmParts;
 
-/** Makes the new kubeadm run a part of an upgrade. `patches` is a directory with patches, and `skipped` has further phases to skip. */
+/**
+ * Runs one part of an upgrade (see `kubeadmParts`) with the new version of kubeadm. `patches` is the directory for `--patches`. `skipped` lists additional
+ * phases for `--skip-phases`.
+ */
 export function kubeadmUpgrade(
   part: KubeadmPart,
   folder: string,

@@ -4,8 +4,8 @@ import type { World } from '../../../ports/world.ts';
 import { longShutdownDelayMs } from '../../../state/shutdown-delay.ts';
 
 /**
- * Waits until a slow load balancer has noticed that the machine's API server is back, so that the next API server may stop. A load
- * balancer that needs a long shutdown delay takes just as long to notice this.
+ * Waits until a slow load balancer has noticed that the machine's API server is back, so that the next API server may stop. The wait is as long as the API
+ * server's `--shutdown-delay-duration`. That delay is the time that the load balancer needs to notice a stop, and it needs as long to notice a return.
  */
 export async function balancerNotices(world: World, view: View, on: HostId): Promise<void> {
   const delayMs = longShutdownDelayMs(view, on);

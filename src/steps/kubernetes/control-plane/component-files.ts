@@ -91,7 +91,7 @@ function changesOf(files: FilesFact, set: FileSet): readonly Change[] {
   return [...folderChanges(files, set.folder, '700'), ...own];
 }
 
-/** Whether a component runs with this directory, or will when an interrupted restart is finished. */
+/** Whether a component's manifest mounts this directory. A manifest also counts if it is waiting to be put in place after an interrupted restart. */
 function isMounted({ text }: FilesFact, folder: string): boolean {
   const manifests = components.flatMap((name) => [componentManifests[name], nextManifest(name)]);
   return [...manifests, paths.heldApiServer].some((path) => text.get(path)?.includes(folder) === true);
@@ -110,7 +110,8 @@ async function tryFiles(world: World, view: View, on: HostId, { folder }: FileSe
     await mustAccept(world, view, on, 'kube-apiserver', manifest);
   } catch (error) {
     if (!(error instanceof KeelsonError) || error.code !== 'kube.component-down') throw error;
-    // A missing file outside keelson's mounted directory is not an error: a later step may write it. The API server is tested again before its restart.
+    // The test API server may fail because a file is missing. This is tolerated if the file is outside keelson's volume (`FILES_VOLUME`), because a later step
+    // may write it. The API server is tested again before its restart.
     if (error.message.includes('no such file') && !error.message.includes(FILES_VOLUME.mountPath)) return;
     await must(world, removePaths([folder]));
     const action =

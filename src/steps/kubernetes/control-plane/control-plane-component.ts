@@ -71,22 +71,24 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const other = running.length > 0 && !running.includes(argumentsDigest(text));
     const left = isThere(files, nextManifest(component));
     const hasOtherKeys = getsOtherKeys(view, on, component);
-    // With changed keys, even a component that is down needs a restart: it may start with the old keys before they are replaced.
+    // If a component's keys will change, a restart is planned even if the component is down now. It might start before the key files are replaced, and so load
+    // the old keys.
     const lags = hasOtherKeys || (running.length > 0 && component === 'kube-apiserver' && serverLags(view, on));
     if (changes.length === 0 && !other && !left && !lags) return { is: 'satisfied' };
     const edited = changes.some((change) => change.diff !== undefined);
-    // An interrupted restart has left a prepared manifest.
+    // `left` means that an interrupted restart has left its prepared manifest behind, so the restart is still due.
     const restarts = other || lags || (running.length > 0 && (edited || left));
     const reads = hasOtherKeys ? 'to read the changed keys' : 'to trust other CAs of etcd';
     const what = other ? 'with the arguments of its manifest' : lags ? reads : '';
-    // kubeadm has generated the manifest for the current pass of a key rotation. If this plan begins the next pass, the arguments that change in that pass are listed
-    // here.
+    // This plan may begin the next pass of a key rotation, and that pass may change arguments of the controller manager. The manifest in `made` does not show
+    // those changes, because kubeadm generated it before the pass. So they are added to the list here.
     for (const argument of changedByPass(view.desired, made.texts[component]))
       changes.push({ summary: `set ${argument} in ${componentManifests[component]}` });
     if (running.length === 0 && changes.length > 0) changes.push({ summary: `start ${component}` });
     else if (restarts) changes.push({ summary: `restart ${component} ${what}`.trim() });
     else if (left) changes.push({ summary: `remove ${nextManifest(component)}, left by an interrupted run` });
-    // The kubelet keeps trying to start a stopped component. The component may therefore be running again when this step runs, and would then be restarted.
+    // Editing the manifest can be disruptive even if the component is down now. The kubelet keeps trying to start the component, so it may be up by the time of
+    // the edit, which would restart it.
     const mayStart = edited && isThere(files, componentManifests[component]);
     const disturbs = (restarts || mayStart) && isInUse(view);
     const effect = disturbs ? effectOf(component, view, restarts) : undefined;

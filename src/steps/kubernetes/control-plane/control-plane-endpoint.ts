@@ -14,8 +14,8 @@ import { type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 
 /**
- * How long to wait for keelson's own load balancer. The time that keepalived needs to take the virtual IP is added to this. haproxy detects a new API server
- * within two health checks.
+ * How long to wait for keelson's own load balancer to respond. This includes the time that haproxy needs to detect a new API server: up to two health checks.
+ * `awaitEndpoint` adds the time that keepalived needs to take the virtual IP.
  */
 const OWN_WAIT_MS = 21_000;
 /** How long to wait for the user's own load balancer. It should be set up already, so only its health checks of a new API server take time. */
@@ -53,7 +53,7 @@ export const controlPlaneEndpoint = defineStep<Params, Params>({
   apply: ({ state }, world, view, on) => awaitEndpoint(world, view, on, state),
 });
 
-/** Waits until the endpoint gives the machine the required response, and rejects with the reason otherwise. */
+/** Probes the control plane endpoint from machine `on` until it responds as `state` requires. Rejects with the reason if the wait times out. */
 export async function awaitEndpoint(world: World, view: View, on: HostId, state: Params['state']): Promise<void> {
   const { endpoint } = view.desired;
   if (endpoint === null) throw new Error('there is no endpoint');
@@ -78,8 +78,8 @@ function right(state: 'open' | 'answers', { is }: EndpointFact): boolean {
 }
 
 /**
- * Whether `kubeadm init` has finished, and the machine is a node of the cluster. For such a machine, the endpoint counts as working only if an API server
- * responds.
+ * Whether `kubeadm init` has finished, and the machine is a node of the cluster. Such a machine skips the weaker check `open`. Only the check `answers` applies
+ * to it, which requires a response from an API server.
  */
 function joined(view: View, on: HostId): boolean {
   const cluster = clusterOf(view);

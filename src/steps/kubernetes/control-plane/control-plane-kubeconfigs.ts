@@ -45,8 +45,8 @@ export const controlPlaneKubeconfigs = defineStep({
 });
 
 /**
- * Makes kubeconfigs. A component reads its kubeconfig only when it starts, so its restart is prepared before its kubeconfig is replaced. If the run is
- * interrupted, the next run finds the prepared manifest and restarts the component.
+ * Generates kubeconfigs. A component reads its kubeconfig only at startup, so it must restart after the file is replaced. To record the pending restart, a copy
+ * of the component's manifest is written first. If the run is interrupted, the next run finds that copy and restarts the component.
  */
 export async function makeKubeconfigs(
   world: World,
@@ -65,7 +65,7 @@ export async function makeKubeconfigs(
   await (kubeVipRestart(view, on, names.replaced).length > 0 ? withKubeVipRestart(world, view, on, make) : make());
 }
 
-/** Returns the restart of kube-vip as a change, if it uses one of these kubeconfigs. */
+/** Returns the plan entry "restart kube-vip" if kube-vip reads one of the `replaced` kubeconfigs, or if an earlier restart is still due. */
 export function kubeVipRestart(view: View, on: HostId, replaced: readonly string[]): Change[] {
   const name = kubeVipConfig(view, on);
   return name !== null && (replaced.includes(name) || isRestartLeft(view, on))

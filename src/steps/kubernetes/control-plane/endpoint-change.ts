@@ -22,7 +22,7 @@ import { noApiServer } from './api-server.ts';
 import { awaitEndpoint } from './control-plane-endpoint.ts';
 import { kubeconfigPath } from './control-plane-kubeconfigs.ts';
 
-// These steps give a running cluster an endpoint. kubeadm has no command for that.
+// These steps set the `controlPlaneEndpoint` of a cluster that is already running. kubeadm has no command for that.
 
 /** Checks from a node that the API answers at the new endpoint, before any client depends on it. */
 export const endpointReached = defineStep({
@@ -39,7 +39,10 @@ export const endpointReached = defineStep({
   apply: (_params, world, view, on) => awaitEndpoint(world, view, on, 'answers'),
 });
 
-/** Writes the endpoint to the two ConfigMaps that kubeadm reads at a join. An annotation records that the clients have yet to move. */
+/**
+ * Writes the new endpoint to the ConfigMaps cluster-info and kubeadm-config, which `kubeadm join` reads. An annotation on cluster-info records the old
+ * endpoint, because clients such as the kubelets still use it.
+ */
 export const endpointPublished = defineStep({
   kind: 'endpoint-published',
   traits: { changesCluster: true, seenByApi: true },
@@ -77,7 +80,7 @@ export const endpointPublished = defineStep({
   },
 });
 
-/** Points a node's kubelet and admin.conf at the endpoint. The components of a control plane keep their own API server. */
+/** Points a node's kubelet and admin.conf at the endpoint. The components of a control plane still connect to the API server on their own machine. */
 export const endpointUsed = defineStep({
   kind: 'endpoint-used',
   traits: { seenByApi: true },
@@ -96,14 +99,17 @@ export const endpointUsed = defineStep({
   },
   apply: async (_params, world, view, on) => {
     const { files, restart } = toMove(view, on);
-    // A worker that was down has not been checked yet.
+    // Tests the endpoint again, because `endpointReached` has skipped workers that were down.
     await awaitEndpoint(world, view, on, 'answers');
     if (files.length > 0) await must(world, setServer(endpointUrl(view), files));
     if (restart) await restartKubelet(world, view, on, runningConfig(view, on));
   },
 });
 
-/** super-admin.conf keeps its server, because it is for emergencies in which the load balancer may be down. */
+/**
+ * Returns the kubeconfigs to point at the new endpoint, and whether the kubelet must restart. super-admin.conf is left out: it is for emergencies in which the
+ * load balancer may be down.
+ */
 function toMove(view: View, on: HostId): { files: readonly string[]; restart: boolean } {
   const servers = factOf(view, on, 'node')?.kubeconfigServers;
   const kubelet = isToMove(view, servers?.get('kubelet'), on);

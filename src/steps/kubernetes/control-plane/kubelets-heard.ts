@@ -20,7 +20,7 @@ export async function kubeletsHeard(world: World, view: View, on: HostId): Promi
   if (view.desired.controlPlanes.size > 1 || componentProblem(view, on, 'kube-apiserver') !== null) return;
   const now = world.clock.now().getTime() + (machineFacts(view, on)?.clockSkewMs ?? 0);
   const query = { namespace: 'kube-node-lease', limit: 5_000 };
-  // The restart proceeds after the timeout, because a silent kubelet may need this restart to recover.
+  // If this wait times out, the API server is restarted anyway. A kubelet may need that restart before it can renew its Lease again.
   await waitUntil(world, { withinMs: LATE_MS, everyMs: 500, mayStop: false, tells: true }, async () => {
     const page = await world.kube.list({ on, signal: world.signal }, LEASE, query).catch(() => null);
     const ages = (page?.is === 'ok' ? page.objects : []).map(

@@ -91,7 +91,10 @@ function lacks(on: HostId, path: string): string {
   return `${on} has no ${path}, which contains the keys that encrypt Secrets`;
 }
 
-/** Returns the first control plane that has the key file. The files of the other control planes are not compared, because they differ during a key rotation. */
+/**
+ * Returns the first control plane that has the file with the Secret encryption keys. Only this machine's file is compared with the copy in etcd, because the
+ * control planes' files differ during a key rotation.
+ */
 export function keeperOfKeys({ desired, facts }: View): HostId | null {
   const path = secretKeysFile(desired.config);
   const has = (on: HostId): boolean => {

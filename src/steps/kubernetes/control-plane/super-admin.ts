@@ -23,7 +23,8 @@ export const superAdminRemoved = defineStep({
   reads: (_params, on) => [{ on, fact: 'node' }, 'kube', 'vault'],
   judge: (_params, view, on): Check => {
     const state = factOf(view, on, 'node');
-    // The file is needed to repeat an unfinished `kubeadm init`. An earlier step finishes the init before this step removes the file.
+    // super-admin.conf is needed to repeat an unfinished `kubeadm init`. This step can still be planned while the init is unfinished, because an earlier step
+    // of the plan finishes the init first.
     const cluster = clusterOf(view);
     const isWhole = cluster !== null && (cluster.lacking.length === 0 || isMade(view));
     if (isWhole && state?.kubeconfigs.has('super-admin') !== true) return { is: 'satisfied' };

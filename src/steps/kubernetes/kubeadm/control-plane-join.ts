@@ -80,7 +80,7 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     const node = nodeOf(view, on);
     const registration = registrationOf(view.desired, node);
     const state = factOf(view, on, 'node');
-    // An interrupted join may not have written any manifest yet, because kubeadm configures the kubelet first.
+    // Whether an earlier join has begun here. The static pod manifests alone do not show this, because kubeadm configures the kubelet before it writes them.
     const begun = kubeadmBegan(state) || state?.kubeletConfigured === true || state?.kubeconfigs.has('admin') === true;
     const stacked = config.spec.etcd.topology === 'stacked';
     const uploads = controlPlane?.certificates !== 'manual' && stacked;
@@ -122,7 +122,10 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
   },
 });
 
-/** Writes missing manifests. A restore removes the manifests, even on a control plane whose join was interrupted. */
+/**
+ * Writes the missing static pod manifests of a control plane whose join was interrupted. They can be missing because an etcd restore removes the manifests,
+ * even from such a half-joined machine.
+ */
 async function placeMissingManifests(world: World, view: View, on: HostId): Promise<void> {
   const missing = components.filter((name) => factOf(view, on, 'node')?.manifests.has(name) !== true);
   if (missing.length === 0) return;
@@ -146,7 +149,9 @@ function memberChanges(view: View, on: HostId): readonly string[] {
   ];
 }
 
-/** Whether the machine has joined, even if it is not healthy now. Other steps restore static pods that were removed after the join. */
+/**
+ * Whether the machine has joined, even if it is not healthy now. It still counts as joined if static pods were removed later, because other steps restore them.
+ */
 function joined(view: View, on: HostId): boolean {
   const state = factOf(view, on, 'node');
   if (!isMarked(view, on) || state?.kubeletConfigured !== true || isBootstrapping(state)) return false;

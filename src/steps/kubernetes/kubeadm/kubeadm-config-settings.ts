@@ -40,7 +40,7 @@ export const kubeadmConfigSettings = defineStep({
   },
 });
 
-/** Returns the ClusterConfiguration `text` with the settings of cluster.yaml. */
+/** Writes the settings of cluster.yaml into the ClusterConfiguration `text`, and returns the new text. */
 export function wantedKubeadmConfig(view: View, text: string): string {
   const { desired } = view;
   return withSettings(withRunningSettings(view, text), withExistingEtcd(kubeadmClusterOf(desired.config, desired)));

@@ -62,7 +62,8 @@ export const kubeadmInit = defineStep({
     if (lacking?.length === 0) return needed(memberConfigChanges(view, on));
     const state = factOf(view, on, 'node');
     const begun = state?.manifests.has('kube-apiserver') === true;
-    // Only a stacked etcd loses its data with the machine. An external etcd keeps its data, so a repeated init creates the same cluster.
+    // A wiped machine blocks the init only with a stacked etcd, because the cluster's data was lost with the machine. An external etcd still has the data, so a
+    // repeated init brings back the same cluster.
     const holdsData = view.desired.config.spec.etcd.topology === 'stacked';
     if (isMade(view) && !kubeadmBegan(state) && state?.kubeconfigs.has('admin') !== true && holdsData)
       return { is: 'blocked', finding: gone(on) };
@@ -94,11 +95,13 @@ export const kubeadmInit = defineStep({
     const registration = registrationOf(view.desired, node);
     const runtime = factOf(view, on, 'runtime');
     const { spec } = config;
-    // No machine joins with this short-lived bootstrap token. Without it kubeadm would create a token that is valid for a day.
+    // keelson gives `kubeadm init` this short-lived bootstrap token only to stop kubeadm from creating its own, which would be valid for a day. No machine uses
+    // the token to join.
     const token = `${world.random.hex(3)}.${world.random.hex(8)}`;
 
     if (founds(factOf(view, on, 'etcdProcess'))) await endBootstrap(world, view, on);
-    // The API server is stopped so that it reads etcd's new CA. kubeadm would write the same manifest again, which restarts nothing.
+    // After a rebuild from a backup, etcd may have a new CA, and the API server reads that CA only when it starts. So the API server is stopped here. kubeadm
+    // would not restart it, because kubeadm writes the same manifest again.
     if (begun && view.desired.cluster.seed !== null && serverLags(view, on))
       await must(world, endComponent('kube-apiserver', paths.apiServerManifest));
     await recordLastApplied(world, view);
@@ -122,7 +125,7 @@ export const kubeadmInit = defineStep({
         cluster: withExistingEtcd(kubeadmClusterOf(config, view.desired)),
         cgroupDriver: spec.runtime.cgroupDriver ?? (runtime.is === 'containerd' ? runtime.cgroupDriver : 'systemd'),
         kubelet: nodeKubeletSettings(config),
-        // kube-proxy is not installed again in an existing cluster. If it is missing from etcd's data, somebody has removed it.
+        // When `kubeadm init` runs again for an existing cluster, it does not install kube-proxy. If that cluster has no kube-proxy, somebody has removed it.
         kubeProxy: spec.network.withoutKubeProxy === true || isMade(view) ? null : spec.kubeProxy,
       }),
       [token, token.slice(token.indexOf('.') + 1)],
@@ -148,7 +151,10 @@ const FOUNDED_KEY = 'keelson/founded';
 const BOOTSTRAP_MS = 60_000;
 const POLL_MS = 100;
 
-/** Stops the member's bootstrap container after a successful write. The write proves that the member can continue with the data that it has. */
+/**
+ * Stops the etcd container that has bootstrapped the member. First waits until the member accepts a test write, which proves that it can continue with its
+ * data.
+ */
 async function endBootstrap(world: World, view: View, on: HostId): Promise<void> {
   const { desired } = view;
   const member = desired.members.find((m) => m.host === on);

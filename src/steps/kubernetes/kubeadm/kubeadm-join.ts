@@ -51,7 +51,8 @@ export const workerJoin = defineStep({
     const begun = state !== null && (state.kubeletConfigured || state.kubeconfigs.size > 0);
     await awaitFormerKubelet(world, view, on);
     await placeOwnSettings(world, view, on);
-    // A worker whose Node was deleted may have checkpoints of another policy. It has no pods, so it needs no drain.
+    // A worker that joins again after its Node was deleted may still have CPU or memory manager checkpoints for a different policy. The kubelet would exit on
+    // them. No drain is needed: the worker has no pods.
     const checkpoints = checkpointsAgainst(view, on, kubeletFile(view, on));
     if (checkpoints.length > 0) await must(world, removePaths(checkpoints));
     await withBootstrapToken(world, cluster.through, `keelson joins ${on}`, async ({ token, secret }) => {

@@ -60,7 +60,7 @@ function stale(view: View, on: HostId): string[] {
     .filter((path) => inFolder(path) && !wanted.has(path));
 }
 
-/** Whether the path is directly in the patches folder. A subfolder is removed with all its content. */
+/** Whether the path is a direct child of the patches folder. Deeper paths need not be listed, because removing a subfolder also removes its content. */
 function inFolder(path: string): boolean {
   const prefix = `${paths.patchDirectory}/`;
   return path.startsWith(prefix) && !path.slice(prefix.length).includes('/');

@@ -47,7 +47,7 @@ export async function runJoinControlPlane(
   await mustJoinOrMake(world, 'join', kubeadmBeginJoin(new Secret(config)), secrets);
   await joinEtcd();
   world.note('kubeadm join: starting the API server and the components that use it');
-  // An older kubeadm adds the etcd member in another phase, which would overwrite keelson's manifest.
+  // `joinEtcd` has already added the etcd member. An older kubeadm would add it in the phase `control-plane-join/etcd`, and overwrite keelson's etcd manifest.
   const skipped = minorOf(apiServer.version) < FIRST_WITH_LOCAL_SERVER ? ['control-plane-join/etcd'] : [];
   await mustJoinOrMake(world, 'join', kubeadmEndJoin(new Secret(config), apiServer, skipped), secrets);
 }

@@ -17,7 +17,10 @@ export function leftByInit({ spec }: ClusterConfig): readonly string[] {
   ];
 }
 
-/** kubeadm's preflight checks that fail after an interrupted join. `ca.crt` is checked only on workers, because control planes have it before a join. */
+/**
+ * The kubeadm preflight checks that fail after an interrupted join. kubeadm objects to an existing `ca.crt` only on workers, because a control plane has this
+ * file before it joins.
+ */
 export const leftByJoin: readonly string[] = [
   `FileAvailable${named('/etc/kubernetes/kubelet.conf')}`,
   // kubeadm removes this file itself unless kubeadm is killed.
@@ -31,7 +34,10 @@ export function leftByBootstrap(config: ClusterConfig): readonly string[] {
   return config.spec.etcd.topology === 'stacked' ? [...ownDataDirectory(config), 'Port-2379', 'Port-2380'] : [];
 }
 
-/** The preflight check that fails when etcd's data directory is a mount point with `lost+found`. keelson itself checks for data before each join. */
+/**
+ * Returns kubeadm's preflight check for an empty etcd data directory, so that a join can ignore it. The check fails on a mount point with `lost+found`.
+ * Ignoring it is safe, because keelson itself checks for data before each join.
+ */
 export function ownDataDirectory({ spec: { etcd } }: ClusterConfig): readonly string[] {
   return etcd.topology === 'stacked' ? [`DirAvailable${named(etcd.dataDir)}`] : [];
 }

@@ -27,7 +27,7 @@ export async function completeSocketAnnotation(world: World, view: View, on: Hos
   if (socketAnnotationChanges(view, on).length > 0) await annotateSocket(world, view, on);
 }
 
-/** Gives the Node kubeadm's CRI socket annotation, unless it has one. */
+/** Adds kubeadm's CRI socket annotation to the Node, if the annotation is missing. */
 export async function annotateSocket(world: World, view: View, on: HostId): Promise<void> {
   const { name } = nodeOf(view, on);
   const [cluster, node] = [clusterOf(view), nodeFactOf(view, name)];

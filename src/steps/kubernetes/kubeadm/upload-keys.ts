@@ -18,9 +18,9 @@ const FILES = {
 } as const;
 
 /**
- * Uploads the keys that another control plane with a stacked etcd needs, as `kubeadm init phase upload-certs` does. The keys are encrypted with a certificate
- * key that only the joining machine gets. Holders of the token may read the encrypted keys, and Kubernetes removes them with the token. Returns the certificate
- * key.
+ * Uploads the keys that a joining control plane with a stacked etcd needs, as `kubeadm init phase upload-certs` does. The keys are stored in a Secret,
+ * encrypted with a certificate key. Only the joining machine gets the certificate key. Anyone with the bootstrap token `token` may read the Secret, and
+ * Kubernetes deletes the Secret when the token is deleted. Returns the certificate key.
  */
 export async function uploadKeys(world: World, through: HostId, token: BootstrapToken): Promise<string> {
   const certificateKey = world.random.hex(32);
@@ -66,7 +66,7 @@ function objects(data: Readonly<Record<string, string>>, token: BootstrapToken):
       metadata: {
         name: NAME,
         namespace: NAMESPACE,
-        // The API server removes this Secret with the token.
+        // Kubernetes deletes this Secret when its owner, the bootstrap token, is deleted.
         ownerReferences: [
           {
             apiVersion: 'v1',

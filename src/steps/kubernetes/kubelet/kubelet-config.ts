@@ -48,14 +48,18 @@ export const kubeletConfig = defineStep({
   },
 });
 
-/** Returns the wanted text of the ConfigMap. A new node has its CA at kubeadm's path, also in a cluster that Kubespray has made. */
+/**
+ * Returns the KubeletConfiguration for joining nodes, with the settings of cluster.yaml. In an adopted cluster, `clientCAFile` may name Kubespray's directory.
+ * That path is replaced, because a new node has its CA in kubeadm's directory.
+ */
 function forNewNodes(view: View, text: string): string {
   return withKubeletSettings(view, isAdopted(view) ? text.replace(/clientCAFile: .*/, inPki) : text);
 }
 
 /**
- * Returns the KubeletConfiguration with the settings of cluster.yaml applied. With `on`, these are that node's settings; without `on`, the settings common to
- * all nodes. Fields in `patched` stay unchanged, and so do values that kubeadm or the machine determines.
+ * Applies the kubelet settings of cluster.yaml to the KubeletConfiguration in `text`, and returns the result. If the node `on` is given, its own settings are
+ * used. Otherwise the settings common to all nodes are used.
+ * The fields named in `patched` stay unchanged. So do values that kubeadm or the machine determines.
  */
 export function withKubeletSettings(
   view: View,
@@ -67,7 +71,7 @@ export function withKubeletSettings(
   const [told, own] = [possiblyApplied(view).kubelet, on === undefined ? {} : recordedKubelet(view, on).fields];
   const leftOut = (path: FieldPath, value: unknown) =>
     isLeftOut(path, value) && (wasApplied(view, 'kubelet', path, value) || sameValue(at(own, path), value));
-  // A field that only this node had gets the value with which a new node would join.
+  // When a setting for only this node is removed from cluster.yaml, the field gets the value from the cluster's kubelet ConfigMap, as on a newly joined node.
   const common = Object.keys(own).length === 0 ? null : parsedFields(clusterOf(view)?.kubeletConfig ?? '');
   const formerOwn = fieldDifferences(text, wanted, own, leftOut, common ?? KUBEADM_GIVES).filter(
     ({ path }) => at(wanted, path) === undefined && at(told, path) === undefined,

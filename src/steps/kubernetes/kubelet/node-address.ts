@@ -17,7 +17,9 @@ import { restartKubelet } from './restart-kubelet.ts';
 
 const POD = { apiVersion: 'v1', kind: 'Pod' } as const;
 
-/** Gives a worker's kubelet, and then its flannel pod, the new address of the machine. kube-proxy follows the Node by itself. */
+/**
+ * Makes a worker use its machine's new address: first the kubelet, then the flannel pod. kube-proxy picks up the new address from the Node object by itself.
+ */
 export const nodeAddress = defineStep({
   kind: 'node-address',
   traits: { sparesEtcd: true, seenByApi: true },

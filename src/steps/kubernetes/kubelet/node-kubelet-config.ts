@@ -39,8 +39,10 @@ import { restartKubelet } from './restart-kubelet.ts';
 
 /**
  * Runs a node's kubelet with the settings and flags of cluster.yaml, one node at a time. kubeadm has created the kubelet's configuration from the cluster's
- * KubeletConfiguration. The step changes only the fields that cluster.yaml sets, because some other fields are specific to the machine. Containers keep running
- * during the kubelet's restart, unless the new configuration changes the cgroups of the pods. The node is drained only if a checkpoint has to be removed:
+ * KubeletConfiguration. The step changes only the fields that cluster.yaml sets, because some other fields are specific to the machine.
+ *
+ * Containers keep running during the kubelet's restart, unless the new configuration changes the cgroups of the pods. The node is drained only if the
+ * checkpoint file of the kubelet's CPU manager or memory manager has to be removed, for example after a change of policy:
  * https://kubernetes.io/docs/tasks/administer-cluster/cpu-management-policies/#changing-the-cpu-manager-policy
  */
 export const nodeKubeletConfig = defineStep({
@@ -106,7 +108,7 @@ function needsRestart(view: View, on: HostId, config: TextFile): boolean {
   return unit?.active === 'active' && (newerThan(files, config.path, unit.startedAt) || runsOtherFlags(view, on));
 }
 
-/** Returns the checkpoints of the CPU and memory managers with which the kubelet would exit, given this configuration. */
+/** Returns the checkpoint files of the kubelet's CPU and memory managers that conflict with `config`. The kubelet exits if it starts with such a file. */
 export function checkpointsAgainst(view: View, on: HostId, config: TextFile | null): readonly string[] {
   if (config === null) return [];
   return contradictedCheckpoints(factOf(view, on, 'files'), config.path, parsedFields(config.content));
@@ -129,7 +131,8 @@ async function restartWith(world: World, view: View, on: HostId, config: TextFil
     await must(world, removePaths(checkpoints));
   }
   await placeFiles(world, view, on, files);
-  // A rollback also restores the checkpoints, because the new kubelet may have written its own before it exited.
+  // The checkpoint files of the CPU and memory managers are listed too, so that a rollback restores them. The failed kubelet may have written new ones before
+  // it exited.
   const written = [...files, ...checkpoints.map((path) => ({ path, mode: '600', content: '' }))];
   await restartKubelet(world, view, on, config.content, written).catch(async (error: unknown) => {
     const isRolledBack = error instanceof KeelsonError && error.code === 'kubelet.ends';

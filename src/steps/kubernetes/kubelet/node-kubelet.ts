@@ -67,7 +67,7 @@ export function runningConfig(view: View, on: HostId): string {
  */
 function isStopped(view: View, on: HostId): boolean {
   const node = factOf(view, on, 'node');
-  // A lost kubeconfig counts as present if an earlier step can recreate it.
+  // The kubelet needs kubelet.conf. If only that file is missing (`kubeconfigLost`), an earlier step recreates it, so it counts as present.
   const known = node?.kubeconfigs.has('kubelet') === true || kubeconfigLost(view, on);
   const made = known && node?.kubeletConfigured === true && node.kubeadmPids.length === 0;
   return made && factOf(view, on, 'units').get(KUBELET)?.active !== 'active';
@@ -86,8 +86,8 @@ function filesOf(view: View, on: HostId): FileSpec[] {
 }
 
 /**
- * Returns the kubelet's systemd drop-ins. kubeadm's drop-in is needed only with a bundle, because the packages install it themselves. The drop-in that disables
- * the proxy is added only on new nodes, so that the files of a working node do not change.
+ * Returns the kubelet's systemd drop-ins. kubeadm's drop-in is included only if the software comes from an offline bundle. Otherwise the Kubernetes packages
+ * install it. A second drop-in unsets the kubelet's HTTP proxy variables. It is added only on new nodes, so that the files of a working node do not change.
  */
 export function nodeKubeletFiles(view: View, on: HostId): FileSpec[] {
   const { software, config } = view.desired;

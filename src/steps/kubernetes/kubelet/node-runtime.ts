@@ -49,8 +49,8 @@ export const nodeRuntime = defineStep({
     const lacks = kept && !stands ? containerdLacks(view, on) : [];
     if (lacks.length > 0) return { is: 'blocked', finding: unfitContainerd(on, lacks, MOVE_AWAY) };
     const changes: Change[] = kept ? [] : fileChanges(files, runtimeConfig(view, on));
-    // containerd's defaults are unknown until it is installed. This change keeps the step in the plan, so that the configuration is checked before the machine
-    // becomes a node.
+    // keelson keeps the existing configuration, but cannot check it yet: containerd is not installed, so its defaults are unknown. The entry below keeps this
+    // step in the plan, so that the check happens before the machine becomes a node.
     if (kept && !stands && factOf(view, on, 'runtime').is === 'absent')
       changes.push({ summary: `see that ${paths.containerdConfig}, which stays as it is, suits a node` });
     // This step enables and starts containerd. If somebody else has configured containerd, the step that installs the packages starts containerd instead.
@@ -108,7 +108,8 @@ function cgroupDriver(view: View, on: HostId): 'systemd' | 'cgroupfs' {
   const asked = view.desired.config.spec.runtime.cgroupDriver;
   if (asked !== undefined) return asked;
   const { text } = factOf(view, on, 'files');
-  // `systemd` is correct even if the kubelet's configuration names another driver, because the kubelet asks containerd 2 for the driver.
+  // If containerd already has keelson's configuration with `systemd`, that driver stays. Another driver in the kubelet's configuration does not matter, because
+  // the kubelet asks containerd 2 which driver to use.
   if (text.get(paths.containerdConfig) === ourConfig(view, on, 'systemd')) return 'systemd';
   const told = text.get(paths.nodeKubeletConfig) ?? clusterOf(view)?.kubeletConfig ?? '';
   return settingIn(told, ['cgroupDriver']) === 'cgroupfs' ? 'cgroupfs' : 'systemd';

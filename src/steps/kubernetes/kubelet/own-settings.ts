@@ -18,7 +18,10 @@ export function ownSettingsChanges(view: View, on: HostId): readonly Change[] {
   return isThere(files, paths.ownKubelet) ? [{ summary: `remove ${paths.ownKubelet}` }] : [];
 }
 
-/** Writes or removes the file with a node's own kubelet settings. The settings in `former` stay listed. */
+/**
+ * Writes the file with a node's own kubelet settings, or removes it if there are none. The earlier settings in `former` are kept in the file, because the
+ * kubelet may still use them.
+ */
 export async function placeOwnSettings(world: World, view: View, on: HostId, former?: OwnKubelet): Promise<void> {
   const files = ownKubeletFiles(view, on, former);
   if (files.length > 0) {

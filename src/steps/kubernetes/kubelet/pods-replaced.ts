@@ -12,7 +12,7 @@ import { waitUntil } from '../../lib/wait.ts';
 import { apiServerBack } from '../control-plane/api-server.ts';
 
 const POLL_MS = 200;
-/** How long after its own start a kubelet may still replace a container. Usually it does so within seconds. */
+/** How long to wait for a restarted kubelet to replace a container. The kubelet usually does so within seconds. */
 const REPLACED_WITHIN_MS = 60_000;
 
 /**
@@ -48,7 +48,7 @@ export async function podsReplaced(world: World, view: View, on: HostId): Promis
     );
 }
 
-/** Whether the old process still runs. Also true while the machine does not answer. */
+/** Whether the etcd process with this `pid` still runs. Also true while the machine does not answer. */
 async function runs(world: World, { desired }: View, pid: number): Promise<boolean> {
   const now = await ifAnswered(askFact(world.host, etcdProcessProbe, desired, world.signal));
   return now === null || (now.is === 'running' && now.pid === pid);

@@ -24,8 +24,8 @@ export const kubeletUnit: Service = {
 };
 
 /**
- * Restarts a node's kubelet, which reads `config` at startup. Waits until the kubelet stays up, and until any pods that it has replaced run again. If it
- * exits, the `written` files are rolled back.
+ * Restarts a node's kubelet, which reads `config` at startup, and waits until the kubelet stays up. If the restart recreates the node's pods, also waits until
+ * they run again. If the kubelet exits, the files in `written` are rolled back.
  */
 export async function restartKubelet(
   world: World,

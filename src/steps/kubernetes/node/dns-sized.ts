@@ -65,7 +65,7 @@ function wantedOf(dns: Sized, view: View): Pick<Sized, 'replicas' | 'hasOwnBudge
   const size = sizeAfterPlan(view);
   if (dns.replicas === 0) return { replicas: 0, hasOwnBudget: false };
   return {
-    // In an adopted cluster the owner or an autoscaler decides.
+    // An adopted cluster keeps its number of replicas: its owner or an autoscaler sets it.
     replicas: isAdopted(view) ? dns.replicas : Math.max(dns.setByOthers, dnsReplicasFor(size)),
     hasOwnBudget: size.nodes > 1 && dns.otherBudgets.length === 0,
   };

@@ -32,7 +32,7 @@ export const dnsSpread = defineStep({
   reads: () => ['kube', 'vault'],
   judge: (_params, view): Check => {
     const cluster = clusterOf(view);
-    // A drain in the same plan may move all pods to one node.
+    // The step stays in a plan with a join or a drain. A drain, for example, may move all CoreDNS pods to one node.
     if (joins(view) || view.desired.nodes.some(({ host }) => drainsForKubelet(view, host)))
       return { is: 'needed', changes: [] };
     if (cluster === null || cluster.dns === null || isSettled(cluster.dns)) return { is: 'satisfied' };
@@ -59,7 +59,8 @@ export const dnsSpread = defineStep({
     const held = answer.is === 'blocked' || answer.is === 'refused';
     const now = held ? dns : await placed(world, call, dns);
     if (isSettled(now)) return;
-    // A PodDisruptionBudget or the scheduler keeps the pods on their node. The annotation tells the next run not to try again.
+    // All CoreDNS pods are still on one node: the eviction was refused, as by a PodDisruptionBudget, or the scheduler chose that node again. The annotation
+    // tells the next run not to repeat the eviction.
     world.note(held ? answer.message : `the scheduler has put it on ${onlyNodeOf(now) ?? 'no node'} again`);
     await world.kube.mergePatch(call, DNS, { metadata: { annotations: { [DNS_PLACED]: uidsOf(now) } } });
   },

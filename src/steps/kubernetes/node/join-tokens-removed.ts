@@ -8,8 +8,9 @@ import { type Check, defineStep } from '../../lib/types.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 
 /**
- * Removes leftover bootstrap tokens. They are a risk: a token lets anybody join a machine as a node, and uploaded keys stay in the cluster as long as their
- * token exists. A join removes its own token, unless the join is interrupted or cannot reach the API server at the end.
+ * Removes leftover bootstrap tokens. They are a risk: a token lets anybody join a machine as a node. Also, the keys that kubeadm uploads for a joining control
+ * plane stay in the cluster as long as their token exists. A join removes its own token, unless the join is interrupted or cannot reach the API server at the
+ * end.
  */
 export const joinTokensRemoved = defineStep({
   kind: 'join-tokens-removed',

@@ -17,7 +17,7 @@ import { type Change, type Check, defineStep } from '../../lib/types.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 
-/** How long to wait for the rollout of kube-proxy to finish on one more node. */
+/** How long a rollout of kube-proxy may go without progress. The time starts again whenever one more node has finished. */
 const ROLLED_MS = 300_000;
 const POLL_MS = 1_000;
 const LOOK_MS = 10_000;

@@ -79,7 +79,8 @@ export const nodeDrain = defineStep<Params, StoredNode & { machine?: 'away' }>({
     // Terminating pods are ignored when their kubelet cannot stop them. See `evictPods`.
     const endsNone = (pod: KubePodFact): boolean =>
       pod.endsBy !== null && (fact?.silent === true || (fact?.ready === false && isOverdue(pod, at)));
-    // The replacement of a pod that tolerates the cordon may come back to this node, so it is not evicted again.
+    // A pod that tolerates the cordon is ignored once the node is cordoned. Evicting it again could be pointless, because its replacement may be scheduled on
+    // the same node.
     const isBack = (pod: KubePodFact): boolean => pod.ignoresCordon === true && fact?.unschedulable === true;
     const going = (pods ?? []).filter((pod) => mustLeave(pod) && !endsNone(pod) && !isBack(pod));
     const changes: Change[] = fact?.unschedulable === true ? [] : [{ summary: `cordon ${node}` }];
@@ -99,7 +100,10 @@ export const nodeDrain = defineStep<Params, StoredNode & { machine?: 'away' }>({
   },
 });
 
-/** Returns the step's result with these changes. It includes a warning if this is the last node that accepts pods without tolerations. */
+/**
+ * Returns the verdict of `judge` for a drain that makes `changes`. The verdict includes a warning if `node` is the last node that accepts pods without
+ * tolerations.
+ */
 function leaving(view: View, node: string, changes: readonly Change[]): Check {
   const check = needed(changes);
   const isLast =

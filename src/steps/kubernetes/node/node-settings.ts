@@ -74,7 +74,8 @@ export const nodeSettings = defineStep({
         metadata: {
           name: node.name,
           labels: Object.fromEntries(node.labels),
-          // The annotations still list the labels and taints that have yet to be removed, because the run may be interrupted before their removal.
+          // keelson lists its own labels and taints in the Node's annotations. Unwanted ones stay listed until they are removed below, so that the next run
+          // still finds them if this run is interrupted.
           annotations: takesAway ? notesOf(node, fact) : notesOf(node),
         },
       },
@@ -191,8 +192,8 @@ export function wantedTaints(
 }
 
 /**
- * Returns the changes that undo the cordon on a machine whose removal or reboot was abandoned. A node
- * with an unfinished upgrade, reboot or change of its kubelet's policy is uncordoned by that step, which first waits for its pods.
+ * Returns the changes that uncordon a node whose removal or reboot was abandoned. Returns none while the node's upgrade, reboot or change of kubelet policy is
+ * unfinished. The step that finishes this work waits for the node's pods, and then uncordons the node itself.
  */
 function stayChanges(view: View, on: HostId, fact: KubeNodeFact): Change[] {
   if (isNotBack(view, on) || (fact.annotations[AWAITED] !== undefined && hasRebooted(view, on))) return [];

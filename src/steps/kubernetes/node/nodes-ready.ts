@@ -82,7 +82,8 @@ export function waitingNow(view: View): Waiting[] {
 /** Returns the nodes that cannot run pods yet, with the reasons. */
 export function waitingIn(view: View): Waiting[] {
   const joined = isOthersNetwork(view) && !podsMove(view);
-  // The taint comes from the user's own kubelet flag if `spec.cloudProvider` is absent, and the controller may then be installed later.
+  // keelson waits for the removal of the `UNINITIALIZED` taint only if `spec.cloudProvider` is set. Otherwise the taint comes from the user's own kubelet flag,
+  // and the user may install the cloud controller manager later.
   const hasCloud = view.desired.config.spec.cloudProvider !== undefined;
   return view.desired.nodes.flatMap(({ name, host }) => {
     const node = nodeFactOf(view, name);
@@ -104,7 +105,10 @@ export function waitingIn(view: View): Waiting[] {
   });
 }
 
-/** Whether another machine's kubelet has written the Node's status. A Node from a backup stays Ready for almost a minute without any kubelet. */
+/**
+ * Whether the Node's status still comes from the kubelet of a former machine. For example, a Node restored from a backup stays Ready for almost a minute, even
+ * if no kubelet runs.
+ */
 function isOfFormerMachine(node: KubeNodeFact, machine: MachineFacts | null): boolean {
   if (machine === null || node.machineId === '') return false;
   // The boot id alone is not enough: the machine may have rebooted since its facts were read.

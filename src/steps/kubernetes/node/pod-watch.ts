@@ -3,7 +3,7 @@ import { type PodTrouble, podTroubles } from '../../../diagnosis/pod-trouble.ts'
 import type { HostId } from '../../../model/ids.ts';
 import type { World } from '../../../ports/world.ts';
 
-/** How long to wait for a system pod whose problem will probably not resolve itself. */
+/** Some problems of a system pod will probably not resolve themselves. A step stops waiting once such problems have lasted this long. */
 const LASTING_MS = 90_000;
 /** How long a pod may take to start before its problems are examined. */
 const PATIENCE_MS = 15_000;
@@ -33,7 +33,8 @@ export function watchPods(
     looked = true;
     const troubles = through === undefined ? [] : await podTroubles(world, desired, through, nodes);
     const now = world.clock.monotonicMs();
-    // Failing pods are recreated once. This is tried at every check until it happens, because a crash-looping container may look healthy at the first check.
+    // `renew` deletes failing pods, so that they are recreated. Each check calls it until one call has deleted a pod. The first check alone is not enough,
+    // because a crash-looping container may look healthy at that moment.
     if (through !== undefined && !renewed) {
       renewed = await renew(world, through, troubles);
       if (renewed) next = now + PATIENCE_MS;
