@@ -152,7 +152,10 @@ describe('a vault in a directory named ~', () => {
 it('does not guess the home directory of somebody else, and makes no directory for it', async () => {
   await makeConfig();
   const { code, err } = await keelson('runs', '--vault=~nobody-here/lab');
-  expect([code, err]).toEqual([1, expect.stringContaining('only the shell knows the home directory of ~nobody-here')]);
+  expect([code, err]).toEqual([
+    1,
+    expect.stringContaining('it does not expand ~nobody-here to a user’s home directory'),
+  ]);
   makeVault(join(work, '~nobody-here/lab'));
   expect(await keelson('runs', '--vault=~nobody-here/lab')).toMatchObject(withRun);
   renameSync(join(work, 'cluster.yaml'), join(work, '~cluster.yaml'));

@@ -57,10 +57,10 @@ async function askInTime(
   }
   throw new KeelsonError(
     'host.timeout',
-    `the machines take more than ${MARK_HOLDS_MS / 1000} s to say whether this run still has the lock`,
+    `keelson cannot confirm that this run still holds the cluster’s lock: the machines repeatedly took more than ${MARK_HOLDS_MS / 1000} s to answer`,
     {
       action:
-        'Check the load of the machines and of the network, or raise spec.timeouts.hostReturn. Then run keelson again.',
+        'Check the load of the machines and of the network, or raise spec.timeouts.hostReturn so that keelson keeps trying for longer. Then run keelson again.',
     },
   );
 }

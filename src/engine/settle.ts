@@ -58,7 +58,9 @@ export async function settle<V>(step: StepRun<V>, ctx: RunContext<V>, before: V)
       signal: ctx.hard,
     });
     if (waited.is === 'late' && unseen)
-      throw new KeelsonError('kube.unreachable', 'the step was applied, but no API server can confirm the result');
+      throw new KeelsonError('kube.unreachable', 'the step was applied, but no API server can confirm the result', {
+        action: 'Run keelson status to see why no API server answers. When one is ready, run the same command again.',
+      });
     if (waited.is === 'late') return lost ? 'again' : { late: waited.state };
     if (waited.value === 'settled') return 'settled';
     lost = true;

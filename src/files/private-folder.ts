@@ -25,7 +25,7 @@ export async function makePrivateFolder(shared = '/tmp'): Promise<string> {
   }
   throw new KeelsonError(
     'host.no-folder',
-    `there is no directory for the sockets of connections: ${refused.join('; ')}`,
+    `keelson cannot create a temporary directory on this computer, which it needs for Unix sockets such as those of ssh: ${refused.join('; ')}`,
     {
       action: `Make /tmp writable, or set TMPDIR to a writable directory whose path has at most ${LONGEST_BASE} bytes.`,
     },

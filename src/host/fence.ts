@@ -48,7 +48,15 @@ function refusal(host: HostId, said: string, state: string, result: CommandResul
   if (said === 'lost') return lockLost(host, parseLockState(state).holder);
   if (said === 'leaving') return new KeelsonError('host.unreachable', `${host} is shutting down`, { host });
   if (said === 'busy') {
-    return new KeelsonError('host.timeout', `another command of keelson kept ${host} busy for 15 s`, { host });
+    return new KeelsonError(
+      'host.timeout',
+      `keelson waited 15 s for one of its earlier commands or scheduled jobs on ${host} to end`,
+      {
+        host,
+        action:
+          'Wait until that command or job has ended, then run keelson again. If it does not end, check the load and the disks of the machine.',
+      },
+    );
   }
   const output = plainText(result.stderr);
   if (said.startsWith('full'))

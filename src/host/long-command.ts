@@ -72,8 +72,8 @@ export function collectUnit(unit: string, exitCode: number, outputLimit: number)
 export function unitGone(host: HostId, unit: string): KeelsonError {
   return new KeelsonError(
     'host.unreachable',
-    `${host} was restarted, or somebody stopped ${unit}, before its command had ended`,
-    { host },
+    `a command on ${host} was cut short: the machine was restarted, or somebody stopped the systemd unit ${unit}, which ran the command`,
+    { host, action: 'Check that the machine is up, then run the same keelson command again.' },
   );
 }
 

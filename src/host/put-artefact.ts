@@ -138,10 +138,14 @@ function transferOf(
 function notIntact(host: HostId, { path, source }: Artefact, { stdout, stderr }: CommandResult): KeelsonError {
   const hash = stdout.trim();
   if (!/^[0-9a-f]{64}$/.test(hash))
-    return new KeelsonError('host.command-failed', `${host} cannot tell whether ${path} has arrived intact`, {
-      host,
-      output: plainText(stderr),
-    });
+    return new KeelsonError(
+      'host.command-failed',
+      `keelson cannot verify the file ${path} that it sent to ${host}: the machine returned no SHA-256 checksum`,
+      {
+        host,
+        output: plainText(stderr),
+      },
+    );
   return new KeelsonError(
     'software.bundle',
     `${source} is not the file that the bundle names: its SHA-256 is ${hash}`,

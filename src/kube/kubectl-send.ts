@@ -60,7 +60,7 @@ export async function sendToPod(
   const words = plainText(said.trim().split('\n').at(-1) ?? '', 500);
   throw new KeelsonError(
     'kube.refused',
-    `pod ${pod} has not received all data: ${words === '' ? `exit code ${code}` : words}`,
+    `kubectl exec could not copy the whole file ${path} into pod ${pod}: ${words === '' ? `exit code ${code}` : words}`,
     {
       output: said,
       cause: piped,

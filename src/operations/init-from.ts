@@ -70,9 +70,13 @@ export async function importCluster(file: string, flags: ImportFlags): Promise<I
   const { text, config } = finish(draft, new Map(found.map(({ name, address }) => [name, address])));
   const owner = endpointOwner(config);
   if (owner !== null)
-    throw new KeelsonError('endpoint.one-machine', `the endpoint is ${owner}’s own address`, {
-      action: ENDPOINT_ADVICE,
-    });
+    throw new KeelsonError(
+      'endpoint.one-machine',
+      `the endpoint is ${owner}’s own address: if that one control plane fails, nobody can reach the API`,
+      {
+        action: ENDPOINT_ADVICE,
+      },
+    );
   const left = draft.left.map(({ setting: { file, line, path }, reason }) => ({
     file,
     line,

@@ -34,9 +34,13 @@ export function clusterFile(
   const parsed = parseConfig(text, file);
   const owner = parsed.ok ? endpointOwner(parsed.config) : null;
   if (owner !== null)
-    throw new KeelsonError('endpoint.one-machine', `the endpoint is ${owner}’s own address`, {
-      action: 'Give --virtual-ip with an unused address, or --endpoint with the name or address of a load balancer.',
-    });
+    throw new KeelsonError(
+      'endpoint.one-machine',
+      `the endpoint is ${owner}’s own address: if that one control plane fails, nobody can reach the API`,
+      {
+        action: 'Give --virtual-ip with an unused address, or --endpoint with the name or address of a load balancer.',
+      },
+    );
   if (parsed.ok) return text;
   if (tell === undefined) throw configInvalid(file, parsed.problems);
   // The file has not been written yet, so line numbers in the message would not help.

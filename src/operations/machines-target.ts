@@ -121,9 +121,14 @@ async function planIntent(
       action: 'Without --to-targets the backup is saved on this computer.',
     });
   if (intent.kind === 'prepare' && subject.config.spec.software.source === 'preinstalled')
-    throw new KeelsonError('usage', 'keelson brings no binaries or images when spec.software.source is preinstalled', {
-      action: 'Install them yourself. keelson plan then shows what would stop the upgrade.',
-    });
+    throw new KeelsonError(
+      'usage',
+      'keelson prepare cannot put binaries or images on the machines, because spec.software.source is preinstalled',
+      {
+        action:
+          'Install the new version’s binaries and images yourself. Then run keelson plan to see what would stop the upgrade.',
+      },
+    );
   const make = () => makePlan(subject, ports, intent, signal, policy);
   const made =
     onWait === undefined ? await make() : await planWithMembersBack(make, { clock: ports.clock, note: onWait, signal });

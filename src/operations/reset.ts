@@ -58,7 +58,10 @@ export function formerHosts(
     if (taken !== undefined && isNamed(named, name))
       throw new KeelsonError(
         'reset.current-member',
-        `${name} cannot be reset: its former address ${address} now belongs to ${taken[0]}`,
+        `${name} cannot be reset: its former address ${address} now belongs to ${taken[0]} in cluster.yaml`,
+        {
+          action: `Check the name and the address. If ${name} still exists at another address, give it as ${name}=ADDRESS.`,
+        },
       );
   }
   const addresses = new Set(listed.values());

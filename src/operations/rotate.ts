@@ -242,7 +242,7 @@ function notProved(away: readonly Finding[]): KeelsonError {
     });
   return new KeelsonError(
     'rotate.not-proved',
-    'this pass of the rotation is not complete, and no step would complete it',
+    'this pass of the rotation is not complete, but keelson finds nothing more that it can do',
     {
       action: 'Run keelson rotate --status: it lists what is missing.',
     },

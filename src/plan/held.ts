@@ -49,7 +49,7 @@ export function heldWarnings(view: View, intent: Intent): readonly Finding[] {
   if (hosts.length === 0) return [];
   const { config, keyRotation } = view.desired;
   const stay = hosts.length === 1 ? 'stays' : 'stay';
-  const message = `${list(hosts, 8)} ${stay} behind: this run does not upgrade to ${config.spec.kubernetesVersion} there`;
+  const message = `${list(hosts, 8)} ${stay} behind: this run does not upgrade ${hosts.length === 1 ? 'this node' : 'these nodes'} to Kubernetes ${config.spec.kubernetesVersion}`;
   const action =
     keyRotation === undefined
       ? 'To continue the upgrade, run keelson apply without --only and --except.'
@@ -82,6 +82,6 @@ export function postponedWorkers(view: View, intent: Intent): readonly HostId[] 
 /** Returns the warning that the plan leaves out a worker that is not Ready: see {@link postponedWorkers}. */
 export function postponedFinding(view: View, host: HostId): Finding {
   const message = `the node ${host} is not Ready: ${nodeFactOf(view, host)?.why ?? ''}`;
-  const action = `This plan leaves ${host} out. keelson apply repairs and upgrades it after the other nodes.`;
+  const action = `This plan skips ${host}, so that it cannot block the upgrade of the other nodes. keelson apply repairs and upgrades ${host} afterwards, in its next plan.`;
   return finding('upgrade.unhealthy', 'warning', message, { host, action });
 }

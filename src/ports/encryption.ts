@@ -40,7 +40,11 @@ export function changedRecord(
 ): EncryptionRecord {
   const keys = new Map([...added, ...(present?.keys ?? [])]);
   if (state.serial < (present?.state.serial ?? 0))
-    throw new KeelsonError('vault.conflict', 'The vault has newer encryption settings than this run.');
+    throw new KeelsonError(
+      'vault.conflict',
+      'This run tried to store settings for encryption at rest, but the vault already has newer ones.',
+      { action: 'Check that no other run of keelson is using this vault. Then run the same command again.' },
+    );
   const unknown = state.reads.find((name) => !keys.has(name));
   if (unknown !== undefined) throw new KeelsonError('vault.conflict', `The vault has no encryption key ${unknown}.`);
   return { state, keys };

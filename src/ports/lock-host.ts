@@ -30,7 +30,7 @@ export function lockHostOver(id: HostId, run: RunRaw, clock: Clock): LockHost {
   }
 
   function failed(builder: BuilderName, { exitCode, stdout, stderr }: CommandResult): KeelsonError {
-    const message = `the lock command ${builder} ended with exit code ${exitCode}`;
+    const message = `keelson could not manage its lock on ${id}: the command ${builder} ended with exit code ${exitCode}`;
     return new KeelsonError('host.command-failed', message, { host: id, output: stderr || stdout });
   }
 
@@ -74,10 +74,14 @@ export function lockHostOver(id: HostId, run: RunRaw, clock: Clock): LockHost {
       const result = await run(lockTake(holder, insteadOf), signal);
       if (result.exitCode === 0) return 'taken';
       if (result.exitCode === 10 || result.exitCode === 11) return parseLockState(result.stdout);
-      throw new KeelsonError('host.command-failed', `the lock could not be taken (exit code ${result.exitCode})`, {
-        host: id,
-        output: result.stderr,
-      });
+      throw new KeelsonError(
+        'host.command-failed',
+        `keelson could not lock ${id} against other runs: the lock command ended with exit code ${result.exitCode}`,
+        {
+          host: id,
+          output: result.stderr,
+        },
+      );
     },
     release: async (runId, signal) => {
       await must(lockRelease(runId), signal);

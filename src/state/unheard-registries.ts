@@ -14,9 +14,14 @@ const READS_BY_ITSELF = '2.2.0';
 /** Returns a finding when containerd would ignore keelson's registry files. Returns none while the facts are unknown. */
 export function unheardRegistries(view: View, on: HostId, severity: Severity): Finding | null {
   if (registriesOf(view.desired).length === 0 || readsFolder(view, on) || getsFolder(view, on)) return null;
-  return finding('registry.unheard', severity, `containerd on ${on} would not read ${paths.registryFolder}`, {
-    host: on,
-  });
+  return finding(
+    'registry.unheard',
+    severity,
+    `containerd on ${on} would ignore spec.registries, because it does not read ${paths.registryFolder}, where keelson writes these settings`,
+    {
+      host: on,
+    },
+  );
 }
 
 function readsFolder(view: View, on: HostId): boolean {

@@ -24,7 +24,8 @@ export async function endKeyRotation(place: Place, vault: OpenVault, record: Key
   if (record.pass !== 'drop')
     throw new KeelsonError(
       'vault.conflict',
-      'The rotation cannot end: the old key and the new key are both still trusted.',
+      'The rotation of the Kubernetes keys cannot end before its last pass: the old key and the new key are both still trusted.',
+      { action: 'Run keelson rotate --status to see which pass the rotation has reached.' },
     );
   await writeSigners(place, vault, record);
   await writeHistory(place, vault, withRotation(vault.identity.history, record, true));

@@ -328,6 +328,7 @@ function checkInventory(
     throw new KeelsonError('vault.unreadable', `${paths.caCertificate} is missing.`, { where: paths.caCertificate });
   if (ca.fingerprint256 !== inventory.caFingerprint256) {
     throw new KeelsonError('vault.ca-mismatch', `${paths.caCertificate} and ${paths.inventory} record different CAs.`, {
+      action: 'Restore both files, and etcd-ca.key.age, from the same backup of the vault directory.',
       where: paths.caCertificate,
     });
   }

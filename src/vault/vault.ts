@@ -382,7 +382,7 @@ function mustBePair(pair: ClusterKey): void {
   if (isPair(pair.public, pair.key)) return;
   throw new KeelsonError(
     'vault.ca-mismatch',
-    'The private key does not belong to its certificate or public key, and was not stored.',
+    'keelson did not store a private key in the vault, because the key does not match its certificate or public key.',
   );
 }
 

@@ -151,7 +151,7 @@ describe('an object that keelson has not made', () => {
     for (const { object } of manifests) ok(await api.apply(call, object, { force: true }));
     expect([await listed.plan(), await unlisted.plan()]).toEqual([[], []]);
     expect(await warnings(unlisted)).toEqual([
-      `keelson does not delete node-problem-detector, because somebody has also applied its ClusterRoleBinding ${name} (kubectl)`,
+      `cluster.yaml no longer lists the add-on node-problem-detector, but keelson does not delete it: somebody else has also applied its ClusterRoleBinding ${name} (field manager kubectl)`,
     ]);
 
     ok(await api.remove(call, refOf(binding)));

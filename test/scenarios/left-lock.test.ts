@@ -30,7 +30,9 @@ it('status names the lock that a killed apply has left, its age, and the command
   expect(await status(false)).toEqual([]);
   expect(await status(true)).toMatchObject([
     {
-      message: expect.stringMatching(/^etcd-0, etcd-1 and etcd-2 locked for [\d.]+ (?:s|min) by run .* has ended$/),
+      message: expect.stringMatching(
+        /^etcd-0, etcd-1 and etcd-2 have been locked for [\d.]+ (?:s|min) by run .* has ended$/,
+      ),
       action: `If that run has died, run keelson unlock ${run}`,
     },
   ]);

@@ -31,7 +31,7 @@ function problemsOf(hook: PodWebhook, { view, purpose, hasBegun, workloads, leav
   if (hook.hasConditions || !backends.some(isAsked)) {
     // Nodes with pods of the same webhook are drained one at a time, so a webhook goes down only if all its pods are on one node.
     if (others.length > 0 || !leaving.some(isAsked)) return [];
-    const message = `${title} has all its pods on ${host}: no other pod can be created until they run on another node`;
+    const message = `${title} has all its pods on ${host}, which will be drained: until the webhook runs on another node, no other pod can be created if the webhook must admit it`;
     return [finding('upgrade.webhook', 'warning', message, { host })];
   }
   if (backends.length === 1) {
@@ -39,7 +39,7 @@ function problemsOf(hook: PodWebhook, { view, purpose, hasBegun, workloads, leav
     return [finding('upgrade.webhook', 'error', message, { host })];
   }
   if (others.length >= workersAtOnce(view)) return [];
-  const message = `${title} must admit its own new pods, and all its current pods are on ${list([host, ...others])}: keelson evicts these pods one at a time`;
+  const message = `${title} has all its pods on ${list([host, ...others])}, which will be drained. Its replacement pods cannot be created unless the webhook itself answers, so keelson evicts its pods one at a time`;
   const action = 'Make sure that another node can run a pod of the webhook. Otherwise the drain fails.';
   return [finding('upgrade.webhook', 'warning', message, { action })];
 }

@@ -33,17 +33,22 @@ export function adoption({ survey, managed, login }: InspectInput): Answer {
         finding(
           'inspect.adoption',
           controller === null ? 'warning' : 'info',
-          `it would leave out ${hostsOf(machines)}: ${controller === null ? 'not seen' : `managed by ${controller}`}`,
-          { action: controller === null ? 'Make the login work first, if keelson is to manage them.' : 'Keep it so.' },
+          `keelson adopt would leave out ${hostsOf(machines)}, which ${controller === null ? 'keelson could not inspect' : `${controller} manages`}`,
+          {
+            action:
+              controller === null
+                ? 'If you want keelson to manage these machines, first make the SSH login to them work.'
+                : `You need to do nothing: leave these machines to ${controller}.`,
+          },
         ),
       ),
       finding(
         'inspect.adoption',
         'info',
-        `to try it, without a change to any machine: keelson adopt ${[...login.hosts, ...login.flags].join(' ')}`,
+        `you can try the adoption without changing a machine: keelson adopt ${[...login.hosts, ...login.flags].join(' ')}`,
         {
           action:
-            'It lets kubeadm prove that cluster.yaml gives the running manifests, which may find further obstacles.',
+            'Run this command. It writes cluster.yaml, and checks with kubeadm that this file reproduces the running manifests. This check may find further obstacles.',
         },
       ),
     ],

@@ -69,7 +69,12 @@ function onlyServer(survey: Survey): readonly Finding[] {
   const isExternal = survey.machines.some(({ role }) => role === 'etcd');
   if (only === undefined || others.length > 0 || !isExternal || survey.api.is === 'unknown') return [];
   const action = 'Add a control plane.';
-  return [finding('inspect.fragile', 'warning', `the loss of ${only.id} stops the API`, { host: only.id, action })];
+  return [
+    finding('inspect.fragile', 'warning', `${only.id} is the only control plane: if it fails, the API is down`, {
+      host: only.id,
+      action,
+    }),
+  ];
 }
 
 function staticPods(survey: Survey): readonly Finding[] {
@@ -136,9 +141,11 @@ function endpoint(survey: Survey): readonly Finding[] {
   }
   if (servers.length < 2) return [];
   const where = isLoopback(place.address) ? 'a load balancer on each machine' : said(place.address);
-  const action = 'Make sure that it leads to every API server, and that it does not depend on one machine.';
+  const action = 'Make sure that the endpoint forwards to every API server, and does not depend on one machine.';
   return [
-    finding('inspect.fragile', 'info', `clients use ${where}; keelson has not tested what is behind it`, { action }),
+    finding('inspect.fragile', 'info', `clients reach the API through ${where}; keelson has not tested this endpoint`, {
+      action,
+    }),
   ];
 }
 

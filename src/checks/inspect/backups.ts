@@ -4,7 +4,7 @@ import { list, said } from '../text.ts';
 import { hostsOf, unseenIn } from './common.ts';
 import type { Answer, InspectInput } from './types.ts';
 
-const TRY = 'Find its newest file, check that a copy is on another machine, and try a restore.';
+const TRY = 'Find the job’s newest backup file, check that a copy is on another machine, and try a restore.';
 
 /**
  * Lists the cron jobs, timers and CronJobs that seem to save etcd's data. Such a job does not prove that a backup exists. keelson cannot see jobs that run
@@ -30,7 +30,12 @@ export function backups({ survey, cronJobs, login }: InspectInput): Answer {
     findings: [
       ...(names.length === 0 ? [none] : []),
       ...[...onMachines].map(([name, on]) =>
-        finding('inspect.job', 'info', `${name} on ${hostsOf(on)} seems to save etcd’s data`, { action: TRY }),
+        finding(
+          'inspect.job',
+          'info',
+          `the scheduled job ${name} on ${hostsOf(on)} seems to back up etcd, but keelson has not tested its backups`,
+          { action: TRY },
+        ),
       ),
       ...inCluster.map(({ name, isSuspended, lastSuccess }) => {
         const last = lastSuccess === null ? 'reports no success' : `last succeeded on ${lastSuccess.slice(0, 10)}`;

@@ -154,7 +154,7 @@ function renewedSinceStart(survey: Survey): readonly Finding[] {
   });
   if (stale.length === 0) return [];
   const message = `the certificates on ${hostsOf(stale)} were renewed after the API server had started, so the controller manager and the scheduler may still use the old ones`;
-  const action = `Unless somebody has done so since, ${RESTART}.`;
+  const action = `If these pods have not been restarted since the renewal, ${RESTART}.`;
   return [finding('status.certificate-served', 'warning', message, { action })];
 }
 
@@ -181,8 +181,8 @@ export function certificates(input: InspectInput): Answer {
       ),
       ...renewedSinceStart(survey),
       ...[...jobs].map(([name, on]) =>
-        finding('inspect.job', 'info', `${name} on ${hostsOf(on)} seems to renew certificates`, {
-          action: 'Check that it succeeds, and that it restarts the control plane’s pods.',
+        finding('inspect.job', 'info', `the cron job or timer ${name} on ${hostsOf(on)} seems to renew certificates`, {
+          action: 'Check that this job succeeds, and that it restarts the control plane’s pods after a renewal.',
         }),
       ),
     ],

@@ -82,7 +82,7 @@ function lostNames(survey: Survey, config: Fields): readonly InspectedFinding[] 
   const names = extraNames(seenIn(survey, 'control-plane'), 'apiserver.crt', [String(config.controlPlaneEndpoint)]);
   const lost = names.filter((name) => !(Array.isArray(given) && given.includes(name)));
   if (lost.length === 0) return [];
-  const message = `only the API servers’ certificates have the SANs ${list(lost.map(said), 10)}. Renewals and upgrades keep them, but a new control plane would lack them`;
+  const message = `only the API servers’ certificates have the SANs ${list(lost.map(said), 10)}. Renewals and upgrades keep them, but a new control plane would lack them, because kubeadm-config does not list them`;
   const action = 'Add them to apiServer.certSANs in the ConfigMap kubeadm-config.';
   return [finding('inspect.dropped', 'info', message, { action })];
 }
@@ -98,7 +98,10 @@ export function dropped(survey: Survey): Answer {
     'inspect.dropped',
     'info',
     `keelson cannot see patches that you give to kubeadm with --patches${installer === null ? '' : `, nor the settings that ${installer} gives it`}`,
-    { action: 'Compare the list with them: what they contain is kept.' },
+    {
+      action:
+        'Check whether they contain the settings that this report lists. An upgrade that uses them again keeps those settings.',
+    },
   );
   const owners = list([...new Set(settings.map(({ component }) => component))]);
   return {

@@ -69,7 +69,9 @@ export function etcd(survey: Survey): Answer {
   if (isSure && spare === 0) {
     const who = up.length === 1 ? hostsOf(up) : `any of ${hostsOf(up)}`;
     const action =
-      voters.length < 3 ? 'Keep backups on another machine, and plan for three members.' : 'Repair the others first.';
+      voters.length < 3
+        ? 'Keep backups on another machine, and plan for three members.'
+        : 'Repair the etcd members that are down before you stop or restart a working one.';
     findings.push(finding('inspect.fragile', 'warning', `the loss of ${who} stops etcd and the API`, { action }));
   }
   const room = spare === 0 ? 'none may fail' : `${spare} may fail`;
@@ -125,7 +127,7 @@ function databases(survey: Survey): readonly Finding[] {
   });
   const [most] = full.toSorted((a, b) => b.part - a.part);
   if (most === undefined) return [];
-  const message = `etcd’s database on ${hostsOf(full)} has ${size(most.dbSizeBytes)}, and takes no writes from ${size(most.quota)} on`;
+  const message = `etcd’s database on ${hostsOf(full)} has grown to ${size(most.dbSizeBytes)}: etcd refuses writes once it reaches its quota of ${size(most.quota)}`;
   return [finding('status.database-size', most.part >= 0.95 ? 'error' : 'warning', message, { action: SHRINK })];
 }
 

@@ -126,7 +126,9 @@ function etcdFlags(survey: Survey, to: string): readonly Finding[] {
   const gone = extraArgsIn(kubeadmConfigIn(survey), 'etcd').filter(({ name }) => /^experimental-[\w-]+$/.test(name));
   if (gone.length === 0 || minorOf(nearestMinor(to).etcd) < 7) return [];
   const message = `kubeadm-config gives etcd ${list(gone.map(({ name }) => `--${name}`))}, which etcd 3.7 no longer knows`;
-  return [finding('upgrade.setting', 'error', message, { action: 'Use the flags or feature gates of etcd 3.6.' })];
+  const action =
+    'Before the upgrade, replace each flag in the ConfigMap kubeadm-config with the flag or feature gate that succeeds it. etcd 3.6 already accepts the replacements.';
+  return [finding('upgrade.setting', 'error', message, { action })];
 }
 
 /** The first minor version whose kubeadm refuses v1beta3. */
@@ -139,8 +141,9 @@ function kubeadmConfig(survey: Survey, next: number): readonly Finding[] {
     return [finding('upgrade.setting', 'error', 'the ConfigMap kubeadm-config is missing or invalid', { action })];
   }
   if (next < REFUSES_V1BETA3 || !/v1beta[1-3]$/.test(textOf(apiVersion))) return [];
-  const message = `kubeadm-config is older than v1beta4, which kubeadm 1.${next} requires`;
-  const action = 'Convert it with the present kubeadm: kubeadm config migrate, and kubeadm init phase upload-config.';
+  const message = `the ConfigMap kubeadm-config has an apiVersion older than v1beta4, and kubeadm 1.${next} cannot read it`;
+  const action =
+    'Before you upgrade kubeadm, convert the ClusterConfiguration with kubeadm config migrate. Then upload the result with kubeadm init phase upload-config kubeadm.';
   return [finding('upgrade.setting', 'error', message, { action })];
 }
 

@@ -24,7 +24,7 @@ export const leftLock: StatusCheck = ({ locks, now }) => {
     return finding(
       'status.lock-left',
       'warning',
-      `${hosts} locked for ${days < 2 ? span(age) : plural(days, 'day')} by run ${run} (${who})${ended}`,
+      `${hosts} ${held.length === 1 ? 'has' : 'have'} been locked for ${days < 2 ? span(age) : plural(days, 'day')} by run ${run} (${who})${ended}`,
       {
         action: `If that run has died, run keelson unlock ${run}`,
       },

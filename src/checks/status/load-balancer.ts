@@ -67,7 +67,12 @@ function endpointFindings(endpoint: string, report: EndpointReport): Finding[] {
     found.push(finding('status.virtual-ip', 'error', message));
   }
   if (virtualIp !== null && holders.length === 0 && allAsked)
-    found.push(finding('status.virtual-ip', 'error', `no machine of the load balancer holds ${virtualIp}`));
+    found.push(
+      finding('status.virtual-ip', 'error', `no machine of the load balancer holds ${virtualIp}`, {
+        action:
+          'Check that keepalived (or kube-vip, if you use it) runs on the machines of the load balancer, and read its log there to see why none takes the virtual IP.',
+      }),
+    );
   if (answers === false) {
     const where = from === null ? {} : { host: from };
     found.push(finding('status.endpoint', 'error', `${endpoint}, as seen from ${from}: ${problem}`, where));

@@ -97,7 +97,8 @@ function goneFlags(view: View, wanted: string): readonly Finding[] {
         'error',
         `${formatPath(path.slice(0, -1))} has the flag ${said(name)}, which etcd 3.7 no longer knows`,
         {
-          action: 'Replace it with the flag or feature gate that etcd 3.6 has for it. Then run the same command again.',
+          action:
+            'In cluster.yaml, replace the flag with its successor: a flag or feature gate that etcd 3.6 already accepts. Then run the same command again.',
         },
       ),
     );

@@ -47,7 +47,7 @@ function otherCluster(view: SetView, { backup, retired }: SetRestore): readonly 
   if (vault?.is !== 'open' || clusterUid === '' || clusterUid === vault.identity.clusterUid) return [];
   if (retired?.isThere === true) return [];
   const message = `${file} is a backup of another etcd named ${cluster}: its UID is ${clusterUid}, but this vault has ${vault.identity.clusterUid}`;
-  const action = `Use a backup of this etcd. If this etcd has replaced the one in the backup, first create this directory as confirmation: mkdir ${retired?.folder ?? `retired-${clusterUid}`}`;
+  const action = `Use a backup of this etcd. If this etcd replaces the one in the backup, confirm that by creating an empty directory, then run the same command again: mkdir ${retired?.folder ?? `retired-${clusterUid}`}`;
   return [finding('restore.other-cluster', 'error', message, { action })];
 }
 

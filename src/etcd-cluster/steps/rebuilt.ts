@@ -29,8 +29,8 @@ export const setRebuilt = defineStep<Record<string, never>, Readonly<Record<stri
     const { name } = view.desired.config.metadata;
     if (failed.mayHoldData) {
       const action =
-        'Restore the old spec.replicas, spec.tls and spec.storage.wal. Or remove this etcd with keelson reset, and create it again with keelson apply.';
-      const message = `the first keelson apply of ${name} has not finished, and its members may have data that does not fit etcd.yaml`;
+        'Restore the old spec.replicas, spec.tls and spec.storage.wal in etcd.yaml. Or remove this etcd with keelson reset, and create it again with keelson apply.';
+      const message = `etcd.yaml was changed before the first keelson apply of ${name} had finished, and the members may already have stored data with the old settings`;
       return { is: 'blocked', finding: finding('set.change', 'error', message, { action }) };
     }
     return {

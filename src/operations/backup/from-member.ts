@@ -24,9 +24,13 @@ import {
 export function refuseQuorum(view: View): void {
   const well = view.desired.members.find(({ host }) => memberHealth(view, host) === null);
   if (well === undefined) return;
-  throw new KeelsonError('usage', `etcd has a quorum: ${well.name} is healthy`, {
-    action: 'Use keelson backup create instead, which saves all data.',
-  });
+  throw new KeelsonError(
+    'usage',
+    `--from-member is only for an etcd that has lost its quorum, but this etcd has a quorum: ${well.name} is healthy`,
+    {
+      action: 'Use keelson backup create instead, which saves all data.',
+    },
+  );
 }
 
 /** Returns the member with the most recent Raft log. It queries the temporary etcd processes that run on copies of the members' data. */

@@ -58,8 +58,12 @@ export async function mustBeFree(place: string): Promise<void> {
  * keys fit the machines.
  */
 export function restoredByHand(file: string): KeelsonError {
-  return new KeelsonError('usage', `${file} was made with --host, and keelson restore does not take such a backup`, {
-    where: file,
-    action: `Run keelson backup open ${file} --to restore, and follow restore/${RESTORE}. If keelson has adopted the cluster since, restore a later backup of keelson backup create instead.`,
-  });
+  return new KeelsonError(
+    'usage',
+    `${file} was made with keelson backup create --host, so it contains no vault, and keelson restore cannot use it`,
+    {
+      where: file,
+      action: `Restore it by hand: unpack it with keelson backup open ${file} --to restore, and follow restore/${RESTORE}. If keelson has since adopted the cluster, restore a later backup that was made without --host instead.`,
+    },
+  );
 }

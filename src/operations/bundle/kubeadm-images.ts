@@ -44,9 +44,13 @@ export async function readKubeadmImages(archive: string, kubernetesVersion: stri
   const tagOf = (constant: string): string => {
     const tag = new RegExp(`^\\s*${constant}\\s*=\\s*"([\\w.-]+)"`, 'm').exec(text)?.[1];
     if (tag !== undefined) return tag;
-    throw new KeelsonError('bundle.kubeadm', `${CONSTANTS} of Kubernetes ${kubernetesVersion} has no ${constant}`, {
-      action: 'Create the bundle on a Linux computer: there keelson runs kubeadm to list the images.',
-    });
+    throw new KeelsonError(
+      'bundle.kubeadm',
+      `keelson cannot tell which images the bundle needs: it found no ${constant} in the source file ${CONSTANTS} of Kubernetes ${kubernetesVersion}`,
+      {
+        action: 'Create the bundle on a Linux computer: there keelson runs kubeadm to list the images.',
+      },
+    );
   };
   const registry = 'registry.k8s.io';
   return [

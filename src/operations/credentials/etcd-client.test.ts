@@ -77,7 +77,7 @@ it('lets the next CA issue while the present one has lost its key, and hands out
 it('refuses a name that is a path, and a certificate that outlives the CA', async () => {
   await expect(make({ name: '../me' })).rejects.toMatchObject({ code: 'usage' });
   await expect(make({ validity: '8760h' })).rejects.toThrow(
-    /etcd’s CA expires on .*, sooner than a certificate that is valid for 8760h/,
+    /etcd’s CA expires on .*, so a new certificate that is valid for 8760h would outlive its CA/,
   );
   expect(await readdir(folder)).toEqual([]);
 });

@@ -44,8 +44,8 @@ export async function storeLogins(options: OpenOptions, { host, ask, note }: Log
   for (const login of wanted) {
     const password = await ask(login);
     if (!password.isOneLine())
-      throw new KeelsonError('usage', `this is not a password for ${login.host}: a password must be one line of text`, {
-        action: 'Run the same command again. Nothing was stored.',
+      throw new KeelsonError('usage', `the password for ${login.host} is empty, or is not one line of printable text`, {
+        action: 'Run the same command again, and give the password as one line. This password was not stored.',
       });
     if (isNew && stored.length === 0)
       await makeVault({ vault, random: systemRandom, clock: systemClock, note }, config.metadata.name);

@@ -20,7 +20,7 @@ export function validitySeconds(
   if (clock.now().getTime() + seconds * 1000 <= Date.parse(notAfter)) return seconds;
   throw new KeelsonError(
     'usage',
-    `${ca.name} expires on ${notAfter}, sooner than a certificate that is valid for ${text}`,
+    `${ca.name} expires on ${notAfter}, so a new certificate that is valid for ${text} would outlive its CA`,
     {
       action: 'Give a shorter --validity.',
     },

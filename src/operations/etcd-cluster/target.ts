@@ -43,12 +43,17 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
       action: 'Run the command without machine names. To remove members, lower spec.replicas and run keelson apply.',
     });
   if (wanted.kind === 'back-up')
-    throw new KeelsonError('usage', 'an etcd on Kubernetes sends backups to its targets only on its schedule', {
-      action: `Leave out --to-targets, or start its CronJob: kubectl create job --from=cronjob/${context.config.metadata.name}-backup backup-now`,
-    });
+    throw new KeelsonError(
+      'usage',
+      '--to-targets does not apply to an EtcdCluster: a CronJob sends the backups to the targets, and only on its schedule',
+      {
+        action: `Leave out --to-targets. Or, to send a backup to the targets now, run kubectl create job --from=cronjob/${context.config.metadata.name}-backup backup-now`,
+      },
+    );
   if (wanted.kind === 'release')
     throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines to hand back to kubeadm', {
-      action: 'It runs without keelson. To release a cluster of machines, give a file of kind Cluster with -f.',
+      action:
+        'This etcd needs no release: it keeps running without keelson. To release a cluster of machines, give a file of kind Cluster with -f.',
     });
   if (wanted.kind === 'reboot')
     throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines of its own to reboot', {
@@ -60,8 +65,8 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
       action: 'Its nodes pull the image. To prepare machines, give a file of kind Cluster with -f.',
     });
   if (wanted.kind === 'adopt')
-    throw new KeelsonError('usage', 'keelson adopts only clusters of machines', {
-      action: 'Give the file that keelson adopt has written with -f.',
+    throw new KeelsonError('usage', 'this file describes an etcd on Kubernetes, which keelson cannot adopt', {
+      action: 'To finish adopting a cluster of machines, use -f to name the cluster.yaml that keelson adopt wrote.',
     });
   if (wanted.kind === 'apply' && wanted.choice !== undefined)
     throw new KeelsonError('usage', 'an etcd on Kubernetes has no nodes to choose', {

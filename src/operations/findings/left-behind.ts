@@ -47,7 +47,7 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
       finding(
         'rotate.old-tokens',
         'warning',
-        `the last pass of the rotation replaces the token in ${plural(secrets.length, 'Secret')}: ${list(secrets, MOST_NAMED)}`,
+        `the last pass of the rotation will invalidate the old service account tokens, and write new ones into ${plural(secrets.length, 'Secret')}: ${list(secrets, MOST_NAMED)}`,
       ),
     );
   const unlisted = [...cluster.nodes.keys()].filter((name) => !desired.nodes.some((node) => node.name === name));

@@ -20,7 +20,7 @@ export async function findOtherBindings(view: View, kube: KubeApi, signal: Abort
   const grants = await gatherGrants(kube, { on: cluster.through, signal });
   if (grants === null) {
     const message =
-      'the API server did not list the role bindings, so keelson cannot tell which other permissions stay';
+      'the API server did not list the role bindings, so keelson cannot tell whether those who lose permissions in cluster.yaml keep some through other bindings';
     return [finding('check.unknown', 'warning', message, { action: 'Run keelson plan again.' })];
   }
   const isOwn = grantedBy([...cluster.rights.values()]);

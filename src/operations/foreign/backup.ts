@@ -176,9 +176,11 @@ function surveyGaps(survey: Survey, [taken]: readonly Candidate[]): readonly Bac
 function mustHaveControlPlane(machines: readonly MachineFiles[]): void {
   const planes = machines.filter(({ machine }) => machine.role === 'control-plane');
   if (planes.some(({ gaps }) => gaps.every(({ path }) => path !== undefined))) return;
-  throw new KeelsonError('backup.failed', `the backup would lack the keys: ${planes[0]?.gaps[0]?.message}`, {
-    action: 'Fix the cause that the message names, and run the same command again.',
-  });
+  throw new KeelsonError(
+    'backup.failed',
+    `the backup would lack the cluster’s private keys, because keelson could not read the files of any control plane: ${planes[0]?.gaps[0]?.message}`,
+    { action: 'Fix the cause that the message names, and run the same command again.' },
+  );
 }
 
 function noMember(survey: Survey, hasClient: boolean): KeelsonError {

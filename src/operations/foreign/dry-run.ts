@@ -52,7 +52,7 @@ export function dryRuns(hosts: ReadonlyMap<HostId, ReadHost>, signal: AbortSigna
 function failed(host: HostId, { output = 'it is not installed' }: { is: string; output?: string }): KeelsonError {
   return new KeelsonError(
     'adopt.refused',
-    `kubeadm on ${host} makes no manifests from the running settings: ${errorIn(output)}`,
+    `kubeadm on ${host} failed in a dry run that generates static pod manifests from the cluster’s current settings: ${errorIn(output)}`,
     { host, output },
   );
 }

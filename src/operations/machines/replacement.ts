@@ -101,5 +101,9 @@ function mayGo(inventory: Inventory, names: readonly string[]): void {
     throw new KeelsonError(
       'safety.all-data-gone',
       `--replace ${member.name}: this would leave no etcd member that has the data`,
+      {
+        action:
+          'Keep at least one etcd member that has the data. If the data of all members is permanently lost, restore a backup with keelson restore FILE.',
+      },
     );
 }

@@ -38,7 +38,10 @@ async function readOne(path: string, folder: string, field: string): Promise<str
     throw new KeelsonError('config.unreadable', cannotRead(file, cause), { where: file, action, cause });
   };
   if ((await stat(file).catch(unreadable)).size > MAX_BYTES)
-    throw new KeelsonError('config.too-large', `${path} is larger than 1 MiB`, { where: file, action });
+    throw new KeelsonError('config.too-large', `${path} is larger than 1 MiB`, {
+      where: file,
+      action: `Check that ${field} in cluster.yaml names the right file. If it does, make the file smaller.`,
+    });
   const bytes = await readFile(file).catch(unreadable);
   const text = bytes.toString('utf8');
   if (Buffer.from(text).equals(bytes)) return text;

@@ -26,7 +26,7 @@ export function checkCharts(config: ClusterConfig, files: OperatorFiles): void {
         `the objects of the release ${id} cannot be used:\n${problems.join('\n')}`,
         {
           where: entry.values ?? entry.chart,
-          action: `Correct the values${entry.values === undefined ? '' : ` in ${entry.values}`}, or cluster.yaml. helm show values ${entry.chart} lists them.`,
+          action: `Correct the chart’s values${entry.values === undefined ? '' : ` in ${entry.values}`}, or correct cluster.yaml. To see the chart’s default values, run helm show values ${entry.chart}.`,
         },
       );
     earlier.push(...manifests);

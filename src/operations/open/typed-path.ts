@@ -23,9 +23,9 @@ export function typedPath(typed: string, kept: boolean): TypedPath {
     if (first === typed || existsSync(resolve(first))) return { path: typed };
     throw new KeelsonError(
       'usage',
-      `keelson cannot find ${typed}: only the shell knows the home directory of ${first}`,
+      `keelson cannot find ${typed}: it does not expand ${first} to a user’s home directory`,
       {
-        action: `Write the whole path, or ./${typed} for a directory of that name.`,
+        action: `Write the absolute path. If you mean a directory that is named ${first}, write ./${typed}.`,
       },
     );
   }

@@ -53,6 +53,10 @@ export async function recoverEncryption(
     throw new KeelsonError(
       'recover.keys-differ',
       `the control planes have different encryption keys under the same name, ${other[0]}`,
+      {
+        action:
+          'Compare the files /etc/kubernetes/pki/encryption-*.yaml of all control planes. Replace the file that has the wrong key with a correct copy, then run the same command again.',
+      },
     );
   return { encryption: { state: first.state, keys } };
 }

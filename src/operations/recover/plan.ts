@@ -81,13 +81,13 @@ export function caReplaced({ desired }: View, lent: LentClient | null): Finding 
       'warning',
       `${LOST}: keelson creates a new CA, which must then be rolled out to the members`,
       {
-        action: `After this, complete keelson rotate etcd-ca before ${lent.notAfter.slice(0, 16).replace('T', ' ')} UTC.`,
+        action: `After the recovery, run keelson rotate etcd-ca. The rotation must finish before ${lent.notAfter.slice(0, 16).replace('T', ' ')} UTC, when the first certificate from the old CA expires.`,
       },
     );
   const who = desired.controlPlanes.size === 0 ? 'members' : 'members and API servers';
-  const message = `${LOST}, and the certificates that it signed can no longer be used. keelson creates a new CA, which replaces the old CA in one pass`;
+  const message = `${LOST}, and the certificates that it signed can no longer be used. keelson creates a new CA, which must replace the old CA on all members in one pass, with downtime`;
   return finding('recover.ca-replaced', 'warning', message, {
-    action: `After this, run keelson rotate etcd-ca. All ${who} restart, and etcd is down meanwhile; its data stays. Other clients of etcd then need new files: keelson certificates client.`,
+    action: `After the vault is recovered, run keelson rotate etcd-ca. All ${who} restart, and etcd is down meanwhile; its data stays. Other clients of etcd then need new files: keelson certificates client.`,
   });
 }
 

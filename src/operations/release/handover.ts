@@ -99,6 +99,7 @@ async function differencesOn(host: ReadHost, view: View, shared: string, signal:
     return [
       finding('release.differs', 'warning', `a dry run of kubeadm with kubeadm-config fails on ${on}: ${why}`, {
         host: on,
+        action: `Fix this before you run kubeadm upgrade on ${on}. The upgrade generates the static pod manifests in the same way, from the ConfigMap kube-system/kubeadm-config and the patches.`,
       }),
     ];
   }

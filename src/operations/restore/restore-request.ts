@@ -39,9 +39,13 @@ export interface RestoreTargetRequest
 export function checkRestore(kind: Target['kind'], which: WhichRestore): void {
   const { file, undo, fromMember, discardOld, destroyed = [] } = which;
   if (kind === 'etcd' && (discardOld === true || destroyed.length > 0))
-    throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines, and keeps no old data after a restore', {
-      action: 'Leave out --discard-old and --destroyed.',
-    });
+    throw new KeelsonError(
+      'usage',
+      '--discard-old and --destroyed do not apply to an EtcdCluster: it runs as pods, has no machines of its own, and keeps no old data after a restore',
+      {
+        action: 'Leave out --discard-old and --destroyed.',
+      },
+    );
   const ways = [file !== undefined, undo, ...(kind === 'cluster' ? [fromMember, discardOld] : [])];
   const asked = ways.filter(Boolean).length;
   if (asked === 1) return;

@@ -20,8 +20,9 @@ export async function askingBeforeLast(
   };
   const ran = await run({ before: step.id, confirm });
   if (!isDeclined || ran === 'nothing-to-do') return ran;
-  const error = new KeelsonError('interrupted', `stopped before the last control plane, ${step.on}`, {
-    action: 'To continue, run keelson apply again. To roll back, first write the old version into cluster.yaml.',
+  const error = new KeelsonError('interrupted', `the upgrade stopped before the last control plane, ${step.on}`, {
+    action:
+      'To continue, run keelson apply again. To roll back, put the old version back into cluster.yaml, then run keelson apply.',
   });
   return { ...ran, error };
 }

@@ -62,7 +62,10 @@ export async function runAndReport(
     } catch (error) {
       // If the user has stopped the run before its first step, the error is only a consequence. So the interruption is reported instead.
       if (!signals.stop.aborted) throw error;
-      throw new KeelsonError('interrupted', 'stopped at once, before anything was changed', { cause: error });
+      throw new KeelsonError('interrupted', 'this run was stopped before it had changed anything', {
+        action: 'To start again, run the same command.',
+        cause: error,
+      });
     }
   });
   const { outcome, error, writes: own }: Ended = ran === 'nothing-to-do' ? { outcome: ran } : ran;

@@ -37,7 +37,10 @@ export async function readSavedPlan(file: string, of?: Plan['intent']['kind']): 
   // A person has approved exactly the plan that was shown. A digest that does not match means that the file was changed later, so the plan must not run.
   if (planDigest(intent, basis.config, steps) !== digest) throw stale(file, 'was changed after it was written');
   if (of !== undefined && intent.kind !== of)
-    throw new KeelsonError('plan.stale', `${file} is a plan of keelson ${intent.kind}, not of ${of}`);
+    throw new KeelsonError(
+      'plan.stale',
+      `keelson ${of} cannot run ${file}, because that plan was made for another operation (${intent.kind})`,
+    );
   return { digest, intent, basis, steps };
 }
 

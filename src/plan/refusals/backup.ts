@@ -137,7 +137,7 @@ export const backupRefusals: readonly RestoreRefusal[] = [
 export function theftWarnings(view: View, { backup }: IntentOf<'restore'>): readonly Finding[] {
   const stolen = stolenAfter(view, backup);
   if (stolen.length === 0) return [];
-  const message = `${backup.file} is from a time when the cluster trusted keys that are stolen: ${list(namesOf(stolen))}`;
+  const message = `${backup.file} was made while the cluster still trusted keys that are stolen: ${list(namesOf(stolen))}. The restored cluster will trust these keys too`;
   const action = `Restore a later backup if there is one. Otherwise run ${commandAfterTheft(stolen)} right after the restore. keelson status fails until then.`;
   return [finding('restore.stolen', 'warning', message, { action })];
 }

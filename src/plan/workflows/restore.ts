@@ -143,6 +143,6 @@ export function restoreWarnings(view: View, intent: RestoreIntent) {
   const { at } = view.facts.vault.is === 'known' ? view.facts.vault : { at: backup.createdAt };
   const minutes = Math.ceil((Date.parse(at) - Date.parse(backup.createdAt)) / 60_000);
   const age = minutes < 2 ? 'minute' : minutes < 120 ? `${minutes} minutes` : `${Math.round(minutes / 60)} hours`;
-  const message = `everything that was written in the ${age} since ${backup.createdAt} is lost: deleted objects come back, and newer objects disappear with their pods`;
+  const message = `the restore discards everything that was written in the ${age} since the backup of ${backup.createdAt}: deleted objects come back, and newer objects disappear with their pods`;
   return [finding('restore.loses', 'warning', message), ...theftWarnings(view, intent)];
 }

@@ -53,7 +53,11 @@ export const backupMade = defineStep<{ after: string }, { after: string }>({
       if (failed !== undefined && failed !== failedBefore) throw failure(on, failed);
       return 'the backup has not ended';
     });
-    if (late !== null) throw new KeelsonError('backup.failed', `${on} made no backup within six hours`, { host: on });
+    if (late !== null)
+      throw new KeelsonError('backup.failed', `the backup on ${on} did not finish within six hours`, {
+        host: on,
+        action: `Run journalctl -u ${BACKUP_SERVICE} on ${on} to find the cause, and fix it. Then run keelson backup create --to-targets.`,
+      });
   },
 });
 

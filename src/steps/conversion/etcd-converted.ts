@@ -86,10 +86,15 @@ export const etcdConverted = defineStep({
 function otherMinor(view: View, on: HostId) {
   const [wanted, running] = [wantedEtcd(view, on), statusOf(view, on)?.version];
   if (wanted === null || running === undefined || minorOf(wanted) === minorOf(running)) return null;
-  return finding('upgrade.etcd', 'error', `${ETCD_SERVICE} on ${on} is ${running}, but its pod would be ${wanted}`, {
-    host: on,
-    action: `Set spec.etcd.imageTag to v${running}, and change it after the conversion.`,
-  });
+  return finding(
+    'upgrade.etcd',
+    'error',
+    `${ETCD_SERVICE} on ${on} runs etcd ${running}, but the static pod that replaces it would run ${wanted}. The conversion to a pod must keep the minor version`,
+    {
+      host: on,
+      action: `Set spec.etcd.imageTag to v${running}, and run the same command again. Change the version after the conversion.`,
+    },
+  );
 }
 
 async function startPod(world: World, view: View, on: HostId): Promise<void> {

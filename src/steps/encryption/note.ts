@@ -40,7 +40,11 @@ export async function changeNote(
   change: (note: EncryptionNote) => Partial<EncryptionNote>,
 ): Promise<string> {
   const note = await readNote(world, view);
-  if (note === null) throw new KeelsonError('plan.stale', `the etcd key ${ENCRYPTION_KEY} no longer exists`);
+  if (note === null)
+    throw new KeelsonError(
+      'plan.stale',
+      `keelson cannot update its record of how objects are encrypted at rest: the entry ${ENCRYPTION_KEY} no longer exists in etcd`,
+    );
   return writeNote(world, view, { ...note, ...change(note) });
 }
 

@@ -135,7 +135,7 @@ function nothingAt(prefix: string): KeelsonError {
     `etcd has nothing under ${prefix}, so keelson cannot verify the encryption`,
     {
       action:
-        'If a patch gives the API servers another etcd-prefix, name it in controlPlane.apiServer.extraArgs instead.',
+        'If a patch sets --etcd-prefix for the API servers, move that flag to spec.controlPlane.apiServer.extraArgs. keelson reads the prefix only from there.',
     },
   );
 }

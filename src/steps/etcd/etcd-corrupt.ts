@@ -41,7 +41,15 @@ export const etcdCorrupt = defineStep({
   apply: async (_params, world, view) => {
     const { desired, facts } = view;
     const through = desired.members.find(({ host }) => memberHealth(view, host) === null);
-    if (through === undefined) throw new KeelsonError('etcd.not-healthy', 'no member of etcd is healthy');
+    if (through === undefined)
+      throw new KeelsonError(
+        'etcd.not-healthy',
+        'no member of etcd is healthy, so keelson cannot remove corrupt members or disarm the CORRUPT alarm',
+        {
+          action:
+            'Run keelson status, and read the log of the kubelet on the machines that run etcd. Then run the same command again.',
+        },
+      );
     const endpoint = clientEndpoint(desired, through);
     for (const host of corruptMembers(view) ?? []) {
       const status = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(host)?.status : undefined;

@@ -41,9 +41,13 @@ export const etcdMemberAddress = defineStep({
     const endpoint = clientEndpoint(view.desired, through);
     const told = await world.etcd.memberUpdate(endpoint, entry.id, member.peerUrl, world.signal);
     if (told.is === 'failed')
-      throw new KeelsonError('etcd.not-healthy', `etcd does not take the new address of ${on}: ${told.message}`, {
-        host: on,
-      });
+      throw new KeelsonError(
+        'etcd.not-healthy',
+        `the request to change the peer URL of the etcd member on ${on} to its new address failed: ${told.message}`,
+        {
+          host: on,
+        },
+      );
   },
 });
 

@@ -62,7 +62,13 @@ export const etcdMemberRemove = defineStep<NodeParams, StoredNode>({
     const others = [...desired.members, ...later].filter((other) => other !== member);
     const through = others.find((m) => memberHealth(view, m.host) === null);
     if (through === undefined)
-      throw new KeelsonError('etcd.not-healthy', `no other member is healthy: ${host} stays a member`);
+      throw new KeelsonError(
+        'etcd.not-healthy',
+        `keelson cannot remove ${host} from etcd: no other member is healthy`,
+        {
+          action: 'Run keelson status, and repair the other etcd members. Then run the same command again.',
+        },
+      );
     if (isLeader(view, host)) await handOver(world, view, member, through);
     await remove(world, desired, through, entry, host);
   },

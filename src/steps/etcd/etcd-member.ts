@@ -336,21 +336,26 @@ export async function makeManifest(world: World, view: View, on: HostId, phase: 
   const answer = await ask(world.host, askManifest(host, phase, known), world.signal);
   const made = manifestOf(answer, host, phase, known);
   if (made.is !== 'made') {
-    throw new KeelsonError('etcd.kubeadm-refuses', `kubeadm on ${on} made no manifest (exit code ${answer.exitCode})`, {
-      host: on,
-      output: answer.stderr,
-    });
+    throw new KeelsonError(
+      'etcd.kubeadm-refuses',
+      `kubeadm on ${on} could not generate the static pod manifest of etcd (exit code ${answer.exitCode})`,
+      { host: on, output: answer.stderr },
+    );
   }
   return { config: host.kubeadmConfig[phase], text: made.text };
 }
 
 export async function placeMember(world: World, view: View, on: HostId): Promise<void> {
   if (isService(view, on))
-    throw new KeelsonError('adopt.hold', `${on} has etcd.service, and no static pod may run beside it`, {
-      host: on,
-      action:
-        'Run keelson apply, which converts it. During a rotation or a restore, run systemctl disable --now etcd.service there.',
-    });
+    throw new KeelsonError(
+      'adopt.hold',
+      `keelson cannot start etcd as a static pod on ${on}, because the machine still has the systemd unit etcd.service`,
+      {
+        host: on,
+        action:
+          'Run keelson apply, which converts the service to a static pod. During a rotation or a restore, run systemctl disable --now etcd.service on the machine instead.',
+      },
+    );
   const made = await makeManifest(world, view, on, 'running');
   await bringApiServerBack(world, view, on);
   await must(world, makeDirectory(view.desired.config.spec.etcd.dataDir, '700'));

@@ -135,7 +135,8 @@ describe('a further control plane becomes a member of etcd', () => {
     const ends = '{"level":"fatal","msg":"discovery failed","error":"cannot fetch cluster info from peer urls"}\n';
     await expect(join({ ends })).rejects.toMatchObject({
       code: 'etcd.ends',
-      message: 'the new member of etcd on cp-1 has ended: discovery failed: cannot fetch cluster info from peer urls',
+      message:
+        'the new member of etcd on cp-1 exited while it was joining the other members: discovery failed: cannot fetch cluster info from peer urls',
     });
   });
 

@@ -151,11 +151,15 @@ async function refuseEnded({ world, on }: Joining): Promise<void> {
   const { stdout } = await ask(world.host, readInitialCluster(), world.signal);
   const said = lastWords(stdout.split('\n'));
   if (said === '') return;
-  throw new KeelsonError('etcd.ends', `the new member of etcd on ${on} has ended: ${said}`, {
-    host: on,
-    action: `Check that ${on} and the other members reach one another on etcd’s ports, and that ${on} connects from the address that cluster.yaml gives it (ip route get shows it). Then run the same command again.`,
-    output: stdout,
-  });
+  throw new KeelsonError(
+    'etcd.ends',
+    `the new member of etcd on ${on} exited while it was joining the other members: ${said}`,
+    {
+      host: on,
+      action: `Check that ${on} and the other members reach one another on etcd’s ports, and that ${on} connects from the address that cluster.yaml gives it (ip route get shows it). Then run the same command again.`,
+      output: stdout,
+    },
+  );
 }
 
 async function promote(joining: Joining, id: string): Promise<void> {

@@ -73,7 +73,12 @@ export async function othersAgree(world: World, view: View, on: HostId): Promise
       host: on,
     });
   }
-  throw new KeelsonError('etcd.not-healthy', `cannot tell whether the other members of etcd hold the same data`, {
-    host: on,
-  });
+  throw new KeelsonError(
+    'etcd.not-healthy',
+    `${on} must copy its data from the other etcd members, but keelson could not check that they all hold the same data`,
+    {
+      host: on,
+      action: 'Run keelson status to check that the other members are healthy. Then run the same command again.',
+    },
+  );
 }

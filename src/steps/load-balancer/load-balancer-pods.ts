@@ -143,8 +143,12 @@ async function seeThrough(world: World, view: View, on: HostId): Promise<void> {
     (await leads(address)) && (await atRest()) ? null : 'they do not forward to an API server',
   );
   if (late !== null)
-    throw new KeelsonError('endpoint.no-api-server', `the new pods on ${on} do not forward to an API server`, {
-      host: on,
-      action: 'Read the log of the kubelet on the machine to see why haproxy or keepalived does not start.',
-    });
+    throw new KeelsonError(
+      'endpoint.no-api-server',
+      `the new load balancer pods on ${on} do not forward requests to an API server`,
+      {
+        host: on,
+        action: 'Read the log of the kubelet on the machine to see why haproxy or keepalived does not start.',
+      },
+    );
 }

@@ -27,9 +27,14 @@ export async function mustStayDown(world: World, view: View, hosts: readonly Hos
     const answers = await askAll(world.host, looks, world.signal);
     const back = machines[answers.findIndex(({ stdout }) => !isSilence(endpointAnswer(stdout)))];
     if (back !== undefined)
-      throw new KeelsonError('leave.not-dead', `${back.host} has come back, and may hold the virtual IP`, {
-        host: back.host,
-      });
+      throw new KeelsonError(
+        'leave.not-dead',
+        `keelson was about to remove ${back.host} as a dead machine, but it answers again and may hold the virtual IP`,
+        {
+          host: back.host,
+          action: `Make sure that SSH to ${back.host} works, so that keelson can clean it up, or switch the machine off permanently. Then run the same command again.`,
+        },
+      );
     return 'none has come back';
   });
 }

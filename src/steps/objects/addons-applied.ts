@@ -100,8 +100,8 @@ function fileOf({ desired }: View, { entry }: Addon): readonly KubeManifest[] {
 }
 
 function cacheInUse({ desired }: View): Finding {
-  const message = `spec.addons no longer lists node-local-dns, but spec.kubelet.clusterDNS sends pods to it at ${LOCAL_DNS}`;
-  const action = `Put the add-on back into spec.addons, set spec.kubelet.clusterDNS to [${serviceAddresses(desired.config).dns}], and run keelson apply. Restart the pods, and then remove the add-on.`;
+  const message = `spec.addons no longer lists node-local-dns, but spec.kubelet.clusterDNS still sends the DNS queries of pods to it at ${LOCAL_DNS}`;
+  const action = `Put the add-on back into spec.addons, set spec.kubelet.clusterDNS to [${serviceAddresses(desired.config).dns}], and run keelson apply. Running pods keep the old DNS address, so restart them. Only then remove the add-on from spec.addons.`;
   return finding('config.addon', 'error', message, { action });
 }
 

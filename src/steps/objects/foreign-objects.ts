@@ -47,9 +47,9 @@ export function leftToOthers(view: View): readonly Finding[] {
     finding(
       'kube.skipped',
       'warning',
-      `keelson does not delete ${name}, because somebody has also applied its ${titleOf(object)} (${manager})`,
+      `cluster.yaml no longer lists the add-on ${name}, but keelson does not delete it: somebody else has also applied its ${titleOf(object)} (field manager ${manager})`,
       {
-        action: `Apply the other manifest that defines this object again. Then delete the other objects of ${name} with kubectl, its ServiceAccount last.`,
+        action: `Find the other manifest that defines this object, and apply it again. Then delete the other objects of ${name} with kubectl, its ServiceAccount last.`,
       },
     ),
   );

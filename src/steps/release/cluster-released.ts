@@ -37,7 +37,10 @@ export const etcdKeysRemoved = defineStep({
   judge: () => needed([{ summary: `delete the keys below ${PREFIX}` }]),
   apply: async (_params, { etcd, signal }, view) => {
     const member = view.desired.members.find(({ host }) => memberHealth(view, host) === null);
-    const failed = (why: string) => new KeelsonError('etcd.verification', `keelson’s keys stay in etcd: ${why}`);
+    const failed = (why: string) =>
+      new KeelsonError('etcd.verification', `keelson cannot delete its own records (${PREFIX}) from etcd: ${why}`, {
+        action: 'Run keelson status to see what is wrong with etcd. Fix that, then run keelson release again.',
+      });
     if (member === undefined) throw failed('no member is healthy');
     const endpoint = clientEndpoint(view.desired, member);
     const found = await etcd.envelopes(endpoint, { prefix: PREFIX, after: PREFIX, limit: 1000 }, signal);

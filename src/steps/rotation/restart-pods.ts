@@ -45,7 +45,10 @@ export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Pr
     throw new KeelsonError(
       'kube.refused',
       `the API server refused to delete the pods of DaemonSet ${namespace}/${name}`,
-      { host: call.on },
+      {
+        host: call.on,
+        action: `To see why, run kubectl delete pod NAME -n ${namespace} --dry-run=server for one of these pods. Fix the cause, then run the same command again.`,
+      },
     );
 }
 

@@ -78,5 +78,8 @@ export async function awaitNamespaces(world: World, { desired }: View, call: Kub
     return isDone ? null : 'ConfigMap kube-root-ca.crt has other CAs in some namespaces';
   });
   if (late !== null)
-    throw new KeelsonError('rotate.not-proved', `the controller manager has not distributed the keys: ${late}`);
+    throw new KeelsonError(
+      'rotate.not-proved',
+      `the controller manager has not published the current Kubernetes CA certificates to all namespaces: ${late}`,
+    );
 }

@@ -34,7 +34,7 @@ export const presentImages = defineStep({
     if (bundle !== undefined) return importImages(world, view, on, nodeImages(bundle));
     const pulled = await world.host.run(pullImages(socketPath(view.desired.criSocket), [image]), world.signal);
     if (pulled.exitCode === 0) return;
-    const message = `${on} cannot pull ${image}, which the cluster’s nodes run until all control planes are upgraded: ${pulled.stderr.trim()}`;
+    const message = `${on} cannot pull ${image}, which the cluster still uses during the upgrade. The machine needs this old version for its pod network, because kube-proxy is upgraded only after all control planes. The pull failed with: ${pulled.stderr.trim()}`;
     const { software } = view.desired;
     const action =
       software.source === 'bundle'

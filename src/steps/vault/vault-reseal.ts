@@ -42,7 +42,7 @@ export const vaultReseal = defineStep({
  */
 export function unclearRecipients({ remove, own, listed }: Reseal): Finding | null {
   if (remove.length === 0 || listed) return null;
-  const message = `spec.vault.recipients lacks both your own public key and ${remove.join(', ')}, which can open the vault now: keelson cannot tell whether the list is complete`;
-  const action = `To take this access away, add your own public key to spec.vault.recipients: ${own[0] ?? ''}. To keep this access, add ${remove.join(', ')} again.`;
+  const message = `${remove.join(', ')} would lose access to the vault, but spec.vault.recipients does not list your own public key either, so keelson cannot tell whether the list is complete`;
+  const action = `To confirm that they lose access, add your own public key to spec.vault.recipients: ${own[0] ?? ''}. Otherwise put ${remove.join(', ')} back into the list.`;
   return finding('vault.recipients-unclear', 'error', message, { action });
 }

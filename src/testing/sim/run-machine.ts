@@ -85,7 +85,15 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
       {
         heldMs: () => sim.heldMs(machine),
         onBusy: () => {
-          throw new KeelsonError('host.timeout', `another command of keelson kept ${id} busy for 15 s`, { host: id });
+          throw new KeelsonError(
+            'host.timeout',
+            `keelson waited 15 s for one of its earlier commands or scheduled jobs on ${id} to end`,
+            {
+              host: id,
+              action:
+                'Wait until that command or job has ended, then run keelson again. If it does not end, check the load and the disks of the machine.',
+            },
+          );
         },
         onIssue: () => {
           actor = { run: binding.run, issuedAt: clock.monotonicMs(), sawServing: new Map(own.sawServing) };

@@ -188,7 +188,7 @@ describe('keelson adopt', () => {
     const text = readFileSync(file, 'utf8');
     writeFileSync(file, text.replace(/.*name: worker-0.*\n/, ''));
     expect(await finishIn(sim, file)).toMatchObject({
-      error: { code: 'adopt.changed', message: /^worker-0: cluster.yaml lists other/ },
+      error: { code: 'adopt.changed', message: /during the adoption: worker-0$/ },
     });
     writeFileSync(file, text);
     await editKubelet(sim, 'worker-0', { maxPods: 7 });

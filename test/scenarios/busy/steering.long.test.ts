@@ -138,7 +138,7 @@ it('a no before the last control plane leaves the rollback open', async () => {
   const asked: string[] = [];
   const lastControlPlane = async (host: string) => asked.push(host) < 0;
   expect(await run({ request: { lastControlPlane } })).toBe(
-    `interrupted: stopped before the last control plane, ${asked[0]}`,
+    `interrupted: the upgrade stopped before the last control plane, ${asked[0]}`,
   );
   expect([...upgraded(), ...asked].toSorted()).toEqual(['cp-0', 'cp-1', 'cp-2']);
   expect([await run({ version: OLD, request: { lastControlPlane } }), upgraded(), asked.length]).toEqual([

@@ -85,7 +85,9 @@ it('calls no topic good while a worker was not seen, but stays healthy', () => {
   each('worker-1', (one) => Object.assign(one, { unseen: 'no answer' }))(cluster);
   const { healthy, topics } = reportOf(cluster);
   expect([healthy, topics.filter(({ is }) => is === 'good')]).toEqual([true, []]);
-  expect(linesOf(cluster, 'adoption')).toContain('warning it would leave out worker-1: not seen');
+  expect(linesOf(cluster, 'adoption')).toContain(
+    'warning keelson adopt would leave out worker-1, which keelson could not inspect',
+  );
 });
 
 describe('The topic certificates', () => {
@@ -214,7 +216,7 @@ describe('The topic availability', () => {
     [
       'a database near the default quota',
       member('cp-0', { dbSizeBytes: 1.8 * 2 ** 30 }),
-      'warning etcd’s database on cp-0 has 1.8 GiB',
+      'warning etcd’s database on cp-0 has grown to 1.8 GiB',
     ],
     [
       'a database near its own quota',
@@ -269,7 +271,9 @@ describe('The topic availability', () => {
   it('names the only control plane of an external etcd', () => {
     const cluster = plainCluster();
     for (const one of on(cluster, 'cp').slice(1)) one.role = 'etcd';
-    expect(linesOf(cluster, 'availability')).toContain('warning the loss of cp-0 stops the API');
+    expect(linesOf(cluster, 'availability')).toContain(
+      'warning cp-0 is the only control plane: if it fails, the API is down',
+    );
   });
 
   it('says that a single control plane is all there is', () => {
@@ -543,7 +547,7 @@ describe('The layout', () => {
       'KubeOne’s workers',
       each('worker', ({ node }) => Object.assign(node.metadata.annotations, { 'cluster.k8s.io/machine': 'm' })),
       'take over 3 machines',
-      'leave out worker-0 and worker-1: managed by machine-controller',
+      'leave out worker-0 and worker-1, which machine-controller manages',
     ],
     ['an old version', version('v1.19.16'), 'warning: it would refuse', 'runs Kubernetes v1.19.16'],
   ]);

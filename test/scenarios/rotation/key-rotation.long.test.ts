@@ -267,7 +267,7 @@ describe('a rotation of Kubernetes’ keys', () => {
     );
     await passes(sim, stacked, 2);
     expect((await status(sim, stacked)).keyRotation?.leftBehind.map(({ message }) => message)).toEqual([
-      'the last pass of the rotation replaces the token in 1 Secret: default/ci',
+      'the last pass of the rotation will invalidate the old service account tokens, and write new ones into 1 Secret: default/ci',
     ]);
     await passes(sim, stacked, 1);
     expect(present(sim)?.find(ref)?.data).toEqual({});

@@ -121,6 +121,7 @@ it('a kubelet that ends with what it was given stays the only one, also if the r
   const world = worldWith({ kube: ports.kube, clock: sim.clock, signal });
   await expect(sim.clock.drive(nodeKubeletConfig.bind({}, hostId('cp-1')).apply(world, view))).rejects.toMatchObject({
     code: 'kubelet.ends',
-    message: 'the kubelet on cp-0, which already has the new settings, no longer reports',
+    message:
+      'the kubelet on cp-0, which already has the new settings, no longer reports to the API server, so keelson does not apply them to cp-1',
   });
 });

@@ -40,8 +40,8 @@ export function oldEncryption(view: View): Finding[] {
 export const encryptionChanges: PlanRefusal = (view) => {
   const { desired } = view;
   if (hasOwnKeys(desired) && encryptionFile(desired.encryption) !== null) {
-    const message = `objects are encrypted with the vault’s keys, which the file in ${ENCRYPTION_FLAG} does not have`;
-    const action = `Remove spec.encryption and ${ENCRYPTION_FLAG}, and run keelson apply, which decrypts all objects. Add the argument afterwards.`;
+    const message = `objects are encrypted with the vault’s keys, but the API server argument ${ENCRYPTION_FLAG} names a file of your own, which does not have these keys`;
+    const action = `To switch to your own keys, first remove spec.encryption and the argument ${ENCRYPTION_FLAG} from cluster.yaml, and run keelson apply, which decrypts all objects. Then put the argument back, and run keelson apply again.`;
     return [finding('change.encryption', 'error', message, { action })];
   }
   const servers = filesOfServers(view);
@@ -55,8 +55,8 @@ export const encryptionChanges: PlanRefusal = (view) => {
   const change = versionChangeOf(view);
   const lacking = servers.find(({ files }) => namedFiles(files).length > 0 && !hasEncryptionFile(view, files));
   if (change === null || lacking === undefined || !desired.controlPlanes.has(lacking.host)) return [];
-  const action = `Write spec.kubernetesVersion: ${change.from}, run keelson apply, and upgrade afterwards.`;
-  const message = `${lacking.host} does not have the current encryption keys yet`;
+  const action = `Write spec.kubernetesVersion: ${change.from} in cluster.yaml, and run keelson apply, which gives ${lacking.host} the keys. Upgrade afterwards.`;
+  const message = `the Kubernetes version cannot change yet, because ${lacking.host} does not have the current encryption keys`;
   return [finding('change.kubernetes-version', 'error', message, { action })];
 };
 

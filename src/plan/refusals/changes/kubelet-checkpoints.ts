@@ -15,7 +15,7 @@ export const kubeletCheckpoints: PlanRefusal = (view) => {
   const found = view.desired.machines.flatMap(({ id }) => conflictOn(view, id) ?? []);
   return [...Map.groupBy(found, ({ action }) => action)].map(([action, same]) => {
     const hosts = same.map(({ on }) => on).join(', ');
-    const message = `the kubelet on ${hosts} would exit, because its checkpoint contradicts the new ${same[0]?.fields}`;
+    const message = `the kubelet on ${hosts} would exit with the new ${same[0]?.fields}, because the checkpoint file of its CPU or memory manager was written for the old settings`;
     return finding('change.setting', 'error', message, { action });
   });
 };

@@ -137,8 +137,8 @@ function ofKubeadmsOwn(view: View): Finding[] {
     const message = `cluster.yaml no longer sets spec.kubelet.${name}, but the kubelets would keep ${worded(before[name] ?? value)}`;
     const action =
       computed === undefined
-        ? 'Put the field back, and set it to the file that the kubelets should read.'
-        : `Set it to [${computed.join()}], the address of the Service kube-dns, and run keelson apply. Then you can delete the line.`;
+        ? 'Put the field back into cluster.yaml, and set it to the resolv.conf file that the kubelets should read.'
+        : `Put the field back into cluster.yaml. Set it to [${computed.join()}], the address of the Service kube-dns, and run keelson apply. After that, you can remove the field.`;
     return [finding('change.setting', 'error', message, { action })];
   });
 }

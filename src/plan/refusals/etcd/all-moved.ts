@@ -16,6 +16,6 @@ export const allMoved: PlanRefusal = (view) => {
   const [first] = members;
   if (first === undefined || former.includes(null)) return [];
   const message = `all members of etcd have new addresses (${first.host} had ${former[0]}): none of them can find another`;
-  const action = `Give one machine its old address again, on the machine and in cluster.yaml, and run keelson apply. Afterwards, give that machine its new address. If the old address cannot be used any more, run keelson restore --from-member.`;
+  const action = `Give one machine its old address again, on the machine and in cluster.yaml, and run keelson apply. The other members can then connect to it. Afterwards, move that machine to its new address too, and run keelson apply again. If the old address cannot be used any more, run keelson restore --from-member.`;
   return [finding('change.address', 'error', message, { action })];
 };

@@ -20,9 +20,14 @@ export const changedSinceAdopt: PlanRefusal = (view) => {
     const action =
       'List the machines as keelson adopt wrote them. Add or remove machines after keelson adopt --finish.';
     return [
-      finding('adopt.changed', 'error', `${others.join(', ')}: cluster.yaml lists other machines than were adopted`, {
-        action,
-      }),
+      finding(
+        'adopt.changed',
+        'error',
+        `machines were added to or removed from cluster.yaml during the adoption: ${others.join(', ')}`,
+        {
+          action,
+        },
+      ),
     ];
   }
   return machines.flatMap(({ id }) => {

@@ -49,7 +49,10 @@ function formerAdvice(view: View): { action?: string } {
   const { leaving, controlPlanes } = view.desired;
   const former = leaving.flatMap(({ host, role, replaced }) => (role === 'control-plane' && !replaced ? [host] : []));
   if (former.length === 0 || [...controlPlanes.keys()].some((host) => isKnown(view, host) && !wasCleared(view, host)))
-    return {};
+    return {
+      action:
+        'Run keelson status to see why the API servers are not ready. Fix the cause, then run the same command again.',
+    };
   const action = `All control planes in cluster.yaml are new or were reset, and the old ones are down. Put ${former.join(', ')} back into cluster.yaml, and run keelson apply. When it has succeeded, another keelson apply can remove the old ones.`;
   return { action };
 }

@@ -60,7 +60,11 @@ export const componentFilesRemoved = defineStep({
     const folders = formerSets(view, on);
     const used = folders.find((folder) => isMounted(factOf(view, on, 'files'), folder));
     if (used !== undefined)
-      throw new KeelsonError('plan.stale', `a manifest on ${on} still mounts ${used}`, { host: on });
+      throw new KeelsonError(
+        'plan.stale',
+        `keelson cannot remove the old directory ${used} on ${on}, because a static pod manifest still mounts it`,
+        { host: on },
+      );
     await must(world, removePaths(folders));
   },
 });

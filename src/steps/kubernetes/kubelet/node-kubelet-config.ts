@@ -190,8 +190,9 @@ async function othersStay(world: World, view: View, on: HostId): Promise<void> {
       (await kubeletReports(world.kube, call, name)) === null ? 'it reports no more' : null,
     );
     if (late === null) continue;
-    const message = `the kubelet on ${host}, which already has the new settings, no longer reports`;
-    throw new KeelsonError('kubelet.ends', message, { host });
+    const message = `the kubelet on ${host}, which already has the new settings, no longer reports to the API server, so keelson does not apply them to ${on}`;
+    const action = `Run journalctl -u kubelet on ${host} to see why. If a new setting is the cause, correct it in cluster.yaml. Then run keelson apply again.`;
+    throw new KeelsonError('kubelet.ends', message, { host, action });
   }
 }
 
