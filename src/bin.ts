@@ -95,7 +95,7 @@ const exitCode = await main(
     stdout: output(process.stdout),
     stderr: output(process.stderr),
     readStdin,
-    // `isatty` is used, because an access to process.stdin would open it.
+    // `isatty(0)` is used instead of `process.stdin.isTTY`, because merely reading `process.stdin` makes Node.js open that stream.
     interactive: isatty(0) && isatty(2),
     ...(isatty(0) ? { muteKeys } : {}),
     env: process.env,

@@ -36,7 +36,7 @@ export interface Description {
   patches: ReadonlyMap<string, string>;
   /** The fields that each patch sets. The key is the patch's path, as in `patches`. */
   patched: ReadonlyMap<string, readonly string[]>;
-  /** The number of manifests that were compared. */
+  /** The number of running static pod manifests that were compared with generated ones. */
   proven: number;
 }
 
@@ -88,8 +88,8 @@ export async function describeCluster(
   if (unsayable.length > 0) return { refusals: unsayable };
 
   const flagged = withFields(plain, first.pairs);
-  // A flag may name a file in a volume that only a patch adds. The validation of cluster.yaml refuses such a flag unless a directory of patches is configured.
-  // So this attempt sets `kubeadm.patches`.
+  // Validates the draft of cluster.yaml and renders the manifests again, now with the extra flags. The draft already sets `kubeadm.patches`, because a flag may
+  // name a file in a volume that only a patch adds. Without a directory of patches, the validation would refuse such a flag.
   const second = await attempt(withSpec(flagged, { kubeadm: { patches: COMMON } }), []);
   if (!second.ok) return second;
   const patches = second.pairs.flatMap(({ machine, pod, made, running }): Patch[] => {

@@ -52,7 +52,7 @@ function hasEtcdCaKey({ seen }: Seen): boolean {
   return seen.files.has(ETCD_CA_KEY);
 }
 
-/** The annotations and labels with which controllers mark their machines' Nodes. */
+/** Maps a Node's annotation or label to the controller that manages the Node's machine. */
 const CONTROLLERS = {
   'cluster.x-k8s.io/machine': 'Cluster API',
   'machine-controller/owned-by': 'machine-controller',
@@ -60,7 +60,7 @@ const CONTROLLERS = {
   'karpenter.sh/nodepool': 'Karpenter',
 };
 
-/** Returns the controller that replaces this machine; null if there is none. */
+/** Returns the name of the controller that manages this machine, such as `Cluster API`; null if there is none. */
 export function controllerOf({ node }: Pick<Seen, 'node'>): string | null {
   const marks = { ...node?.metadata.labels, ...node?.metadata.annotations };
   return Object.entries(CONTROLLERS).find(([mark]) => mark in marks)?.[1] ?? null;
@@ -164,8 +164,8 @@ function isUntainted({ node }: Seen): boolean {
 }
 
 /**
- * Returns kubeadm's `controlPlaneEndpoint`. If kubeadm's configuration could not be read from the API, returns the server in admin.conf. Returns undefined if
- * that server is the only control plane's own address.
+ * Returns kubeadm's `controlPlaneEndpoint`. If kubeadm's configuration could not be read from the API, falls back to the server in admin.conf. The fallback is
+ * undefined if the cluster has a single control plane, and admin.conf points at that machine's own address.
  */
 function endpointOf(survey: Survey, { address, seen }: Seen): string | undefined {
   const config = kubeadmConfigIn(survey);

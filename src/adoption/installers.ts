@@ -51,8 +51,8 @@ const REPLACED =
 const CLIENT_FLAGS = ['etcd-servers', 'etcd-cafile', 'etcd-certfile', 'etcd-keyfile'];
 
 /**
- * Returns the manifest that a static pod will have once etcd is converted from a systemd service to a static pod. `running` is the current manifest, and `made`
- * is the manifest that kubeadm generates.
+ * Returns the manifest that `pod` will have after etcd's conversion from a systemd service to a static pod. The conversion affects only etcd and the API
+ * server. `running` is the current manifest, and `made` is the manifest that kubeadm generates.
  */
 export function converted(survey: Survey, machine: Seen, pod: StaticPod, running: string, made: string): string {
   if (servicesIn(survey).length === 0) return running;

@@ -23,7 +23,8 @@ export function kubeletSettingsOf(
   const has = (fields: readonly [string, unknown][], [name, value]: [string, unknown]): boolean =>
     fields.some((field) => field[0] === name && sameValue(field[1], value));
   const everywhere = (chosen[0]?.[1] ?? []).filter((field) => chosen.every(([, fields]) => has(fields, field)));
-  // Fields whose value is a map are left out. A node's own map is merged with the common map, so the node could gain entries that it does not have now.
+  // Finds the ConfigMap's fields that every node also sets itself. These go into `common`, unless their value is a map. A node's own map is merged with the
+  // common map, so the node could gain entries that it does not have now.
   const replaced = Object.entries(chosenIn(shared)).filter(
     ([name, value]) =>
       !isMap(value) &&

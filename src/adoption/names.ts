@@ -30,8 +30,8 @@ export function extraNames(
 }
 
 /**
- * Returns the DNS names and the ClusterIP of the Service `kubernetes`. The ClusterIP is the first match in `ips`, because kubeadm lists it first in the API
- * server's certificate.
+ * Returns the DNS names and the ClusterIP of the Service `kubernetes`. The ClusterIP is the first address of the Service subnet, such as 10.96.0.1. It is
+ * looked up in `ips`, the addresses in the API server's certificate. The first match is used, because kubeadm lists the ClusterIP first.
  */
 function serviceNames({ seen }: Seen, ips: readonly string[]): string[] {
   const domain = textAt(parsedFields(seen.kubeletConfig?.text ?? ''), ['clusterDomain']) ?? 'cluster.local';

@@ -125,8 +125,8 @@ const unconvertible: Reason = (survey) =>
   conversionObstacles(survey, hasExpired(survey)).map(({ message, action, host }) => notAdopted(message, action, host));
 
 /**
- * Refuses the adoption if etcd's data is not at the path on the machine that `--data-dir` names. The restore guide on kubernetes.io causes this: it changes
- * only the hostPath of etcd's volume, so the path in `--data-dir` still has the old data.
+ * Refuses the adoption if etcd's `--data-dir` is mounted from a different path on the machine. The restore guide on kubernetes.io causes this, because it
+ * changes only the hostPath of etcd's volume. On the machine, the path in `--data-dir` then still has the old data.
  */
 const movedData: Reason = (survey) =>
   ofControlPlane(survey).flatMap(({ id, seen }) => {

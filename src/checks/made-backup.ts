@@ -35,7 +35,7 @@ const ACTIONS = [
   ],
 ] as const;
 
-/** Returns the advice for a target that refuses the key or has an unknown host key; nothing for other problems. */
+/** Returns advice if the error `why` says that a backup target refuses the SSH key, or has an unknown host key. Returns `{}` for other errors. */
 export function actionFor(why: string): { action?: string } {
   const action = ACTIONS.find(([pattern]) => pattern.test(why))?.[1];
   return action === undefined ? {} : { action };
@@ -107,7 +107,7 @@ export function fromFuture(made: readonly MadeBackup[], last: MadeBackup | null,
  * because either machine's clock may have been wrong.
  */
 function clocksDiffer({ name, member }: MadeBackup, other: string): Finding {
-  const message = `the clocks of machines differ: ${said(member)} made ${said(name)} after ${said(other)}, but the older backup has the later timestamp`;
+  const message = `the machines’ clocks differ: ${said(member)} made the latest backup, ${said(name)}, but the older backup ${said(other)} has a later timestamp`;
   const action = 'Correct the clocks of the machines, and make a new backup: keelson backup create --to-targets.';
   return finding('backup.future', 'error', message, { action });
 }

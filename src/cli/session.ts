@@ -79,7 +79,7 @@ export function makeSession(io: Io, options: GlobalOptions, interruption: Interr
   function ask(flags: string): Prompter {
     if (io.interactive && human) return prompter;
     const why = io.interactive
-      ? `with -o ${options.output} nothing is asked`
+      ? `keelson cannot ask questions with -o ${options.output}`
       : 'keelson cannot ask questions without a terminal';
     throw notAsked(why, flags);
   }

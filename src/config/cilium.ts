@@ -2,7 +2,7 @@ import { parseEndpoint } from './fields/address.ts';
 import { podSubnetsOf } from './fields/network.ts';
 import type { ClusterConfig } from './schema.ts';
 
-/** The pod network that `keelson init` writes for Cilium. The lab tests this version. */
+/** The pod network that `keelson init` writes for Cilium. keelson's end-to-end tests use this version of Cilium. */
 export const CILIUM = {
   kind: 'chart',
   chart: 'oci://quay.io/cilium/charts/cilium',

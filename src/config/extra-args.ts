@@ -28,21 +28,21 @@ export function withEntries(base: readonly Entry[], entries: readonly Entry[]): 
   return [...base.filter(({ name }) => !entries.some((entry) => entry.name === name)), ...entries];
 }
 
-/** Returns the entries that set a flag, and so leaves out those that omit one. */
+/** Returns the `extraArgs` entries that have a value. An entry without a value removes its flag, and is left out. */
 export function flagsSetBy(entries: readonly Entry[]): { name: string; value: string }[] {
   return entries.flatMap(({ name, value }) => (value === undefined ? [] : [{ name, value }]));
 }
 
 interface PlacedEntry {
   name: string;
-  /** The flag's value; null when the entry omits the flag, and undefined when the value is invalid. */
+  /** The flag's value; null when the entry removes the flag with `omit: true`, and undefined when the value is invalid. */
   value: string | null | undefined;
   path: Path;
   /** The index of the host whose list has the entry; absent for the common list. */
   host?: number;
 }
 
-/** Returns a component's entries in the common list and in the lists of all hosts, each with its place in cluster.yaml. */
+/** Returns all `extraArgs` entries for a component: the cluster-wide ones, and those of each host. Each entry comes with its path in cluster.yaml. */
 export function placedEntries(
   { spec }: { spec?: Pick<NonNullable<ConfigDraft['spec']>, 'etcd' | 'controlPlane' | 'hosts'> | undefined },
   of: ArgumentOwner,

@@ -34,7 +34,7 @@ export interface HostsFile {
 
 export const HOSTS: Path = ['spec', 'hosts'];
 
-/** Returns the value of `spec.hosts` if it is meant to name a file. It may still have wrong fields. */
+/** Returns `spec.hosts` if it refers to a separate hosts file (it has the key `file` or `output`); otherwise null. The fields are not validated here. */
 export function referenceIn(value: unknown): Fields | null {
   const hosts = isMap(value) && isMap(value.spec) ? value.spec.hosts : undefined;
   return isMap(hosts) && ('file' in hosts || 'output' in hosts) ? hosts : null;

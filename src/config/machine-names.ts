@@ -7,7 +7,7 @@ export interface NamedMachine {
   readonly address: string;
 }
 
-/** Returns the machines and the cluster's name from the values of a file, which may be invalid. */
+/** Returns the machines and the cluster's name from a parsed cluster.yaml. The file does not have to be valid. */
 export function machinesOf(value: unknown): { cluster: string; machines: readonly NamedMachine[] } {
   const { metadata } = isObject(value) ? value : {};
   const machines = hostsIn(value).map(({ name, address }) => ({

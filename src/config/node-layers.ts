@@ -26,7 +26,7 @@ export function layersOf({ spec }: ClusterConfig, name: string): readonly NodeLa
   ];
 }
 
-/** Returns the fields of KubeletConfiguration that a node's group and its own entry set. */
+/** Returns the KubeletConfiguration fields that are set in the node's group or in the node's entry in `spec.hosts`. */
 export function ownKubeletFields(config: ClusterConfig, name: string): Fields {
   const [, ...own] = layersOf(config, name);
   return own.reduce<Fields>((all, { fields }) => patched(all, fields.kubelet ?? {}), {});

@@ -77,7 +77,7 @@ export function parseConfig(
 
 /** Returns the path of the file that `spec.hosts` names, and the line that names it; null if the hosts are inline, or the reference is invalid. */
 export function hostsFileIn(text: string): { path: string; line: number } | null {
-  // Most files have no such key, and are not parsed one more time.
+  // This quick test avoids an extra parse of the YAML: most configurations have no `file:` key.
   if (!/\bfile["']?\s*:/.test(text)) return null;
   const { document, position } = read(text, '');
   const path = HostsReference.safeParse(referenceIn(document.value)).data?.file;
@@ -133,7 +133,7 @@ function read(given: string, file: string, hosts?: HostsFile): Read {
   return { file, document: withHosts(document, hosts.text, base), position };
 }
 
-/** Returns the problems of a `spec.hosts` that names a file, but was not replaced by that file's machines. */
+/** Returns the mistakes in how `spec.hosts` refers to a hosts file, such as `hosts: hosts.yaml` instead of `hosts: { file: hosts.yaml }`. */
 function referenceProblems(value: unknown): FieldProblem[] {
   const hosts = isMap(value) && isMap(value.spec) ? value.spec.hosts : undefined;
   if (typeof hosts === 'string' && /\.(?:json|ya?ml)$/.test(hosts)) {
@@ -198,8 +198,8 @@ class FirstOfEachPath {
   }
 
   /**
-   * Returns the paths of the values that the cross-field rules must not use. A key that appears twice in the YAML is not listed for that reason alone, because
-   * the value that takes effect may be correct.
+   * Returns the paths of the values that the cross-field rules must not use. A duplicate key in the YAML does not by itself make a value unusable, because the
+   * value that takes effect may be correct.
    */
   wrongValues(): Path[] {
     return this.#wrong.flatMap(({ path, meant }) => (meant === undefined ? [path] : [path, meant]));

@@ -38,7 +38,7 @@ export interface Release {
   /** The entry's place in cluster.yaml. */
   field: Path;
   isPodNetwork: boolean;
-  /** The rendered chart. Commands that change no settings do not load it: they need no helm, and leave the release as it is. */
+  /** The rendered chart. Absent for commands that change no settings, such as `keelson reboot`. These commands need no helm, and leave the release as it is. */
   chart?: Chart;
 }
 
@@ -93,7 +93,7 @@ export function renderedManifests(text: string, namespace: string): readonly Kub
   return inNamespace(all, namespace);
 }
 
-/** Returns the digest of each value by its key. A list counts as one value. */
+/** Flattens a chart's Helm values into pairs of a dotted key, such as `image.tag`, and the digest of its value. A list counts as one value. */
 export function settingsOf(values: unknown, above = ''): readonly (readonly [string, string])[] {
   return Object.entries(isMap(values) ? values : {}).flatMap(([key, value]) =>
     isMap(value) && Object.keys(value).length > 0

@@ -32,7 +32,9 @@ export interface FilesConfig {
     LoginConfig['spec'];
 }
 
-/** Describes a file that a control plane component reads. `names` are the names of all files in `controlPlane.files`. */
+/**
+ * Describes a file that a control plane component reads. `names` lists all files in `controlPlane.files`, and is used to find which of them `text` mentions.
+ */
 export function componentFile(name: string, text: string, names: readonly string[] = []): ComponentFile {
   const words = new Set(text.split(/[^\w.-]+/));
   return {

@@ -72,7 +72,7 @@ export function desire(
   for (const member of members) {
     if (topology === 'stacked') {
       const patches = files.patches[member.host] ?? [];
-      // Stacked etcd members are bootstrapped in the same way as external ones.
+      // The `founding` configuration bootstraps etcd. It comes from the same function as for external etcd, because both topologies bootstrap in the same way.
       const founding = kubeadmConfigOf(config, member, members, token, 'founding', criSocket, patches.length > 0);
       const kubeadmConfig = { founding, running: stackedConfigOf(config, member, nodes, criSocket, files) };
       // These are the member's etcd certificates. If a control plane joins later, kubeadm issues them instead of keelson, and fills in the same fields.
@@ -258,8 +258,9 @@ function omitted(config: ClusterConfig, of: ArgumentOwner, host: string, set: re
 }
 
 /**
- * Returns the configuration for `kubeadm init phase etcd local`, which writes a manifest that lists only the member itself. That list and the state `existing`
- * prevent a member from starting after it has lost its data. The manifest of `kubeadm join` lists all members, and would let such a member start empty.
+ * Returns the configuration for `kubeadm init phase etcd local`. That phase writes an etcd manifest whose `--initial-cluster` lists only the member itself.
+ * Together with `--initial-cluster-state=existing`, this prevents a member from starting after it has lost its data. The manifest of `kubeadm join` lists all
+ * members, and would let such a member start empty.
  */
 function stackedConfigOf(
   config: ClusterConfig,

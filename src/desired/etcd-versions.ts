@@ -27,8 +27,8 @@ export function ownEtcd(kubernetesVersion: string): string {
 }
 
 /**
- * Returns the etcd patch version that members must run first, when the cluster upgrades from the previous Kubernetes minor version. Returns null if there is
- * none. Software bundles include the image of this etcd version.
+ * An upgrade from the previous Kubernetes minor version may also bring a new etcd minor version. Returns the patch version of the old etcd that all members
+ * need before that change, such as 3.5.32 before 3.6. Returns null if there is none. Software bundles include the image of this etcd version.
  */
 export function stopOnTheWayTo(kubernetesVersion: string): string | null {
   const before = minors[minors.indexOf(nearestMinor(kubernetesVersion)) - 1];

@@ -26,7 +26,7 @@ export function withoutHooks(manifests: readonly KubeManifest[]): readonly KubeM
   return manifests.filter(({ object }) => skippedHook(object) === null);
 }
 
-/** Returns the Jobs and Pods among the Helm and Argo CD hooks that keelson skips. */
+/** Returns the Helm and Argo CD hooks that keelson skips, but only the Jobs and Pods. These would run if they were applied. */
 export function hooksThatRun(manifests: readonly KubeManifest[]): readonly KubeManifest[] {
   return manifests.filter(({ object }) => ['Job', 'Pod'].includes(object.kind) && skippedHook(object) !== null);
 }

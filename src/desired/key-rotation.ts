@@ -48,10 +48,11 @@ export function hasTwoCas(desired: Rotating): boolean {
 }
 
 /**
- * Returns the controller manager's arguments while two Kubernetes CAs are trusted. They replace ca.crt with two separate files:
- * - One file has only the signing CA, because the controller manager refuses to sign with a file of two certificates
+ * Returns the controller manager's arguments while two Kubernetes CAs are trusted. They point it at two other files instead of ca.crt:
+ * - signing-ca.crt has only the signing CA, because the controller manager refuses to sign with a file of two certificates
  *   (https://github.com/kubernetes/kubeadm/issues/1350).
- * - The other file has both CAs, for pods to trust. With it, the controller manager can restart before ca.crt gets the second CA.
+ * - trusted-cas.crt has both CAs, and the controller manager publishes it for pods to trust. This is a separate file, so that the controller manager's restart
+ *   need not wait until ca.crt has both CAs.
  */
 export function rotationArguments(desired: Rotating): readonly { name: string; value: string }[] {
   return hasTwoCas(desired) ? TWO_CA_ARGUMENTS : [];
@@ -62,7 +63,10 @@ const TWO_CA_ARGUMENTS = [
   { name: 'root-ca-file', value: paths.trustedCas },
 ];
 
-/** Returns the controller manager arguments that the current rotation pass will change. `manifest` is the manifest from before the pass. */
+/**
+ * Returns the controller manager arguments that the current stage (`pass`) of a CA rotation will change, each as `--name=NEW-VALUE`. `manifest` is the
+ * controller manager's manifest from before that stage.
+ */
 export function changedByPass(desired: Rotating, manifest: string): readonly string[] {
   return TWO_CA_ARGUMENTS.flatMap(({ name, value }) => {
     const [from, to] = hasTwoCas(desired) ? [paths.kubernetesCa, value] : [value, paths.kubernetesCa];
@@ -75,7 +79,10 @@ export function chainOf({ keyRotation }: Rotating): string {
   return keyRotation?.pass === 'issue' && !formerSigns(keyRotation) ? (keyRotation.cross ?? '') : '';
 }
 
-/** Returns when a rotation created this CA (ISO 8601), read from its common name. Empty if no rotation created it, or while it is being rotated. */
+/**
+ * Returns the time (ISO 8601) at which a rotation created this CA. The time is read from the CA's common name. Returns an empty string if no rotation created
+ * the CA, or if the CA is being rotated now.
+ */
 export function replacedAt(desired: Pick<Desired, 'clusterKeys' | 'keyRotation'>, name: ClusterKeyName): string {
   const commonName = rotates(desired, name)
     ? ''

@@ -50,8 +50,8 @@ export const lockedIn = remembered((version): readonly LockedGate[] =>
 );
 
 /**
- * The first minor version whose programs check dependencies between feature gates. They exit at their start if an enabled gate depends on a disabled one. A run
- * with `--version` exits before this check. Source: component-base/featuregate.
+ * The first minor version of Kubernetes whose components check dependencies between feature gates. A component exits at startup if an enabled gate depends on a
+ * disabled one. keelson's trial run with `--version` cannot detect this, because it ends before the check. Source: component-base/featuregate.
  */
 export const FIRST_WITH_GATE_DEPENDENCIES = 35;
 

@@ -18,8 +18,8 @@ function claimMappings({ name = 'email', groups = 'groups' }: Login) {
 }
 
 /**
- * Returns the AuthenticationConfiguration for `access.login`; null when the API servers need none. The file's name has a digest, so an API server's arguments
- * show which OIDC settings it uses.
+ * Returns the AuthenticationConfiguration for `access.login`; null when the API servers need none. The file's name contains a digest of its content. So the
+ * file name in an API server's arguments shows which OIDC settings that server uses.
  */
 export function loginFile({ spec }: LoginConfig, files: OperatorFiles): { name: string; text: string } | null {
   const login = spec.access?.login;

@@ -166,7 +166,10 @@ function secretKeysPaths({
   return { text: [], plain: [], keys: [], folders: path === null ? [] : [path, posix.dirname(path)] };
 }
 
-/** Returns the paths for `spec.monitoring`. If that field is not set, only the socket units are inspected, to find leftovers. */
+/**
+ * Returns the files that keelson manages on a machine for `spec.monitoring`: systemd units and a metrics script. If that field is not set, only the `.socket`
+ * units are inspected, to find leftovers.
+ */
 function metricsPaths({ spec }: ServingConfig): ManagedPaths {
   const sockets = metricsUnits.map(({ socketPath }) => socketPath);
   if (spec.monitoring === undefined) return { text: [], plain: [], keys: [], folders: sockets };

@@ -30,7 +30,9 @@ export function networkManifests({ network, releases }: Desired): readonly KubeM
   return [...network, ...chartManifests(releases.filter(({ isPodNetwork }) => isPodNetwork))];
 }
 
-/** Adds the digest annotation `APPLIED` to each manifest of a group that is applied together. */
+/**
+ * Returns the manifests, each with its digest in the annotation `APPLIED`. `all` must be manifests that are applied together, such as those of the pod network.
+ */
 export function allStamped(all: readonly KubeManifest[]): readonly KubeManifest[] {
   const jobs = all.filter(({ object }) => vanishes(object));
   const witness = jobs.length === 0 ? undefined : all.findLast(({ object }) => maySay(object));
@@ -42,8 +44,9 @@ export function allStamped(all: readonly KubeManifest[]): readonly KubeManifest[
 }
 
 /**
- * Whether the object is a Job that the cluster deletes when it has finished, such as the Job that creates Cilium's certificates. A deleted Job cannot show that
- * it was applied. So keelson applies another object last, and includes these Jobs in that object's digest annotation.
+ * Whether the object is a Job that the cluster deletes when it has finished, such as the Job that creates Cilium's certificates.
+ * keelson recognises an applied object by its digest annotation (`APPLIED`), but a deleted Job leaves no annotation behind. So `allStamped` includes such Jobs
+ * in the digest of a permanent object, which keelson applies after them.
  */
 export function vanishes(object: KubeObject): boolean {
   const { spec } = object as KubeObject & { spec?: { ttlSecondsAfterFinished?: unknown } };
@@ -51,8 +54,8 @@ export function vanishes(object: KubeObject): boolean {
 }
 
 /**
- * Whether the object's digest annotation can record that self-deleting Jobs were applied (see `vanishes`). Such an object must be applied last. This rules out
- * Namespaces and CustomResourceDefinitions, which are applied first.
+ * Some Jobs are deleted when they finish, so keelson notes on another object that they were applied (see `vanishes`). Returns whether this object can carry
+ * that note. The carrier must be applied last. This rules out Namespaces and CustomResourceDefinitions, which are applied first.
  */
 function maySay(object: KubeObject): boolean {
   return !vanishes(object) && object.kind !== 'Namespace' && object.kind !== 'CustomResourceDefinition';

@@ -33,7 +33,7 @@ export interface OperatorFiles {
   configuration?: string;
   /** Returns `FILE:LINE:COLUMN` of a field. Used for mistakes that show only on a machine, such as a sysctl that its kernel does not have. */
   placeOf?: (path: Path) => string;
-  /** The texts of the files that cluster.yaml names, for backups. The keys are their paths in cluster.yaml. */
+  /** The contents of the files that cluster.yaml refers to, for backups. Each key is a file path as given in cluster.yaml. */
   named?: Readonly<Record<string, string>>;
   /** Set during `keelson release`. The control plane components' files and the kubelet's configuration then move from /etc/keelson to kubeadm's paths. */
   released?: boolean;

@@ -45,7 +45,7 @@ export const paths = {
   proxyDropIn: '/etc/systemd/system/containerd.service.d/keelson-proxy.conf',
   /** Starts the containerd of `spec.software.containerdFrom` instead of the package's. */
   runtimeDropIn: '/etc/systemd/system/containerd.service.d/keelson-runtime.conf',
-  /** The directory for a trial run of the new containerd. It exists until the new containerd has served the kubelet's API. */
+  /** The directory for a trial run of a new containerd. It is removed once the new containerd runs as the service, with all plug-ins that the kubelet needs. */
   runtimeTrial: '/var/lib/keelson/next-containerd',
   /** containerd's images, containers and volumes, including those of other programs. */
   containerdState: '/var/lib/containerd',
@@ -117,7 +117,10 @@ export const paths = {
   renewalFailed: '/var/lib/keelson/upkeep/renewal-failed.json',
   /** Contains a directory for each version to which the machine will be upgraded. */
   upgradeFolder: '/var/lib/keelson/upgrade',
-  /** A file with the version of a prepared upgrade, and a digest of the settings that the new programs have accepted. */
+  /**
+   * A file with one line for each version that is prepared for an upgrade. The line also has a digest of the settings with which keelson has successfully
+   * tested that version's programs.
+   */
   upgradePrepared: '/var/lib/keelson/upgrade/prepared',
   /** A file with the version to which kubeadm has last upgraded the machine's settings. */
   upgradeSettled: '/var/lib/keelson/upgrade/settled',

@@ -9,8 +9,8 @@ export interface PodNetwork {
   /** The name of the network's configuration file in /etc/cni/net.d, if keelson knows it. */
   cniFile?: string;
   /**
-   * The CNI plug-in that the software bundle must contain, because the network's pods do not install it. If this field is absent, the network's pods may
-   * overwrite the plug-ins that came from the bundle.
+   * The path of the CNI plug-in that the software bundle must contain, because the network's pods do not install it. Only keelson's flannel sets this field.
+   * The pods of other networks may overwrite the bundle's plug-ins with their own.
    */
   plugin?: string;
   /** The kernel modules that the pod network needs in order to start. */
@@ -43,8 +43,8 @@ export function podNetworkOf({ spec }: ClusterConfig): PodNetwork {
 }
 
 /**
- * Returns the name under which the vault records the pod network. For a chart it includes the Helm release's name, because another release would be a second
- * network.
+ * Returns the name under which the vault records the pod network. For a Helm chart, this includes the name of the Helm release. Installing the chart under
+ * another release name would create a second pod network.
  */
 export function podNetworkName({
   spec: {

@@ -1,7 +1,7 @@
 import type { OperatorFiles } from './operator-files.ts';
 import { paths } from './paths.ts';
 
-/** The places to which `keelson release` moves what plain kubeadm needs. */
+/** `keelson release` hands the cluster over to plain kubeadm. It moves the files that are still needed to these paths. */
 export const plainPaths = {
   componentFiles: '/etc/kubernetes/files',
   patchDirectory: '/etc/kubernetes/patches',
@@ -13,7 +13,10 @@ export const plainPaths = {
   retiredKeys: '/etc/kubernetes/pki/encryption-with-retired-keys.yaml',
 } as const;
 
-/** Returns the path of a file or directory on the machines. During `keelson release`, this is its new path in `plainPaths`. */
+/**
+ * Returns the path of a file or directory on the machines. `keelson release` moves it out of /etc/keelson for plain kubeadm, so during that command the path
+ * comes from `plainPaths`.
+ */
 export function placeOf({ released }: OperatorFiles, name: 'componentFiles' | 'kubeletConfig'): string {
   return (released === true ? plainPaths : paths)[name];
 }

@@ -5,8 +5,8 @@ import { hostPathOf } from './host-files.ts';
 export const SECRET_KEYS = 'keelson/secret-keys';
 
 /**
- * Returns the path on control planes of the API server's encryption configuration, which contains the keys for Secrets. Returns null when Secrets are not
- * encrypted, or when cluster.yaml does not show where the file is on the machine.
+ * Returns the host path of the API server's encryption configuration. That file is on each control plane, and contains the keys for Secrets. Returns null when
+ * Secrets are not encrypted, or when cluster.yaml does not show where the file is on the machine.
  */
 export function secretKeysFile({ spec }: { spec: Pick<ClusterConfig['spec'], 'controlPlane'> }): string | null {
   const { extraArgs = [], extraVolumes = [] } = spec.controlPlane?.apiServer ?? {};

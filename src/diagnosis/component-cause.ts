@@ -117,7 +117,10 @@ export function missingImage(text: string, what: string, host: string): Cause {
   };
 }
 
-/** Returns the cause when the kubelet does not even try to start the containers of a pod: the sandbox image or the pod network is missing. */
+/**
+ * Returns a cause if the kubelet's log says that the sandbox (pause) image could not be pulled. Without that image, the kubelet does not even try to start a
+ * pod's containers.
+ */
 function sandboxCause(words: NodeWords, host: string): Cause | null {
   const lines = [...words.pods].reverse().map(plainQuotes);
   const line = lines.find((one) => /sandbox image "[^"]+"/.test(one) && /failed to (?:get|pull)/.test(one));

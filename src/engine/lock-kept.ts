@@ -81,7 +81,7 @@ function askMajority(hosts: readonly LockHost[], holder: LockHolder, fenced: Rea
       } catch (error) {
         silent.push({ host: host.id, error });
       }
-      // A majority is already impossible, and later answers do not change that.
+      // Earlier answers have already shown that this run no longer holds the lock on a majority of the machines. Later answers cannot change that.
       if (lost) return;
       lost = hosts.length - others < need;
       if (lost) reject(lockLost(host.id, await holderOn(host)));

@@ -50,7 +50,8 @@ export async function acquireLock(
   for (let round = 1; ; round++) {
     const seen = await readStates(counting, signal);
     const attempt = tryRound(counting, seen, { owner, above }, options, signal);
-    // From the second attempt on, this run may already hold the lock on workers, which do not count for the majority. A failed attempt must release them too.
+    // An earlier round may already have taken the lock on workers, which do not count for the majority. If this round fails, `holdNothing` releases the lock on
+    // those workers too.
     const result = await (above > 0 ? attempt.catch(holdNothing) : attempt);
     if (result !== 'overtaken') {
       const all = await takeOthers(others, result, options, signal).catch(holdNothing);
@@ -61,7 +62,9 @@ export async function acquireLock(
     // majority has a higher number. The next round reads the states again.
     if (round === ROUNDS) {
       await giveBack(hosts, owner.run);
-      throw new KeelsonError('lock.held', 'other runs keep taking the lock', { action: 'Run the same command again.' });
+      throw new KeelsonError('lock.held', 'this run cannot lock the cluster: other runs keep taking the lock first', {
+        action: 'Run the same command again.',
+      });
     }
   }
 }

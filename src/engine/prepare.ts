@@ -60,15 +60,18 @@ async function refsToRead<V>(step: StepRun<V>, ctx: RunContext<V>): Promise<read
   if (joining) await rejoin(ctx, on, noteOf(step, ctx), ctx.hard);
   if (risk !== 'safe') return ctx.deps.views.refsBefore(ctx.store.current(), on);
   if (joining || step.applies > 0 || step.losses > 0) return step.bound.reads;
-  // Since the plan, another step may have tried to read the same fact and failed, so that the fact is unknown now.
+  // A fact that this step needs may have become unknown after planning, because another step failed to read it. In that case, all of this step's facts are read
+  // again.
   if (ctx.deps.views.problem(step.bound.reads, ctx.store.current(), on) !== null) return step.bound.reads;
   if (isBlind(step, ctx, ctx.store.current())) return step.bound.reads;
   return ctx.store.olderThan(step.bound.reads, (ref) => changedAt(ref, step.horizon));
 }
 
 /**
- * Returns the last moment at which an earlier step may have changed what a fact describes. A step on a machine changes that machine, a local step
- * changes the vault, and any step may change etcd and the cluster. kubeadm's manifests also depend on the vault.
+ * Returns the last time at which an earlier step may have made the fact `ref` outdated. This depends on the fact:
+ * - etcd and the cluster: any step can change them.
+ * - The vault: only a local step (`OPERATOR`) changes it.
+ * - A machine: only a step on that machine changes it. Local steps also count for its `manifests` fact, because kubeadm's manifests depend on the vault.
  */
 function changedAt(ref: FactRef, horizon: StepRun<unknown>['horizon']): number {
   if (ref === 'etcd' || ref === 'kube') return Math.max(0, ...horizon.values());
@@ -154,7 +157,10 @@ function precedesCluster<V>({ planned }: StepRun<V>, { deps: { views, view: firs
   return traitsOf(planned).appliesManifests === true && !views.seesCluster(first);
 }
 
-/** Whether this run bootstraps the cluster, and the cluster is not released for use yet. If so, the run may restart etcd members without disturbing anybody. */
+/**
+ * Whether this run bootstraps the cluster, and keelson has not yet marked the cluster as ready for use. Such a cluster has no clients, so the run may restart
+ * etcd members without disturbing anybody.
+ */
 function isBootstrapRun<V>(ctx: RunContext<V>, view: V): boolean {
   return ctx.deps.views.isBootstrapping(ctx.deps.view, view);
 }

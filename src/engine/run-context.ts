@@ -23,7 +23,7 @@ export interface RunContext<V> {
   abort: (error: KeelsonError, step?: StepId) => void;
   gate: (host: HostId) => HostGate;
   turns: Turns;
-  /** Machines that have this run's fencing number. */
+  /** Machines that have stored this run's fencing number (the serial number of its lock). The run writes only to these. */
   fenced: Set<HostId>;
   /** Machines that became unreachable during this run, even if they answer again. */
   lost: Set<HostId>;

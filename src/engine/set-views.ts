@@ -3,8 +3,8 @@ import { refusal } from '../model/finding.ts';
 import type { Views } from './views.ts';
 
 /**
- * The engine's view functions for an etcd on Kubernetes. Its only fact is the state that the Kubernetes API returns. When the API is unreachable, the engine
- * waits for it in the same way as for a machine.
+ * Implements {@link Views} for an etcd on Kubernetes. Such a view has only one fact, `kube`: the state that the Kubernetes API returns. When the API is
+ * unreachable, the engine waits for it in the same way as for a machine.
  */
 export const setViews: Views<SetView> = {
   merge: (_old, fresh) => fresh,

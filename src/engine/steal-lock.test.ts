@@ -52,7 +52,12 @@ describe('stealLock', () => {
   });
 
   it.each([
-    ['another run', 'b', 'the lock is not held by b: ann@desk runs apply (a)', 'shows the right ID'],
+    [
+      'another run',
+      'b',
+      'b is not the ID of the run that holds the lock: ann@desk runs apply (a)',
+      'shows the right ID',
+    ],
     ['nobody', '', 'nobody holds the lock', 'There is nothing to release.'],
   ])('refuses an ID that is not the holder’s, held by %s', async (_who, id, message, action) => {
     const all = id === '' ? locked(null, null, null) : locked(holder('a', 4), holder('a', 4), holder('a', 4));

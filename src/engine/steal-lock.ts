@@ -45,8 +45,9 @@ export async function stealLock(
   for (const [host, { holder }] of seen.results) {
     if (holder !== null && holder.run !== lockId) others.set(host, holder);
   }
-  // If another run also holds locks, that run may be active. In that case only the locks of `lockId` are removed. The new fencing number only has to exceed the
-  // number of `lockId`. So if `top` is already higher, `top` is used, because `top + 1` would shut out the other run too.
+  // If another run also holds locks, that run may be active, so only the locks of the run `lockId` are removed. The new fencing number must exceed
+  // `from.fence`, the fencing number of the run `lockId`. `top` is the highest fencing number on any host. If `top` already exceeds `from.fence`, it is not
+  // raised, because `top + 1` would shut out the other run too.
   const top = highest(seen.results);
   const fence = others.size > 0 && from.fence < top ? top : top + 1;
   const targets = ordered.filter((host) => {
@@ -85,7 +86,10 @@ function holderWith(lockId: RunId, states: ReadonlyMap<HostId, LockState>): Lock
   const [other] = holders;
   if (other === undefined)
     throw new KeelsonError('lock.unknown-id', 'nobody holds the lock', { action: 'There is nothing to release.' });
-  throw new KeelsonError('lock.unknown-id', `the lock is not held by ${lockId}: ${describeHolder(other)}`);
+  throw new KeelsonError(
+    'lock.unknown-id',
+    `${lockId} is not the ID of the run that holds the lock: ${describeHolder(other)}`,
+  );
 }
 
 function unreachableHosts(hosts: readonly HostId[]): KeelsonError {

@@ -26,7 +26,8 @@ export function turns(): Turns {
 
   return {
     take: async (step, read, waits, signal) => {
-      // A step that is being retried already has its turn, and must not lose it to another step.
+      // Only a limited number of steps may work at once, and each holds a slot in `taken`. A step that is being retried keeps its slot, so that no other step
+      // can take it.
       if (taken.has(step)) return;
       signal.addEventListener('abort', changed);
       try {
@@ -35,7 +36,13 @@ export function turns(): Turns {
           const turn = await read();
           if (signal.aborted) throw new KeelsonError('interrupted', 'not begun', { cause: signal.reason });
           if (hasFailed)
-            throw new KeelsonError('interrupted', 'this step did not start, because a step on another node has failed');
+            throw new KeelsonError(
+              'interrupted',
+              'this step did not start, because a step on another node has failed',
+              {
+                action: 'Fix the cause of the step that has failed. Then run the same command again.',
+              },
+            );
           if (isFree(turn)) return void taken.set(step, turn);
           if (round === 0) waits(turn);
           await next;

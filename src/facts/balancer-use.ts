@@ -70,7 +70,8 @@ function wordsOf(text: string): string[] {
  */
 function readBy(program: string, argv: readonly string[], told: Told): readonly string[] {
   const [path = ''] = argv;
-  // The command starts a container or a script. keelson cannot know which files it reads, so the command's path is returned instead.
+  // If the command is not the program itself, it starts a container or a script. keelson cannot know which files are read in that case, so it returns the
+  // command's path instead.
   if (!path.slice(path.lastIndexOf('/') + 1).startsWith(program)) return [path];
   const usual = CONFIGS.get(program);
   return configsIn(program, argv).flatMap((config) => {

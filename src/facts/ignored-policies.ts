@@ -10,8 +10,8 @@ const ENFORCES = /network-?polic|kube-router|calico|cilium|antrea/;
 const MOST = 20;
 
 /**
- * Returns some of the NetworkPolicies that nothing enforces, as `namespace/name`; null when the API server does not list them. Rejects only when the signal is
- * aborted.
+ * Returns a sample of the cluster's NetworkPolicies, as `namespace/name`, if the cluster runs flannel without a program that enforces them. Returns null when
+ * the API server does not list them. Rejects only when the signal is aborted.
  */
 export async function gatherIgnoredPolicies(
   { config }: Desired,

@@ -12,7 +12,7 @@ import type { Fact, KubeServerFact } from './types.ts';
 
 /** The facts that `keelson inspect` needs in addition to the {@link Survey} of a cluster. They can be read from a cluster of any version and layout. */
 export interface InspectionFacts {
-  /** The API servers of the control planes that were seen. Empty if keelson has no certificate to ask them. */
+  /** The state of the API server on each control plane machine that answered the survey. Empty if keelson has no client certificate for the API servers. */
   servers: ReadonlyMap<HostId, KubeServerFact>;
   /** The certificate (PEM) that each server presents; null if it has presented none. */
   served: readonly { host: HostId; server: 'kube-apiserver' | 'etcd'; pem: string | null }[];

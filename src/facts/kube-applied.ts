@@ -21,8 +21,9 @@ export interface Applied {
 }
 
 /**
- * Gets the live object for each manifest, in the order of the manifests. If a request for a custom resource times out, only the objects of that kind count as
- * refused. The API server may still be healthy, because an unresponsive conversion webhook also causes such a timeout.
+ * Gets the live object for each manifest, in the order of the manifests. A timeout for a custom resource does not fail the whole call. That object and the
+ * remaining objects of its kind get a 504 result (`refused`) instead. The API server may still be healthy, because an unresponsive conversion webhook also
+ * causes such a timeout.
  */
 export function askFor(manifests: readonly KubeManifest[], kube: KubeApi, call: KubeCall): Promise<readonly Asked[]> {
   const silent = new Map<string, KubeGot>();

@@ -13,15 +13,15 @@ import type { Applied } from './kube-applied.ts';
 const GITOPS = /^(?:argocd-|helm|kustomize-controller$|kapp|fleetagent$|configsync\.)/;
 
 /**
- * Matches the field managers of GitOps tools and Helm. A match does not always mean that the tool has applied the object: the tools' controllers also add
- * finalizers and write results to their own custom resources.
+ * Matches the labels and annotations with which tools such as kubectl, Helm and Argo CD mark an object as theirs. In `managedFields`, their names have the
+ * prefix `f:`.
  */
 const MARKS =
   /^f:(?:kubectl\.kubernetes\.io\/last-applied-configuration|app\.kubernetes\.io\/(?:instance|managed-by)|argocd\.argoproj\.io\/tracking-id|kustomize\.toolkit\.fluxcd\.io\/name|config\.k8s\.io\/owning-inventory|(?:meta\.helm\.sh|kapp\.k14s\.io|objectset\.rio\.cattle\.io)\/.*)$/;
 
 /**
- * Matches the field managers of tools that people run. keelson does not take over an object if such a tool owns fields of its manifest. All other managers are
- * programs of the cluster, such as kubeadm or an operator. They set only defaults, which a user's manifest may override.
+ * Matches the field managers of tools that people run. keelson does not take over an object if such a tool owns a field that keelson would set. All other
+ * managers are programs of the cluster, such as kubeadm or an operator. They set only defaults, which a user's manifest may override.
  */
 const TOOLS = /^(?:kubectl|terraform|hashicorp|pulumi|openapi-generator|before-first-apply)/i;
 

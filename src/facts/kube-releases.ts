@@ -19,7 +19,7 @@ const OTHER_TOOLS = /controller|fleet|terraform|pulumi/i;
 
 export interface Revision {
   number: number;
-  /** Helm's word: `deployed`, `superseded`, `failed`, `pending-install`, `pending-upgrade` and so on. */
+  /** The revision's status, as Helm names it: `deployed`, `superseded`, `failed`, `pending-install`, `pending-upgrade` and so on. */
   status: string;
   /** The digest of chart and values; absent if keelson has not made this revision. */
   digest?: string;
@@ -73,7 +73,7 @@ export async function readWorkloads(
 ): Promise<readonly KubeObject[]> {
   const selection = { namespace: entry.namespace, labels: 'app.kubernetes.io/managed-by=Helm' };
   const lists = await Promise.all(kinds.map((kind) => mustList(kube, call, 'apps/v1', kind, selection)));
-  // A workload with an owner was made by an operator, which has copied helm's marks.
+  // An operator may copy helm's label and annotation to the workloads that it creates. Those workloads have an owner, and are left out.
   return lists
     .flat()
     .filter(

@@ -92,8 +92,8 @@ export async function readOldTokens(kube: KubeApi, call: KubeCall, signer: strin
 }
 
 /**
- * Reads which CAs the cluster's ConfigMaps contain, and which Secrets have old ServiceAccount tokens. `own` holds the objects of kubeadm, the pod network and
- * add-ons, for the result's `workloads`. Returns null if any read fails.
+ * Reads which CAs the cluster's ConfigMaps contain, and which Secrets have old ServiceAccount tokens. Returns null if any read fails. `own` holds the objects
+ * of kubeadm, the pod network and the add-ons. The result lists the DaemonSets and Deployments among them as `workloads`.
  */
 export async function readTrust(
   desired: Desired,

@@ -45,9 +45,8 @@ export const endpointProbe = defineProbe<EndpointFact | null>({
 });
 
 /**
- * Tests whether leaving load balancer machines still answer. Such a machine may still hold the virtual IP, even if the operator cannot log in to it. The test
- * runs on the load balancer machines that stay. They are the right place to test from, because load balancer machines must reach each other anyway for VRRP
- * adverts.
+ * Tests whether the load balancer machines that are being removed still answer. Such a machine may still hold the virtual IP, even if keelson cannot log in to
+ * it. The test runs on the remaining load balancer machines, because load balancer machines must be able to reach each other anyway for VRRP adverts.
  */
 export const formerPeersProbe = defineProbe<ReadonlyMap<HostId, EndpointFact>>({
   commands: (desired, on) =>
@@ -58,7 +57,7 @@ export const formerPeersProbe = defineProbe<ReadonlyMap<HostId, EndpointFact>>({
 
 function formerPeersOf({ loadBalancer, leaving, machines }: Desired, on: HostId): readonly Leaving[] {
   if (loadBalancer?.kind !== 'haproxy-keepalived' || !loadBalancer.hosts.some(({ host }) => host === on)) return [];
-  // A leaving machine is skipped if another machine has taken over its address, because the answer would come from that other machine.
+  // A leaving machine is not probed if another machine has taken over its address, because the probe would reach that other machine.
   return leaving.filter(
     ({ role, address }) => role === 'load-balancer' && !machines.some((machine) => machine.address === address),
   );

@@ -34,12 +34,16 @@ export interface PodReach {
 /** Each node queries pods on this many other nodes. Two are enough to tell whether the fault is on this node or on the other one. */
 const PEERS = 2;
 
-/** In a larger cluster only a sample of this many kubelets is called, because each call is a request of its own. */
+/**
+ * The maximum number of kubelets for which keelson tests whether the API server can reach them. A larger cluster is only sampled, because each kubelet needs
+ * its own request.
+ */
 const KUBELETS = 50;
 
 /**
- * Tests each Ready node in one round trip. A node that cannot be tested is left out. If `pods` gives the uids of test pods, only their nodes are tested, from
- * inside these pods, and no kubelet is called.
+ * Tests whether each Ready node reaches the cluster's DNS and pods on other nodes, in one round trip for each node. Also tests whether the API server reaches
+ * the kubelets. A node that cannot be tested is left out.
+ * If `pods` gives the uids of test pods, only their nodes are tested, from inside these pods, and no kubelet is called.
  */
 export async function gatherPodReach(
   view: View,

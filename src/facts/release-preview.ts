@@ -13,7 +13,7 @@ import type { KubeFacts } from './types.ts';
 /** The annotation of a CRD from a chart's `crds` directory. Its value is the id of the release for which keelson upgrades the CRD. */
 export const OF_RELEASE = 'keelson.dev/release';
 
-/** The revision that runs. */
+/** The revision of a Helm release that is currently deployed. */
 interface Deployed {
   title: string;
   settings: ReadonlyMap<string, string>;
@@ -23,7 +23,7 @@ interface Deployed {
 /** Everything that a plan shows about the change of a release. */
 export interface ReleasePreview {
   deployed?: Deployed;
-  /** The objects of helm's dry run, which sees the cluster. Without a successful dry run, they are those of `helm template`. */
+  /** The objects that helm renders in a server-side dry run. If that dry run has failed or was skipped, they come from `helm template`. */
   manifests: readonly KubeManifest[];
   /**
    * The release's objects that exist in the cluster but are not in the new revision. helm deletes them, unless the object in the cluster is annotated with

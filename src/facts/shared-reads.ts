@@ -1,8 +1,8 @@
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 
 /**
- * A cluster counts as large once a list returns at least this many objects. In a smaller cluster, callers share no requests: sending a separate one is faster
- * than waiting for another caller's.
+ * A cluster counts as large once the Kubernetes API lists at least this many objects in one response. Only in a large cluster do identical reads share one
+ * request. In a small cluster, sending a separate request is faster than waiting for a shared one.
  */
 const LONG = 50;
 
@@ -23,7 +23,7 @@ export function sharingReads(kube: KubeApi): KubeApi {
   let isLarge = false;
   const readings = new Map<string, Reading>();
 
-  /** `isFixed` says that the answer is the same whenever it is read. */
+  /** Calls `read`, or shares an identical request. Set `isFixed` if the response cannot change: a request in flight is then shared at once. */
   function share<T>(call: KubeCall, question: readonly unknown[], read: () => Promise<T>, isFixed = false): Promise<T> {
     if (!isLarge) return read();
     const key = JSON.stringify([call.on, ...question]);
@@ -45,7 +45,8 @@ export function sharingReads(kube: KubeApi): KubeApi {
     readyz: (call) => share(call, ['readyz'], () => kube.readyz(call)),
     version: (call) => share(call, ['version'], () => kube.version(call)),
     list: async (call, kind, query) => {
-      // Later pages of a list show the same snapshot as the first page. So a caller may share a read that has already begun.
+      // A page requested with `continue` comes from the same snapshot as the first page. So the caller can use the answer to an identical request in flight,
+      // and needs no fresh request.
       const page = await share(call, [kind, query], () => kube.list(call, kind, query), query.continue !== undefined);
       isLarge ||= page.is === 'ok' && page.objects.length >= LONG;
       return page;

@@ -6,9 +6,9 @@ import { listAll } from '../ports/kube-list.ts';
 import { podFact } from './kube-pods.ts';
 import type { View } from './types.ts';
 
-/** A static pod, as its kubelet reports it. */
+/** True if the kubelet reports that the pod is Ready, or that all its containers have started and are running. */
 export interface StaticPodFact {
-  /** Whether the pod is ready, or at least runs, according to its kubelet. */
+  /** True if the kubelet reports that the pod is ready, or that all its containers have started and are running. */
   ready: boolean;
   /** The time of the pod's last readiness change (RFC 3339, by the kubelet's clock). Empty until the kubelet has reported it. */
   since: string;

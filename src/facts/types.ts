@@ -236,7 +236,10 @@ export interface NodeFact {
 
 /** Software that was on the machine before the bundle was installed: files that keelson has not recorded as its own. */
 export interface FoundSoftware {
-  /** SHA-256 of the files at the paths of the bundle's software. The key is the path. The value is empty if the path is not a regular file. */
+  /**
+   * Maps each path at which the bundle would install a file to the SHA-256 of the file that is already there. The value is empty if the path is not a regular
+   * file.
+   */
   programs: ReadonlyMap<string, string>;
   /** Whether containerd's state folder is not empty. */
   hasState: boolean;
@@ -335,8 +338,8 @@ export interface HostFacts {
    */
   endpoint: Fact<EndpointFact | null>;
   /**
-   * The response that this machine gets from each load balancer machine that is being removed. Empty unless this machine is one of the remaining load balancer
-   * machines.
+   * The results of connecting from this machine to the control plane endpoint's port on each load balancer machine that is being removed. Empty unless this
+   * machine is one of the remaining load balancer machines.
    */
   formerPeers: Fact<ReadonlyMap<HostId, EndpointFact>>;
   /** The files and services that somebody has set up on the machine besides kubeadm's; null unless the cluster is adopted. */
@@ -397,10 +400,7 @@ export interface KubePodFact {
   ignoresCordon?: true;
 }
 
-/**
- * The uids of the CoreDNS pods that keelson has failed to spread across nodes: it tried to evict one, but they still share a node. The value comes from the
- * Deployment's annotation `keelson.dev/placed-together`.
- */
+/** The state of CoreDNS: its pods, its Deployment and its PodDisruptionBudgets. */
 export interface KubeDnsFact {
   /** The pods that run, or will run. `node` is null until the scheduler has chosen a node. */
   pods: readonly { name: string; uid: string; node: string | null; ready: boolean }[];
@@ -439,7 +439,7 @@ export interface KubeProxyFact {
   rolled: string;
   /** Digest of the configuration with which kube-proxy is known to run on all nodes. */
   runs: string;
-  /** The number of kube-proxy pods that must still restart, or have not run for long enough. */
+  /** The number of kube-proxy pods that must still restart, or have not yet been ready for the DaemonSet's `minReadySeconds`. */
   pending: number;
   /** The server URL in kube-proxy's kubeconfig. */
   server?: string;
@@ -558,7 +558,10 @@ export interface ClusterFacts {
 export type HostFactName = keyof HostFacts;
 export type FactRef = 'etcd' | 'kube' | 'vault' | { on: HostId; fact: HostFactName };
 
-/** The desired state and the facts at one moment. Both are computed again from fresh facts before every decision. */
+/**
+ * The desired state and the facts at one moment. Before every decision, keelson reads the facts again, and recomputes the desired state if the vault has
+ * changed.
+ */
 export interface View {
   readonly desired: Desired;
   readonly facts: ClusterFacts;

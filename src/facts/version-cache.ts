@@ -6,9 +6,11 @@ import type { Cache } from '../ports/cache.ts';
 import type { ComponentsFact, HostFacts, ManifestFact, ToolFact } from './types.ts';
 
 /**
- * The cached results of one machine. They are cached because each result requires starting a program, which costs 60 ms of CPU time. Each result has a stamp,
- * which identifies the program's file by device, inode, size, and change time in nanoseconds. The machine returns the current stamp each time, and a cached
- * result is used only while the stamp is unchanged.
+ * The cached output of one machine's programs: their versions, and the manifests that kubeadm generates. Without the cache, each result would need a program
+ * start, which costs 60 ms of CPU time.
+ *
+ * Each result has a stamp, which identifies the program's file by device, inode, size, and change time in nanoseconds. The machine returns the current stamp
+ * each time, and a cached result is used only while the stamp is unchanged.
  */
 export interface Remembered {
   tools: ReadonlyMap<string, ToolFact>;

@@ -45,8 +45,8 @@ export interface WaitingObjects {
 
 const PAGE = 500;
 /**
- * The maximum number of pages to list, which limits the time in a large cluster. The API server can filter Services and namespaces, but it cannot filter
- * claims by phase.
+ * The maximum number of pages to read from one list. This limits the time in a large cluster. The limit matters most for PersistentVolumeClaims: the API server
+ * filters Services and namespaces for keelson, but it cannot return only the Pending claims.
  */
 const MOST_PAGES = 4;
 

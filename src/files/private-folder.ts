@@ -5,8 +5,9 @@ import { cannotWrite } from '../model/file-error.ts';
 import { isRunning, pidNamespace } from './local-process.ts';
 
 /**
- * The maximum length of the parent directory's path. The path of a Unix socket is limited to 107 bytes. The private directory's name takes 30, and ssh adds
- * 17 for a temporary name. On a Mac the limit is 103 bytes, but the private directory's name is shorter too.
+ * The maximum length, in bytes, of the path in which the private directory is created. The whole path of a Unix socket is limited to 107 bytes. The private
+ * directory's name takes 30 bytes, and ssh appends a temporary suffix of 17 bytes. Some bytes must remain for slashes and the socket's own name. On a Mac the
+ * limit is 103 bytes, but the private directory's name is shorter too.
  */
 const LONGEST_BASE = 52;
 
@@ -35,8 +36,8 @@ export async function makePrivateFolder(shared = '/tmp'): Promise<string> {
 /**
  * Returns an id of this process's pid namespace, for use in the private directory's name. The pid alone does not identify the directory's owner: containers may
  * share the parent directory, but cannot see each other's processes.
- * Older versions of keelson look up every pid in their own namespace. They still do not delete these directories by mistake, because they ignore names with
- * this id.
+ * Older versions of keelson delete a private directory if its pid does not run in their own namespace. They ignore names with this id, so they cannot delete
+ * such a directory by mistake.
  */
 function ownerName(): string {
   const number = /\d+/.exec(pidNamespace())?.[0];

@@ -10,7 +10,7 @@ import { shellFile } from '../model/shell-file.ts';
 export interface JobResult {
   done: boolean;
   lines: readonly string[];
-  /** The host keys of all SSH servers, if the job has recorded a new one; otherwise null. */
+  /** The whole content of the job's known_hosts file if the job has added a host key to it; otherwise null. */
   hostKeys: Secret | null;
 }
 

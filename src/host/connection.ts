@@ -35,7 +35,7 @@ export interface ConnectionContext {
   traffic: Traffic;
   /** Returns the sudo password for a machine. The user is asked only once; then the password is kept in memory. */
   password: ((target: SshTarget) => Promise<SudoPassword>) | undefined;
-  /** Returns an unused name for a socket. */
+  /** Returns an unused file name for a Unix socket: an SSH control socket, or a forwarded port. */
   nextName: () => string;
   recorded: () => Promise<string>;
   startMs: number;
@@ -53,7 +53,7 @@ export interface Connection {
   ) => Promise<readonly CommandResult[]>;
   readonly dial: (address: string, port: number, signal: AbortSignal) => Promise<Duplex>;
   readonly connect: (signal: AbortSignal) => Promise<void>;
-  /** Closes the current connection if the machine is still idle. The next call opens a new one. */
+  /** Closes the current SSH connection if `isIdle` confirms that nothing uses it. The next request to the machine opens a new connection. */
   readonly rest: (isIdle: () => boolean) => Promise<void>;
   readonly close: () => Promise<void>;
 }
@@ -88,7 +88,7 @@ export function createConnection(target: SshTarget, context: ConnectionContext):
 
   const lost = (): KeelsonError => {
     if (closing.signal.aborted)
-      return new KeelsonError('host.unreachable', `the connection to ${id} has been closed`, { host: id });
+      return new KeelsonError('host.unreachable', `keelson has already closed its connection to ${id}`, { host: id });
     return lostError(target, lastWords);
   };
 
@@ -211,8 +211,8 @@ export function createConnection(target: SshTarget, context: ConnectionContext):
   }
 
   /**
-   * Calls `use` with the current connection. If that connection turns out to be dead, calls `use` again with a new one. This is safe, because nothing was sent
-   * yet.
+   * Calls `use` with the current connection. If that connection turns out to be dead, calls `use` again with a new one. The retry is safe, because `use` only
+   * opens a shell or a forwarded connection, and sends no request yet.
    */
   async function withLive<T>(use: (live: Live) => Promise<T>): Promise<T> {
     const found = await current();
@@ -286,7 +286,10 @@ function checkExpected(target: SshTarget, recorded: string): void {
   throw new KeelsonError(
     'host.key-changed',
     `the host key on record for ${target.id} (${placeOf(target)}) is not the one that cluster.yaml names, ${target.hostKey}`,
-    { host: target.id, action: 'Find out which fingerprint is right: the one in cluster.yaml, or the recorded one.' },
+    {
+      host: target.id,
+      action: `Find out which fingerprint is right: run ssh-keygen -lf with the public host key on the machine’s console. If cluster.yaml is wrong, correct the machine’s ssh.hostKey there. If you have replaced the machine, run keelson hosts trust --replace ${target.id}.`,
+    },
   );
 }
 

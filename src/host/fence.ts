@@ -66,6 +66,7 @@ function refusal(host: HostId, said: string, state: string, result: CommandResul
     });
   return new KeelsonError('host.command-failed', `${host} cannot write the state of keelson’s lock to ${directory}`, {
     host,
+    action: `Check that ${directory} on ${host} can be created and written to (-v shows the error). Then run keelson again.`,
     output,
   });
 }
@@ -75,5 +76,5 @@ function lockLost(host: HostId, holder: LockHolder | null): KeelsonError {
     holder === null
       ? 'it was released by keelson unlock, or another run took it'
       : plainText(`${holder.user}@${holder.operator} runs ${holder.command} (${holder.run}) since ${holder.since}`);
-  return new KeelsonError('lock.lost', `the lock was lost on ${host}: ${who}`, { host });
+  return new KeelsonError('lock.lost', `this run has lost the cluster’s lock on ${host}: ${who}`, { host });
 }

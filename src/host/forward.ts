@@ -21,7 +21,7 @@ export function createForwards(
   async function forward(address: string, port: number): Promise<string> {
     const path = join(folder, nextName());
     const host = isIPv6(address) ? `[${address}]` : address;
-    // The forward does not use the caller's signal, because other callers may also wait for it.
+    // All callers that dial this address and port share one forward. So it gets its own abort signal, and no single caller can cancel it.
     const result = await master.control('forward', `${path}:${host}:${port}`, new AbortController().signal);
     if (!result.ok) throw await failed();
     return path;

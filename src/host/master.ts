@@ -312,9 +312,9 @@ function unknownUser(program: string, uid: string): KeelsonError {
   const line = `keelson:x:${uid}:${process.getgid?.() ?? uid}::${process.env.HOME ?? '/tmp'}:/bin/sh`;
   return new KeelsonError(
     'host.ssh-client',
-    `${program} does not run for uid ${uid}, which has no line in /etc/passwd`,
+    `${program} refuses to run as uid ${uid}, which has no line in /etc/passwd`,
     {
-      action: `Add one, in the container's image or before keelson starts: echo '${line}' >>/etc/passwd`,
+      action: `Add a line for this uid, either in the container’s image or before keelson starts: echo '${line}' >>/etc/passwd`,
     },
   );
 }

@@ -55,7 +55,7 @@ export function createSplitter(
       const begin = at + sought.length;
       const end = data.subarray(0, length).indexOf(10, begin);
       if (end < 0) {
-        // The rest of the line has not arrived yet. A line that never ends counts as excess output.
+        // Waits for the rest of the delimiter line. A line longer than `LONGEST_LINE` is treated as ordinary output, and counts towards `limit()`.
         if (length - at <= LONGEST_LINE + sought.length) return;
         break;
       }

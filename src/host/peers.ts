@@ -27,8 +27,8 @@ export interface Delivery {
   readonly address: string;
   readonly artefact: Artefact;
   /**
-   * Runs a quick script on the machine. It is also called later, to make this machine send the file to other machines. So each call passes its own abort
-   * signal.
+   * Runs a quick script on the machine. Later deliveries to other machines also call this function, to make this machine send them the file. Each delivery has
+   * its own abort signal, so the signal is a parameter.
    */
   readonly ask: (script: string, args: readonly string[], signal: AbortSignal) => Promise<CommandResult>;
   /** Makes the machine receive the file from another machine, and puts the file in place. Resolves with false if the file has not arrived intact. */
@@ -41,7 +41,7 @@ export interface Delivery {
 export type Peers = (delivery: Delivery, signal: AbortSignal) => Promise<void>;
 
 interface Holder extends Pick<Delivery, 'host' | 'ask'> {
-  /** Arguments for the send script: the PID that keeps the file open, and the file's `device:inode:size`. */
+  /** Two arguments for peer-send.sh: the PID of the process that keeps the file open on this machine, and the file's `device:inode:size`. */
   held: readonly string[];
   sends: number;
 }
@@ -77,7 +77,7 @@ export function createPeers(): Peers {
   const files = new Map<string, SharedFile>();
   const record = createRecord();
 
-  /** Has the machine `holder` send its copy of the file to the machine `to`. Returns whether it arrived. */
+  /** Tells the machine `holder` to send its copy of the file to the machine `to`. Returns whether the file arrived. */
   async function pass(file: SharedFile, holder: Holder, to: Delivery, signal: AbortSignal): Promise<boolean> {
     const args = [...holder.held, to.address, String(PEER_PORT), String(peerSeconds(to.artefact))];
     const begun = await holder.ask(scripts.send, args, signal).catch(() => null);

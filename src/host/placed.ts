@@ -15,7 +15,15 @@ export function checkPlaced(host: HostId, result: CommandResult): void {
     throw new KeelsonError('host.file-refused', `${shown} on ${host} ${why}: nothing is written`, details);
   if (word === 'full') throw diskFull(host, `there is no space for ${shown} on ${host}`, { mount: why, output });
   if (word === 'cut')
-    throw new KeelsonError('host.command-failed', `${shown} did not arrive intact on ${host}`, details);
+    throw new KeelsonError(
+      'host.command-failed',
+      `${shown} did not arrive intact on ${host}: the copy has the wrong SHA-256 checksum`,
+      {
+        ...details,
+        action:
+          'Run the same command again. If the error returns, check the SSH connection and the disk of the machine.',
+      },
+    );
   if (word === 'failed')
     throw new KeelsonError('host.command-failed', `${shown} could not be written on ${host}`, details);
   throw new KeelsonError(

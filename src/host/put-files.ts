@@ -47,7 +47,7 @@ export function putFilesRequest(host: HostId, files: readonly FileSpec[]): PutFi
       if (states.length !== files.length) {
         throw new KeelsonError(
           'host.command-failed',
-          `the command that writes files on ${host} reported no result for them`,
+          `keelson cannot tell whether its files were written on ${host}: the command that writes them did not report a result for each file`,
           { host },
         );
       }

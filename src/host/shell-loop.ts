@@ -9,7 +9,10 @@ const PROXIES = ['http_proxy', 'https_proxy', 'no_proxy', 'HTTP_PROXY', 'HTTPS_P
 /** The proxy settings, which some networks require, as separate arguments of `env`. A variable that is not set adds no argument. */
 const PROXY_ARGUMENTS = PROXIES.map((name) => `\${${name}:+"${name}=$${name}"}`).join(' ');
 
-/** The start of the greeting that the remote shell prints before keelson's command loop starts. It is visible in the machine's process list. */
+/**
+ * The start of the greeting that the remote shell prints before keelson's command loop starts. The greeting is part of the shell's command line, so it is
+ * visible in the machine's process list.
+ */
 const HELLO = 'keelson-hello';
 
 export interface Bootstrap {

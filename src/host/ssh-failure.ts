@@ -67,7 +67,7 @@ export function sshError(host: HostId, place: string, stderr: string, command?: 
   });
 }
 
-/** Node's error codes for a forwarded connection that the machine could not open. */
+/** Maps ssh's messages about a failed port forwarding to Node.js error codes. */
 const FORWARD_TEXTS: readonly (readonly [RegExp, string])[] = [
   [/Connection refused/, 'ECONNREFUSED'],
   [/timed out/, 'ETIMEDOUT'],

@@ -29,7 +29,7 @@ export function nextPause(last: { pauseMs: number; pollMs: number }, elapsedMs: 
 }
 /** How long a command's systemd unit may take after its timeout: ten seconds to be killed, and a little more to report that. */
 const OVERDUE_MS = 20_000;
-/** The upper limit of a command's extended timeout: a week. Node's timers cannot be much longer. */
+/** `withPatience` extends a command's timeout for slow machines, but to at most a week. Node.js timers cannot be much longer. */
 const LONGEST_MS = 7 * 86_400_000;
 
 /** The state of file transfers, which all machines share. */
@@ -73,7 +73,7 @@ export function createWriteHost(
       if (started.exitCode !== 0) {
         const failed = new KeelsonError(
           'host.command-failed',
-          `${id} could not start the systemd unit that runs ${command.builder}`,
+          `keelson runs its command ${command.builder} in a systemd unit, but ${id} could not start that unit`,
           {
             host: id,
             output: started.stderr,

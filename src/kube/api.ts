@@ -32,7 +32,7 @@ import { applyWhole, previewWhole } from './whole.ts';
 export interface KubeApiOptions extends LinksOptions, CallLimits {
   /** The maximum size of an answer's body. 64 MiB when absent. */
   maxAnswerBytes?: number;
-  /** The person and the computer that each request names in its User-Agent. */
+  /** Who runs keelson, and on which computer: `dora@laptop`. Each request includes this in its User-Agent header. */
   operator?: string | undefined;
 }
 
@@ -70,8 +70,8 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
   }
 
   /**
-   * `use` describes requests to a deprecated API. If that API is due for removal, adds the field managers that wrote objects through it. Only the first 500
-   * objects are read.
+   * `use` describes requests to a deprecated API. If that API is due for removal, returns `use` with the field `written`: the objects written through that API,
+   * and their field managers. Only the first 500 objects are read.
    * Subresources are skipped. keelson would have to list the parent resource, and the API server would record that as another use of a deprecated API.
    */
   async function withWritten(call: KubeCall, use: KubeDeprecatedUse): Promise<KubeDeprecatedUse> {

@@ -8,7 +8,10 @@ export interface Body {
   secrets: readonly string[];
 }
 
-/** Writes `value` as JSON, with the plain text of each `Secret`. `kind` is the kind of the API object in the body. */
+/**
+ * Returns a request body with `value` as JSON. Each instance of keelson's `Secret` class is written as its plain text. `kind` is the Kubernetes kind of the
+ * object in the body.
+ */
 export function bodyOf(type: string, value: object, kind: string): Body {
   const secrets = new Set<string>();
   if (kind === 'Secret') for (const text of secretData(value)) secrets.add(text);

@@ -59,8 +59,8 @@ function tlsFault(host: HostId, error: unknown): KeelsonError {
 }
 
 /**
- * Whether TLS itself failed. With TLS 1.3 a server refuses keelson's certificate only after the client has finished the handshake, so the refusal arrives
- * instead of an answer.
+ * Whether the error comes from TLS itself. Such an error can also occur during a request: with TLS 1.3, a server refuses keelson's certificate only after the
+ * client has finished the handshake. The refusal then arrives in place of the HTTP response.
  */
 export function isTlsRefusal(error: unknown): boolean {
   return /^(ERR_SSL_|EPROTO$)/.test(errorCode(error));
@@ -76,7 +76,10 @@ export function closedFault(host: HostId): KeelsonError {
   return unreachable(host, 'the client was closed');
 }
 
-/** Returns the error when no connection could be opened in time. Nothing was sent, so the server may not be the cause. */
+/**
+ * Returns the error when no connection could be opened in time. No request was sent, so the fault may lie in the path to the API server rather than in the
+ * server itself.
+ */
 export function wayFault(host: HostId, wayMs: number): KeelsonError {
   return unreachable(host, `no connection was established within ${wayMs} ms`);
 }

@@ -8,7 +8,7 @@ import { helmVersion, runHelm } from './helm.ts';
 import type { LinksOptions } from './links.ts';
 import { startLoopbackProxy } from './loopback-proxy.ts';
 
-/** The time limit for a dry run, which every plan with a changed chart waits for. */
+/** The time limit for helm's dry run. When a chart has changed, planning has to wait for this dry run. */
 const DRY_RUN_MS = 120_000;
 
 /** Runs `helm upgrade --install` against one API server. With `dryRun`, helm reads the cluster and changes nothing. */
@@ -30,7 +30,7 @@ export async function helmUpgrade(
     `--namespace=${namespace}`,
     '--create-namespace',
     '--output=json',
-    // helm needs --reset-values, or it would keep the old values when there are none any more.
+    // Without `--reset-values`, helm would keep the release's previous values after the user has removed all values.
     '--reset-values',
     '--skip-crds',
     `--timeout=${Math.ceil(timeoutMs / 1000)}s`,

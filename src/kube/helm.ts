@@ -30,7 +30,7 @@ export function runHelm(
   { values, env, signal, withinMs }: HelmOptions = {},
 ): Promise<HelmResult> {
   const own = Object.fromEntries(Object.entries(process.env).filter(([name]) => !OF_ANOTHER_CLUSTER.test(name)));
-  // helm gets a process group of its own, so that the first Ctrl-C lets it finish.
+  // helm runs in its own process group, so the terminal does not send Ctrl-C to it. helm can therefore finish its work after the user's first Ctrl-C.
   const child = spawn('helm', values === undefined ? args : [...args, '--values=-'], {
     env: { ...own, KUBECONFIG: '/dev/null', ...env },
     detached: true,

@@ -8,7 +8,7 @@ import { knownResource, type Resource, versionPath } from './resources.ts';
 export type Resolved = { is: 'ok'; resource: Resource } | KubeUnknownKind | KubeRefused;
 
 export interface Kinds {
-  /** Returns the kind's path in the API. If a kind is not in the table, asks the server, and caches the answer. */
+  /** Returns the kind's path in the API. If the kind is not in keelson's built-in table (`knownResource`), asks the API server, and caches the answer. */
   readonly resolve: (call: KubeCall, kind: KubeKind) => Promise<Resolved>;
   /** Removes a kind from the cache when the server no longer serves it, because its CustomResourceDefinition was deleted. */
   readonly forget: (kind: KubeKind) => void;

@@ -139,7 +139,7 @@ async function replaceAll(files: readonly ReadKubeconfig[]): Promise<boolean> {
   for (const { path, old } of files) if ((await readIfThere(path)) !== old) return false;
   for (const { target, document, old } of files) {
     repairNames(document);
-    // kubectl writes an empty string when there is no current context.
+    // An unset `current-context` is written as an empty string and not as null, because kubectl does the same.
     if (document.has('current-context') && textIn(document, 'current-context') === null)
       document.set('current-context', '');
     const indentSeq = /^[a-z]+:[ \t]*\n[ \t]+- /m.test(old ?? '');

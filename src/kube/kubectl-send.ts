@@ -62,6 +62,7 @@ export async function sendToPod(
     'kube.refused',
     `kubectl exec could not copy the whole file ${path} into pod ${pod}: ${words === '' ? `exit code ${code}` : words}`,
     {
+      action: `Check that pod ${pod} runs and has free disk space, and that your kubeconfig may use kubectl exec in namespace ${namespace}. Then run the same command again.`,
       output: said,
       cause: piped,
     },

@@ -96,7 +96,7 @@ function noShell(): KeelsonError {
     'kube.unreachable',
     `there is no ${SHELL} on this computer, but keelson needs it to start kubectl`,
     {
-      action: 'Use an image with a shell, such as the image of keelson.',
+      action: 'If you run keelson in a container, use a container image that has a shell, such as keelson’s own image.',
     },
   );
 }

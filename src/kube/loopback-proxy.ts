@@ -62,7 +62,8 @@ export async function startLoopbackProxy(
   }
 
   const server = createServer((asked, answer) => void forward(asked, answer).catch(() => answer.destroy()));
-  // The server never closes an idle connection. A client might send a write request just as the connection closes, and would not retry that request.
+  // Turns off the timeout for idle connections. With a timeout, a client might send a write request just as the server closes the connection. The client would
+  // not retry that request.
   server.keepAliveTimeout = 0;
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {

@@ -36,8 +36,10 @@ export async function applyWhole(
 }
 
 /**
- * Returns the same result as `applyWhole`, without changing anything. `patch` must be a dry run. When a field is removed, the API server may fill in a default
- * for it. The patch is sent only to learn these defaults.
+ * Predicts the result of `applyWhole`, without changing anything. `made` is the result of a dry-run apply.
+ *
+ * `applyWhole` removes leftover fields of kubectl or a GitOps tool, and the API server may fill in defaults for them. This function sends a patch only to learn
+ * these defaults, so `patch` must be a dry run.
  */
 export async function previewWhole(
   { get, patch }: Omit<Ports, 'manager'>,

@@ -460,7 +460,7 @@ export const errorCodes = {
     exit: 1,
     when: 'The SHA-256 of a downloaded file differs from the published checksum, or keelson found no published checksum. keelson does not use the file.',
     action:
-      'Run the same command again. If the error returns, a proxy or a mirror changes files, or lacks some of them.',
+      'Run the same command again. If the error returns, check your proxy or mirror: it may serve altered files, or lack some files.',
   },
   'bundle.image': {
     exit: 1,
@@ -2078,7 +2078,7 @@ export const errorCodes = {
     exit: 5,
     when: 'The cluster is being adopted. keelson changes nothing on its machines before keelson adopt --finish.',
     action:
-      'Read cluster.yaml and the output of keelson plan. Then run keelson adopt --finish, or keelson adopt --undo.',
+      'Check that cluster.yaml and the output of keelson plan are what you expect. Then run keelson adopt --finish. To cancel the adoption instead, run keelson adopt --undo.',
   },
   'adopt.hold': {
     exit: 5,

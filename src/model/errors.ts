@@ -40,7 +40,8 @@ export class KeelsonError extends Error {
   }
 
   get exitCode(): number {
-    // Codes that are meant as findings have exit code 0 in the table. A command that ends with such a code has still failed, so it exits with 1.
+    // `errorCodes` gives exit code 0 to codes that should never end a command, such as warnings. If such a code is thrown anyway, the command has failed, so it
+    // exits with 1.
     return errorCodes[this.code].exit || 1;
   }
 

@@ -6,7 +6,7 @@ export interface HostRecord {
   machineId: string;
   /** etcd's cluster id, in hexadecimal. It is set after the bootstrap, so that a machine with a deleted data directory is never mistaken for a new machine. */
   etcdClusterId?: string;
-  /** The time at which keelson adopted the cluster. A recovered vault takes it from here. */
+  /** The time at which keelson adopted the cluster. When keelson recovers a lost vault, it copies this time into the new vault. */
   adoptedAt?: string;
 }
 

@@ -75,7 +75,8 @@ function readSubtrees(trees: readonly DerNode[]): Subtrees {
     return base;
   });
   const texts = (tag: number): string[] => bases.filter((base) => base.tag === tag).map(readDomain);
-  // Constraints on mail addresses and URIs are only parsed, not applied, because keelson's certificates contain neither.
+  // These two calls only throw if a constraint on mail addresses or URIs is malformed. Their results are not needed, because keelson's certificates contain
+  // neither kind of name.
   texts(EMAIL);
   texts(URI);
   const ips = bases.filter((base) => base.tag === IP).map(({ content }) => content);

@@ -44,7 +44,7 @@ export interface ParsedCertificate {
   ski: string | null;
   /** The authority key identifier in hexadecimal; null when absent. */
   aki: string | null;
-  /** `ecdsa-p256`, `ecdsa-p384`, `rsa-2048` (any size), or the name of another kind of key. */
+  /** The kind of key: `ecdsa-p256`, `ecdsa-p384`, `rsa-` and the key's size in bits (such as `rsa-2048`), or the name of another kind. */
   algorithm: string;
   /** SHA-256 of the DER, hexadecimal. */
   fingerprint256: string;
@@ -55,7 +55,11 @@ export interface ParsedCertificate {
 /** Parses the first certificate of a PEM text. Throws `pki.certificate-unreadable`. */
 export function parseCertificate(pem: string): ParsedCertificate {
   const parsed = tryParseCertificate(pem);
-  if (parsed === null) throw new KeelsonError('pki.certificate-unreadable', 'This is not a PEM certificate.');
+  if (parsed === null)
+    throw new KeelsonError('pki.certificate-unreadable', 'A certificate is damaged, or is not in PEM format.', {
+      action:
+        'Check the certificates in the vault, and any that you gave keelson, with openssl x509 -in FILE -noout -text. Replace the damaged one.',
+    });
   return parsed;
 }
 

@@ -44,7 +44,8 @@ function wordOf(test: RegExp) {
     default: true as const,
     test,
     resolve: (text: string) => new Word(text),
-    // The tag defined here also covers any number, boolean or null that keelson adds to an existing file, so that these values are written without quotes.
+    // `identify` selects the values that this YAML tag writes without quotes. Besides each `Word`, these are the numbers, booleans and nulls that keelson adds
+    // to an existing file.
     identify: (value: unknown) =>
       value === null || value instanceof Word || typeof value === 'number' || typeof value === 'boolean',
     stringify: ({ value }: { value: unknown }) => String(value),
@@ -60,6 +61,8 @@ export const yaml11 = {
   write: { lineWidth: 0, compat: [forAnybody] },
   /** Options for changing an existing file. They quote new strings like `write` does, and leave all existing values unchanged. */
   change: { schema: 'failsafe', customTags: [forAnybody] },
-  /** Options for reading plain data. An unquoted word becomes a string only if Kubernetes also reads it as a string. */
+  /**
+   * Options for reading plain data. Unquoted words such as `yes` or `1_000` are not read as strings, because Kubernetes does not read them as strings either.
+   */
   read: { stringKeys: true, customTags: <Tag>(tags: Tag[]) => [...tags, forKubernetes] },
 };

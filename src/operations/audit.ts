@@ -43,7 +43,7 @@ export async function readAudit(
   signal: AbortSignal,
 ): Promise<AuditReport> {
   if (!Number.isInteger(limit) || limit < 1 || limit > MOST)
-    throw new KeelsonError('usage', `the limit must be between 1 and ${MOST}`, {
+    throw new KeelsonError('usage', `the number of audit events (--limit) must be between 1 and ${MOST}`, {
       action: 'Read more events in parts, with --since and --until.',
     });
   const command = auditEvents(AUDIT_VOLUME.mountPath, filter, limit + 1);

@@ -167,7 +167,8 @@ function proposeFlags(draft: Draft, flags: ImportFlags): void {
 }
 
 /**
- * Adds the machines from the command-line flags. If the imported file already has a machine, its entry is kept. An entry without a name gets the flag's name.
+ * Adds the machines from the command-line flags. If the imported file already lists a machine with the same address and role, that entry is kept. If the entry
+ * has no name, it gets the name from the command line.
  */
 function addFlaggedHosts(draft: Draft, { hosts }: ImportFlags): void {
   for (const { name, address, role } of hosts) {

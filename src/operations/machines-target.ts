@@ -31,7 +31,7 @@ import { askingBeforeLast } from './run/last-control-plane.ts';
 import { makePlan, runPlan, withoutDead } from './run/run.ts';
 import type { Planned, PlanRequest, Target, Wanted } from './target.ts';
 
-/** Wraps an opened cluster of machines as a {@link Target}, the common interface for both kinds of cluster. */
+/** Wraps an opened cluster of machines as a {@link Target}. An etcd that runs on Kubernetes has the same interface. */
 export function machinesTarget(context: Context, means: Means = standardMeans): Target {
   const { subject, ports, machines, operator } = context;
   return {
@@ -117,8 +117,8 @@ async function planIntent(
   const { subject, ports } = context;
   const { policy, probedRun, saveBeforeUpgrade } = means;
   if (intent.kind === 'back-up' && subject.config.spec.backup === undefined)
-    throw new KeelsonError('usage', 'cluster.yaml has no spec.backup, and so no targets', {
-      action: 'Without --to-targets the backup is saved on this computer.',
+    throw new KeelsonError('usage', '--to-targets needs backup targets, but cluster.yaml has no spec.backup', {
+      action: 'Leave out --to-targets to save the backup on this computer.',
     });
   if (intent.kind === 'prepare' && subject.config.spec.software.source === 'preinstalled')
     throw new KeelsonError(

@@ -63,8 +63,8 @@ export interface StatusReport {
   /** The certificates of etcd machines and of nodes. A certificate within a kubeconfig has the kubeconfig’s path. */
   certificates: readonly CertificateReport[];
   /**
-   * The properties of an adopted cluster that cluster.yaml cannot express, such as a container runtime other than containerd. They do not make the cluster
-   * unhealthy. Absent unless the cluster is adopted.
+   * The time (ISO 8601) until which the machines can renew their certificates by themselves, without an apply. Null if that time is unknown. Absent unless
+   * `spec.pki.autoRenew` is on.
    */
   renewedUntil?: string | null;
   /**

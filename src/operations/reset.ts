@@ -107,8 +107,8 @@ function unknownHost(message: string): KeelsonError {
 }
 
 /**
- * Turns a reset request into the intent for the planner, which lists the machines to clear. `machines` has both the machines in cluster.yaml and former
- * machines that it no longer lists.
+ * Turns a reset request into the planner's input: an intent that lists the machines to clear. `machines` has the machines in cluster.yaml, and also those that
+ * were removed from that file.
  */
 export function resetIntent(machines: Iterable<HostId>, { hosts, except }: ResetRequest): ResetIntent {
   const all = [...machines];
@@ -160,8 +160,8 @@ export async function planReset(
 }
 
 /**
- * Returns a warning for each machine that the reset will not clear, because it may have containers that are not keelson's.
- * The user should know this before confirming.
+ * Returns a warning for each machine that will not be reset because it may have containers that do not belong to the cluster. The user should know this before
+ * confirming the reset.
  */
 async function notCleared(ports: Ports, { steps }: Plan, view: View, signal: AbortSignal): Promise<readonly Finding[]> {
   const found = await Promise.all(
@@ -208,7 +208,7 @@ export async function runReset(
   return runPlan(subject, reached, operator, { ...request, lockOn }, policy);
 }
 
-/** Returns the machines that take part in the lock during a reset. */
+/** Returns the machines on which a reset takes the cluster lock. */
 export function resetLocks(subject: Subject, ports: Ports, intent: ResetIntent): ReadonlyMap<HostId, Machine> {
   const { machines } = resetPorts(ports, intent);
   const counting = lockedBy(subject, { machines });

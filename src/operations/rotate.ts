@@ -205,8 +205,8 @@ async function signersOf(
     (name) => names.includes(keyWords[name]) || (isAll && target.servesOthers !== true),
   );
   const ofKeys = { ...etcd, keys };
-  // A cluster without control planes has no Kubernetes keys to rotate. Only that rotation is returned, so that the planner refuses it before etcd's CA is
-  // replaced.
+  // The user has asked to rotate Kubernetes keys, but a cluster without control planes has none. The planner will refuse `ofKeys`. The rotation of etcd's CA is
+  // left out, so that the command fails before it replaces anything.
   if (keys.length > 0 && target.servesOthers === true) return [ofKeys];
   const asked: readonly [Rotate, ...Rotate[]] =
     keys.length === 0 ? [etcd] : isAll || names.includes('etcd-ca') ? [etcd, ofKeys] : [ofKeys];

@@ -6,7 +6,7 @@ import { runAndReport, type Tells } from './run/run-and-report.ts';
 import type { Target } from './target.ts';
 
 export interface ResetTargetRequest extends Tells {
-  /** The old members to reset. By default the whole cluster is reset. */
+  /** The machines to reset, which must already have left the cluster. By default the whole cluster is reset. */
   hosts?: readonly string[];
   /** Machines that the reset does not change. */
   except?: readonly string[];

@@ -23,9 +23,12 @@ import type { RotationReport } from './status/rotation-status.ts';
 /** The common interface of a cluster of machines and an etcd on Kubernetes. */
 export interface Target extends AsyncDisposable {
   readonly name: string;
-  /** The noun that prompts use before the name, as in `cluster lab` or `etcd lab`. */
+  /** The machines that store the lock: all machines of the cluster. An etcd on Kubernetes has one pseudo machine instead, the Kubernetes API. */
   readonly kind: 'cluster' | 'etcd';
-  /** The machines that store the lock: all machines of the cluster, or the Kubernetes API. */
+  /**
+   * The machines that store the lock. For a cluster of machines, these are all its machines. For an etcd on Kubernetes, the Kubernetes API stands in for a
+   * machine.
+   */
   readonly machines: ReadonlyMap<HostId, Machine>;
   readonly operator: (command: string) => Promise<Operator>;
   /** The file from which the machines were read; absent if cluster.yaml lists them itself. */
@@ -34,7 +37,10 @@ export interface Target extends AsyncDisposable {
   readonly servesOthers?: boolean;
   /** Returns the rotation of the encryption key that is in progress, if any; null when the cluster has no such key. */
   readonly encryption?: () => Promise<Pick<EncryptionState, 'rotation'> | null>;
-  /** Returns the intent that continues the rotation in progress; null if there is none. `stolen` says that the rotation began after a theft. */
+  /**
+   * Returns the options for planning the next pass of the CA or key rotation in progress; null if there is no such rotation. The option `stolen` says that the
+   * rotation began after a theft.
+   */
   readonly rotation?: () => Promise<Omit<IntentOf<'rotate'>, 'kind'> | null>;
   /**
    * Returns what to do after the keys in `names` were stolen: which keys to record as stolen, and which to rotate. Absent for an etcd on Kubernetes, whose
@@ -82,7 +88,10 @@ export type Wanted =
   | IntentOf<'release'>
   /** Runs the next pass of a CA or key rotation. */
   | IntentOf<'rotate'>
-  /** Resets the old members in `hosts`, or the whole cluster if `hosts` is empty. Machines in `except` are skipped. */
+  /**
+   * Resets the machines in `hosts`, which are no longer members of the cluster. If `hosts` is empty, resets the whole cluster. Machines in `except` are
+   * skipped.
+   */
   | { kind: 'reset'; hosts: readonly string[]; except: readonly string[] };
 
 export interface PlanRequest {
@@ -91,7 +100,7 @@ export interface PlanRequest {
   onWait?: (text: string) => void;
 }
 
-/** What the user must do once `keelson release` has handed the cluster back to plain kubeadm. Absent in other plans, and if there is nothing to release. */
+/** A plan that keelson has made, with the functions that check, run and verify it. */
 export interface Planned {
   readonly report: PlanReport;
   /** The machines on which the run takes the cluster's lock. */
@@ -130,7 +139,7 @@ export interface Planned {
 /** Asks whether to upgrade the last control plane, after which no rollback is possible. */
 export type LastControlPlane = (host: HostId) => Promise<boolean>;
 
-/** The longest time that a write to the cluster may wait during a run: in milliseconds, and as the user has written it. */
+/** The value of `--max-gap`. keelson stops a run if a test write to the cluster takes longer than this. `text` is the duration as the user has written it. */
 export interface MaxGap {
   ms: number;
   text: string;

@@ -36,7 +36,10 @@ export function readPrivateKey(pem: Secret): KeyObject {
     return createPrivateKey(reveal(pem));
   } catch {
     // The cause is left out: OpenSSL's messages do not help here, and an error must never contain a key.
-    throw new KeelsonError('pki.key-unreadable', 'This is not an unencrypted PEM private key.');
+    throw new KeelsonError(
+      'pki.key-unreadable',
+      'keelson cannot read a private key: the key is not valid PEM, or it has a passphrase.',
+    );
   }
 }
 

@@ -17,8 +17,8 @@ export function budgetOf(
   if (endsCluster(step)) return { name: 'ends', atOnce: hosts };
   const isWorker = view.desired.nodes.some(({ host, role }) => host === step.on && role === 'worker');
   const disturbsWorker = step.kind === workerUpgraded.kind || (step.kind === machineRebooted.kind && isWorker);
-  // The step is `safe` if it only waits for a worker's pods. It then gets no disruption budget, because a shared budget would let steps on other workers start
-  // beside it. So no step begins to disturb another worker until these pods are ready.
+  // A worker's upgrade or reboot step is `safe` if it only waits for the worker's pods. Such a step gets no disruption budget, because steps that share a
+  // budget may run at the same time. Without a budget, it keeps steps from disturbing other workers until the pods are ready.
   if (!disturbsWorker || step.risk === 'safe') return undefined;
   // Steps with different budgets never run side by side, so one zone is disturbed at a time.
   const zone = zoneOf(view, step.on);

@@ -22,8 +22,8 @@ export function heldIn({ desired }: View, intent?: Intent): ReadonlySet<HostId> 
 }
 
 /**
- * Returns the control planes that block the upgrade of the cluster's settings and of the workers. A control plane blocks it if this run excludes it (`held`),
- * and it is not fully upgraded, or keelson has yet to uncordon it or to see its pods ready.
+ * Returns the control planes that are excluded from this run (`held`) and have not finished their upgrade. They block the upgrade of the cluster's settings and
+ * of the workers. A control plane has finished when it is fully upgraded and uncordoned, and keelson has seen its pods ready.
  */
 export function heldControlPlanes(view: View, held: ReadonlySet<HostId>): readonly HostId[] {
   const { change } = situationOf(view);

@@ -126,8 +126,8 @@ function differsFromKubeadm({ desired }: View): boolean {
 }
 
 /**
- * Whether a change of the encryption at rest may need another pass. After a restore from a backup, another pass can never be ruled out: keelson learns which
- * keys the restored data needs only once etcd runs.
+ * Whether a change of the encryption at rest may need a further pass after this plan. Such a change has up to three passes: `read`, `write` and `drop`. After a
+ * restore from a backup, a further pass is always possible, because keelson learns only from the running etcd which keys the restored data needs.
  */
 function hasNextPass(view: View): boolean {
   const state = nextPass(view)?.state ?? recordedEncryption(view);
@@ -141,8 +141,8 @@ function hasNextPass(view: View): boolean {
 function awaitsEtcd(view: View): boolean {
   const { desired } = view;
   if (noteIn(view) !== undefined || desired.controlPlanes.size === 0 || hasOwnKeys(desired)) return false;
-  // etcd does not answer here. If the cluster uses encryption, a pass may be unfinished, and only a record that keelson stores in etcd can show this. So a
-  // further plan is needed once etcd answers.
+  // At this point, etcd is known not to answer. If the cluster uses encryption at rest, a change to the encryption may be unfinished. Only keelson's record in
+  // etcd can show that, so a further plan is needed once etcd answers.
   return recordedEncryption(view) !== undefined || wantedResources(desired).length > 0;
 }
 

@@ -18,7 +18,10 @@ export function plannedStep(
   return { id, kind, on, params, title, risk, changes, ...(effect === undefined ? {} : { effect }), needs, why };
 }
 
-/** Returns the digest by which a plan is approved. Budgets are left out, so that a plan keeps its digest when only its speed changes. */
+/**
+ * Returns the digest by which a plan is approved. Each step's `budget` is left out, because it only limits how many steps run in parallel. A plan thus keeps
+ * its digest when only its speed changes.
+ */
 export function planDigest(intent: Intent, config: Digest, steps: readonly PlannedStep[]): Digest {
   return digestOf({ intent, config, steps: steps.map(({ budget: _budget, ...step }) => step) });
 }

@@ -57,7 +57,8 @@ function planFor(view: View, intent: Intent, policy: Policy, config: Digest, now
     const hosts = new Set(early.map((f) => f.host));
     return { ok: false, refusals: unique(early), warnings: leftOut, wanted: steps.filter((s) => !hosts.has(s.on)) };
   }
-  // A rotation's first steps change the vault. So the safety rules are checked against the state after these steps, as the engine does during the run.
+  // A rotation first changes the vault, and only then runs its risky steps. So the safety rules are checked against the state that is expected at the first
+  // risky step. The engine does the same during the run.
   const atRisk =
     intent.kind === 'rotate'
       ? stages.find((stage) => drafts.some((d) => d.step.risk !== 'safe' && stage.candidates.includes(d.candidate)))
@@ -148,7 +149,10 @@ function keepsQuorum(step: PlannedStep, view: View): boolean {
   return disturbs && isBootstrapped(view.desired.cluster.phase);
 }
 
-/** Returns the steps that add an etcd member, such as the join of a stacked control plane, and all steps that depend on them. The new member changes the quorum. */
+/**
+ * Returns the steps that add an etcd member, such as the join of a stacked control plane, and all steps that depend on them. The plan gives no quorum margin
+ * for these steps, because the new member will change the quorum.
+ */
 function behindJoins(steps: readonly PlannedStep[]): ReadonlySet<StepId> {
   const found = new Set<StepId>();
   for (const { id, kind, needs } of steps)

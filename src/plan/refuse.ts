@@ -6,7 +6,10 @@ import { vault } from './refusals/vault/vault.ts';
 import type { Intent } from './types.ts';
 import { workflowOf } from './workflows/index.ts';
 
-/** During an unfinished adoption, the user may still see the plan of `apply`. keelson refuses only to run that plan. */
+/**
+ * Returns the reasons why keelson refuses to plan this command; empty if there are none. An unfinished adoption does not prevent the planning of `apply`.
+ * keelson refuses only to run that plan.
+ */
 export function planRefusals(view: View, intent: Intent): readonly Finding[] {
   const sealed = vault(view, intent);
   if (sealed.length > 0) return sealed;

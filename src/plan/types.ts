@@ -15,7 +15,10 @@ export type Intent =
    * not reused, because etcd's clients have seen newer data since.
    */
   | { kind: 'restore'; backup: BackupToRestore; destroyed: readonly HostId[]; word?: string }
-  /** Makes the etcd members' data readable without a quorum (`begin`), or cleans up afterwards (`end`). `destroyed` lists machines declared lost. */
+  /**
+   * Lets a restore read the data of an etcd that has lost its quorum. `begin` starts a temporary etcd on a copy of each reachable member's data, and `end`
+   * removes the copies. `destroyed` lists machines declared lost.
+   */
   | { kind: 'survivors'; work: 'begin' | 'end'; destroyed?: readonly HostId[] }
   /** Makes a backup now, on a machine, in the same way as a scheduled backup. */
   | { kind: 'back-up' }
@@ -120,7 +123,10 @@ export interface Plan {
   steps: readonly PlannedStep[];
 }
 
-/** A rule that is checked during planning, and again on fresh facts before every step that is not safe. Each rule has one file and one code. */
+/**
+ * A safety check that returns the reasons why a step must not run. It is called during planning, and again with fresh facts before every step that is not safe.
+ * Each rule for a cluster on machines has its own file in plan/rules, and reports `safety.` error codes.
+ */
 export type SafetyRule<V = View> = (step: PlannedStep, view: V) => readonly Finding[];
 
 export type PlanResult =

@@ -46,7 +46,11 @@ export function changedRecord(
       { action: 'Check that no other run of keelson is using this vault. Then run the same command again.' },
     );
   const unknown = state.reads.find((name) => !keys.has(name));
-  if (unknown !== undefined) throw new KeelsonError('vault.conflict', `The vault has no encryption key ${unknown}.`);
+  if (unknown !== undefined)
+    throw new KeelsonError(
+      'vault.conflict',
+      `The settings for encryption at rest name the key ${unknown}, but the vault does not have that key.`,
+    );
   return { state, keys };
 }
 

@@ -1,6 +1,8 @@
 import type { HostId } from '../model/ids.ts';
 
-/** The address of a member's client port or peer port. Members of an external etcd do not listen on the loopback address. */
+/**
+ * The address of a member's client port or peer port. The port alone is not enough, because members of an external etcd do not listen on the loopback address.
+ */
 export interface EtcdEndpoint {
   host: HostId;
   /** The member's advertised address, IPv4 or IPv6 without brackets. */
@@ -108,7 +110,7 @@ export interface EtcdHash {
 export interface ServedCertificate {
   /** The leaf certificate. */
   pem: string;
-  /** The certificates that were served with the leaf, in that order. Often empty, because etcd's files hold the leaf alone. */
+  /** The issuer certificates that the member sent with the leaf, starting with the leaf's own issuer. Often empty, because etcd's files hold the leaf alone. */
   chain: readonly string[];
 }
 

@@ -16,8 +16,8 @@ import {
 import type { KeyRotationRecord } from './key-rotation.ts';
 import { type RotationRecord, rankOf } from './rotation.ts';
 
-// People keep the vault in git, and copy it with programs that delete nothing. So any file can be missing, left over or
-// reverted. These functions compare the files with the vault's rotation history, so that such a file is never mistaken for the current state.
+// Any file of a vault can be missing, left over or reverted. For example, a user forgets to add a new file to git, or copies the vault with a program that
+// never deletes files. These functions compare the files with the vault's rotation history, so that a wrong file is never mistaken for the current state.
 
 /** The files of a vault that rotations change. */
 export interface RotatedFiles {
@@ -78,8 +78,8 @@ function recordProblem({ rotations }: History, entries: readonly PastRotation[])
 }
 
 /**
- * Describes the problem if the vault's files of a key contradict its rotation records or its history. Key files that lag behind a rotation record are valid,
- * because keelson writes the record first and the key files last.
+ * Compares each CA certificate and public key in the vault (`halves`) with the vault's rotation records and history. Returns a description of the first
+ * contradiction. A key file may be older than its rotation record, because keelson writes the record first and the key files last.
  */
 function keyProblem(
   history: History,

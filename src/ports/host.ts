@@ -55,8 +55,8 @@ export interface WriteHost extends ReadHost {
   /** Resolves even if the exit code is not zero. Rejects with `lock.lost` when another run has taken over. */
   readonly run: (command: WriteCommand, signal: AbortSignal) => Promise<CommandResult>;
   /**
-   * Writes the files in order, in one round trip. Each file begins as a temporary file in the target directory, whose mode is set before the content is
-   * written. The file is then synced and renamed, and the directory is synced.
+   * Writes the files in order, in one round trip. Each file begins as a temporary file in the target directory. The temporary file gets its mode before the
+   * content is written. The file is then synced and renamed, and the directory is synced.
    */
   readonly putFiles: (files: readonly FileSpec[], signal: AbortSignal) => Promise<readonly ('unchanged' | 'written')[]>;
   readonly putArtefact: (artefact: Artefact, signal: AbortSignal) => Promise<'unchanged' | 'written'>;
@@ -135,8 +135,9 @@ export interface LockHost {
   /** Releases the lock if this run still holds it. The machine keeps the fencing number. */
   readonly release: (run: RunId, signal: AbortSignal) => Promise<void>;
   /**
-   * Raises the fencing number, removes the holder, and stops the holder's remaining commands. Then waits until every {@link LockMark} that the holder has read
-   * has expired. If another run has taken the lock in the meantime, changes nothing and returns the state.
+   * Takes the lock away from its holder: raises the fencing number, removes the holder, and stops the holder's remaining commands. The holder may have just
+   * read a {@link LockMark}, and relies on it for up to `MARK_HOLDS_MS`. So this call then waits that long. If another run has taken the lock in the meantime,
+   * changes nothing and returns the state.
    */
   readonly raise: (fence: number, from: Superseded, signal: AbortSignal) => Promise<'raised' | LockState>;
   /** Waits for the systemd units of earlier runs, and stops them at the deadline. Returns how each unit ended, and removes the units' records. */

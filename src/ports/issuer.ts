@@ -49,7 +49,7 @@ export interface Issuer {
   readonly crossSign: (next: string, former: CertificatePair) => Promise<string>;
   /** Makes the key pair of the service accounts: the public key in PEM, and the private one as kubeadm writes it. */
   readonly createKeyPair: (algorithm: KeyAlgorithm) => Promise<{ public: string; key: Secret }>;
-  /** Encrypts a file in the format of the Secret kubeadm-certs, in base64. `certificateKey` has 64 hexadecimal digits. */
+  /** Encrypts a file's text as kubeadm does for the Secret kubeadm-certs, and returns the result in base64. `certificateKey` has 64 hexadecimal digits. */
   readonly encryptForUpload: (text: Secret | string, certificateKey: Secret) => string;
   /** Rejects with `pki.ca-unusable` when the CA is expired, is no CA, or its key does not belong to it. */
   readonly issue: (spec: LeafSpec, ca: SigningPair) => Promise<CertificatePair>;

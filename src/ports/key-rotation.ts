@@ -6,11 +6,15 @@ import type { ClusterKey, ClusterKeyName } from './vault.ts';
 export interface NextKeys {
   keys: ReadonlyMap<ClusterKeyName, ClusterKey>;
   /**
-   * The next Kubernetes CA, cross-signed by the old one (PEM). In the rotation's pass `issue`, API servers get certificates from the next CA. They send this
-   * one along, so that clients keep working even if they trust only the old CA. Absent when the old key may be stolen.
+   * The next Kubernetes CA's certificate, cross-signed by the old CA (PEM). In the `issue` pass of the rotation, API servers get serving certificates from the
+   * next CA. They add the cross-signed certificate to their chain, so that clients keep working even if they trust only the old CA. Absent when the old CA's
+   * key may be stolen.
    */
   cross?: string;
-  /** Whether the rotation was started after keys were stolen. If it was already in progress at the time of a theft, the thief may have the new keys too. */
+  /**
+   * Set if this rotation was started because keys were stolen. It is not set for a rotation that was already in progress at the time of the theft, because the
+   * thief may have that rotation's new keys too.
+   */
   stolen?: true;
 }
 
@@ -20,13 +24,13 @@ export interface KeyRotationRecord extends RotationState, Omit<NextKeys, 'keys'>
   begunAt: string;
   keys: ReadonlyMap<ClusterKeyName, { former: ClusterKey; next: ClusterKey }>;
   /**
-   * Set if the vault was recovered during the rotation. Of each old and new key, such a vault has only the one that signs at present. The other private key is
-   * empty, so the rotation cannot be rolled back.
+   * Set if the vault was lost and recovered during the rotation. In each entry of `keys`, such a vault has only the private key that signs at present. The
+   * other private key is empty, so the rotation cannot be rolled back.
    */
   keyLost?: true;
 }
 
-/** Each key in the rotation has an old and a new pair, and only one of them signs at a time. This map has the certificate or public key of the other pair. */
+/** A rotation of Kubernetes' keys. Unlike `KeyRotationRecord`, it contains no private keys. */
 export interface KeyRotation extends Omit<KeyRotationRecord, 'keys'> {
   /**
    * A key that is being replaced has an old and a new pair, and only one of them signs at a time. This map has the public half of the other pair, by key name.
@@ -35,8 +39,8 @@ export interface KeyRotation extends Omit<KeyRotationRecord, 'keys'> {
 }
 
 /**
- * Returns the key pairs that sign in the rotation's current pass. `public` has all trusted certificates or public keys, the signing one first, as on the
- * machines.
+ * Returns the key pairs that sign in the rotation's current pass (phase). In each pair, `public` contains all trusted certificates or public keys. The signing
+ * one comes first, as in the files on the machines.
  */
 export function signersIn(record: KeyRotationRecord): ReadonlyMap<ClusterKeyName, ClusterKey> {
   return new Map(
@@ -47,7 +51,10 @@ export function signersIn(record: KeyRotationRecord): ReadonlyMap<ClusterKeyName
   );
 }
 
-/** Returns the key pair that does not sign in the rotation's current pass; null when this key is not being replaced, or when its private half is lost. */
+/**
+ * During a rotation, a key has an old and a new pair, and only one of them signs in each pass. Returns the pair that does not sign at present. Returns null
+ * when this key is not being replaced, or when that pair's private key is lost.
+ */
 export function otherIn(record: KeyRotationRecord | null | undefined, name: ClusterKeyName): ClusterKey | null {
   if (record === null || record === undefined || record.keyLost === true) return null;
   return record.keys.get(name)?.[formerSigns(record) ? 'next' : 'former'] ?? null;

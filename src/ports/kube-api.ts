@@ -41,7 +41,10 @@ export interface KubeUnknownKind {
   message: string;
 }
 
-/** Another manager owns the field (apply), or the object does not have the uid or the resourceVersion that the caller specified. */
+/**
+ * The API server has refused a write because of a conflict. Either a server-side apply sets a field that another field manager owns, or the object does not
+ * have the uid or the resourceVersion that the caller specified.
+ */
 export interface KubeConflict {
   is: 'conflict';
   message: string;

@@ -11,7 +11,10 @@ const ATTEMPTS = 3;
 
 export type KubeListed<T = KubeObject> = { is: 'ok'; objects: readonly T[] } | Exclude<KubePage, { is: 'ok' }>;
 
-/** Reads all objects of a kind, and keeps them whole. Use `listFacts` for a list that grows with the workloads. */
+/**
+ * Reads all objects of a kind, and keeps them in memory with all their fields. For kinds that can have very many objects, such as pods, use `listFacts`
+ * instead.
+ */
 export function listAll(
   api: Pick<KubeApi, 'list'>,
   call: KubeCall,

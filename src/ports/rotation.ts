@@ -36,16 +36,19 @@ export interface RotationRecord extends RotationState {
   former: CertificatePair;
   next: CertificatePair;
   /**
-   * The next CA's certificate, cross-signed by the old CA (PEM). It is appended to each new leaf certificate. So etcd members and API servers need no restart
-   * until the last pass, `drop`.
-   * Absent if the rotation does not cross-sign. Members and API servers then restart in the first pass, `trust`, too.
+   * The next CA's certificate, cross-signed by the old CA (PEM). It is appended to each new leaf certificate, so that a process accepts the leaf even if it
+   * trusts only the old CA. etcd members and API servers therefore need no restart until the last pass, `drop`.
+   * Absent if the rotation does not cross-sign. Members and API servers then also restart in the first pass, `trust`.
    */
   cross?: string;
-  /** An existing client certificate of the old CA. Set only when that CA's key is lost. If either this field or `outright` is set, `former.key` is empty. */
+  /**
+   * Set only when the old CA's key is lost. keelson then cannot issue itself a client certificate from that CA, so it borrows this certificate and key from an
+   * etcd member. `former.key` is empty if this field or `outright` is set.
+   */
   lent?: CertificatePair;
   /**
-   * An existing client certificate that the old CA has signed. Set only when the old CA's key is lost. `former.key` is empty whenever `lent` or `outright` is
-   * set.
+   * Set when the new CA replaces the old one without a transition period: the rotation begins at its last pass, `drop`. This happens when the old CA's key is
+   * lost and there is no `lent` certificate. `former.key` is then empty.
    */
   outright?: true;
 }
@@ -65,7 +68,10 @@ interface Authorities {
   other: SigningPair;
 }
 
-/** Returns the client certificate that keelson uses because the old CA's key is lost. Returns null when no key is lost. */
+/**
+ * If the key of etcd's old CA is lost, that CA can issue nothing. Returns the existing client certificate that keelson uses instead. Returns null if there is
+ * none.
+ */
 export function lentIn(record: RotationRecord | null | undefined): LentClient | null {
   if (record?.lent === undefined) return null;
   return { client: record.lent, trusted: authoritiesIn(record).signs.certificate, signs: formerSigns(record) };

@@ -16,7 +16,10 @@ import type { LentClient, Rotation, RotationState } from './rotation.ts';
  */
 export type EtcdPhase = 'new' | 'founding' | 'founded' | 'handed-over';
 
-/** Whether a quorum has been seen. From then on an empty data directory means lost data, never a new cluster. */
+/**
+ * Whether etcd's bootstrap has succeeded, which means that keelson has seen etcd with a quorum. From then on, an empty data directory means lost data, never a
+ * new cluster.
+ */
 export function isBootstrapped(phase: EtcdPhase): boolean {
   return phase === 'founded' || phase === 'handed-over';
 }
@@ -117,7 +120,8 @@ export interface InventoryHost {
 }
 
 /**
- * Settings that were applied to nodes, and that cannot be read from the nodes. By comparing them with the configuration, keelson sees which settings to remove.
+ * The settings that keelson has applied to the nodes. They are recorded in the vault, because keelson cannot read them back from the nodes. If a setting is
+ * recorded here but is no longer in cluster.yaml, keelson knows that it must be removed.
  */
 export interface InventorySettings {
   kubelet: Readonly<Record<string, unknown>>;
@@ -161,7 +165,7 @@ export interface Inventory {
   algorithm: KeyAlgorithm;
   /** SHA-256 of the CA certificate's DER, hexadecimal. */
   caFingerprint256: string;
-  /** Only for a cluster with nodes. Absent when the inventory was written before the cluster had nodes. */
+  /** The settings that were applied to the nodes. Absent if the cluster had no nodes when the inventory was written. */
   settings?: InventorySettings;
   /** Present until the requested reboot has finished. */
   reboot?: RebootRequest;
@@ -307,11 +311,14 @@ export interface Vault {
    */
   readonly storeClusterKey: (name: ClusterKeyName, key: ClusterKey) => Promise<void>;
   /**
-   * Returns the key pair that signs. During a rotation, `public` also contains the other trusted certificate or public key. Rejects with `vault.absent` when
-   * the vault has no such key.
+   * Returns the key pair that is stored as `name`. During a rotation there is an old and a new pair, and the result is the pair that currently signs. Its
+   * `public` also contains the other pair's certificate or public key, while that is trusted. Rejects with `vault.absent` when the vault has no such key.
    */
   readonly clusterKey: (name: ClusterKeyName) => Promise<ClusterKey>;
-  /** Returns the key pair that does not sign in the current pass of a key rotation; null when this key is not being replaced. */
+  /**
+   * During its rotation, a key has an old and a new pair, and only one of them signs at a time. Returns the other pair; null when this key is not being
+   * replaced, or when that pair's private key is lost.
+   */
   readonly otherClusterKey: (name: ClusterKeyName) => Promise<ClusterKey | null>;
   /** Begins a rotation of Kubernetes' keys. Rejects with `vault.conflict` while any rotation is in progress. */
   readonly beginKeyRotation: (next: NextKeys) => Promise<void>;
@@ -347,8 +354,8 @@ export interface Vault {
   /** Records that keelson no longer manages the cluster. */
   readonly recordRelease: (at: string) => Promise<void>;
   /**
-   * Moves the cluster's records to another directory after a reset or a release, so that the vault is absent. Also works when the vault is sealed. Returns the path of that
-   * folder.
+   * Moves the vault's files into a subdirectory after a reset or a release, and returns the path of that subdirectory. Afterwards `read` reports the vault as
+   * absent. Also works when the vault is sealed.
    */
   readonly retire: () => Promise<string>;
 }

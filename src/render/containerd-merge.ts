@@ -39,12 +39,15 @@ export function isSameToml(a: Fields, b: Fields): boolean {
   return text(a) === text(b);
 }
 
-/** Returns the configuration with these settings, each at the path that the configuration's format has for it. */
+/** Returns containerd's configuration with these settings applied. Each setting's path is first translated to the format version of `config`. */
 export function withSettings(config: Fields, settings: readonly TomlSetting[]): Fields {
   return settings.reduce((all, { path, value }) => withValue(all, pathIn(config, path), value), config);
 }
 
-/** Tables that become empty are removed, because containerd would take an empty table for a runtime without a type. */
+/**
+ * Returns the table with `value` set at the path; undefined deletes the key. A nested table that becomes empty is deleted too, because containerd would read it
+ * as a runtime without a type.
+ */
 function withValue(table: Fields, [key = '', ...deeper]: FieldPath, value: unknown): Fields {
   const old = at(table, [key]);
   const next = deeper.length === 0 ? value : withValue(isMap(old) ? old : {}, deeper, value);
@@ -72,7 +75,10 @@ const OF_IMAGES =
   /^(?:image_|max_concurrent_downloads|stats_collect_period|pinned_images|runtime_platforms|use_local_image|registry)/;
 const OF_SERVER = /^(?:stream_|disable_tcp_service|enable_tls_streaming|x509_key_pair_streaming)/;
 
-/** Returns the path of a setting in the format of `config`. Source: `configMigration` in the CRI plug-ins of containerd 2. */
+/**
+ * Translates the path of a containerd setting to the format version that `config` uses, because the CRI settings have moved between versions. Source:
+ * `configMigration` in the CRI plug-ins of containerd 2.
+ */
 export function pathIn(config: Fields, path: FieldPath): FieldPath {
   const [top, plugin, ...rest] = path;
   if (top !== 'plugins' || !CRI_PLUGINS.includes(plugin)) return path;

@@ -44,8 +44,8 @@ export const HAPROXY_BACKEND = 'kube-apiserver';
  * - Idle connections are not closed after 35 s, because watches, `exec` and `logs` can be idle for longer. `timeout tunnel` applies once data has flowed in
  *   both directions, and equals the kubelet's limit for an idle `exec`. TCP keep-alive detects lost peers.
  * - An API server counts as down after two failed checks, one second apart. haproxy then closes its connections, so that clients reconnect.
- * - After a reload the old process is stopped within a minute. It no longer checks servers, and an open watch would keep it alive for ever. It has no
- *   connections to removed servers.
+ * - After a reload, the old haproxy process is stopped within a minute. That process no longer checks the API servers, and an open watch would keep it alive
+ *   for ever. Connections to removed API servers do not last for that minute, because `disableServers` closes them before the reload.
  *
  * haproxy's health checks use no client certificate. An API server that refuses anonymous requests therefore counts as down.
  */

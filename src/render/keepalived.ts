@@ -67,8 +67,8 @@ export function keepalivedConfig(config: KeepalivedConfig): string {
   const version6 = addressFamily(config.virtualIp) === 'IPv6';
   const elsewhere = config.interface !== config.heardOn;
   const hears = config.peers === 'unicast' ? unicast(self, config) : '';
-  // The static pod has keepalived 2.0, which can check unicast sources only through a setting in `global_defs`. A keepalived systemd service still uses
-  // `check_unicast_src` in `vrrp_instance`, because a change of its configuration would restart the service.
+  // keepalived can ignore adverts from unlisted peers. The static pod runs keepalived 2.0, where this needs `vrrp_check_unicast_src` in `global_defs`. With a
+  // systemd service, keelson keeps `check_unicast_src` in `vrrp_instance` instead, because changing the configuration would restart the service.
   const checksSource = hears !== '' && config.runsAs === 'static-pod';
   return `${MARK}
 global_defs {
@@ -177,8 +177,9 @@ const CHECK_SCRIPT = wholeShellFile(import.meta.url, './check-apiserver.sh');
 
 /**
  * Returns check_apiserver.sh, which checks whether this machine's haproxy forwards to a healthy API server. Given the argument `listens`, or if curl is
- * missing, the script only checks whether haproxy listens. `ss` is a dependency of keepalived's package, but is missing in some images. The file must have mode
- * 0755 and belong to root, because keepalived runs no script that another user could change. Source: kubeadm's "Options for Software Load Balancing".
+ * missing, the script only checks whether haproxy listens. It uses `ss` for that, or curl if `ss` is missing: keepalived's package depends on `ss`, but some
+ * images lack it. The file must have mode 0755 and belong to root, because keepalived runs no script that another user could change. Source: kubeadm's "Options
+ * for Software Load Balancing".
  */
 export function checkApiserverScript(config: { families: 'ipv4' | 'ipv6' | 'both'; port: number }): string {
   // The name "localhost" is not used, because its address depends on the machine's resolver.

@@ -38,7 +38,7 @@ export function kubeVipPod(pod: KubeVipPod): string {
           args: ['manager'],
           env: environment(pod),
           securityContext: { capabilities: { add: ['NET_ADMIN', 'NET_RAW'], drop: ['ALL'] } },
-          // The path in the container is always the same: kube-vip looks for the file there.
+          // kube-vip looks for its kubeconfig at this path. So super-admin.conf is mounted under the name admin.conf too.
           volumeMounts: [{ name: 'kubeconfig', mountPath: '/etc/kubernetes/admin.conf' }],
         },
       ],

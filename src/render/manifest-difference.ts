@@ -37,7 +37,10 @@ function commandMeaning(argv: readonly string[]): unknown {
   return [...flags].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** The values that mean the same as a missing field. Other fields, such as `allowPrivilegeEscalation`, are true when they are missing. */
+/**
+ * Fields of a manifest with their default values. For example, `readOnly: false` means the same as no `readOnly` field. The fields are listed by name, because
+ * `false` is not always the default: a missing `allowPrivilegeEscalation` means true.
+ */
 const UNSET: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ...['readOnly', 'hostPID', 'hostIPC', 'stdin', 'tty'].map((name) => [name, false] as const),
   ['initialDelaySeconds', 0],
@@ -54,12 +57,12 @@ function normalForm(value: unknown, path: readonly string[]): unknown {
     return items.length === 0 ? undefined : items;
   }
   if (value === null || value === UNSET.get(key)) return undefined;
-  // kubeadm writes the quantity 0.5 as 500m, and 1024Mi as 1Gi.
+  // Resource quantities are compared by value, because kubeadm rewrites 0.5 as 500m, and 1024Mi as 1Gi.
   const isQuantity = path.includes('resources') && (typeof value === 'string' || typeof value === 'number');
   if (!isMap(value)) return (isQuantity && quantityValue(String(value))) || value;
   const { command, args, ...others } = value;
   const words = [command, args].flatMap((list) => (Array.isArray(list) ? list.map(String) : []));
-  // Only the flags of Kubernetes' components and etcd are known to work in any order.
+  // Flags are sorted only for Kubernetes' components and etcd. For any other program, the order of the flags may matter.
   const isComponent = key === 'containers' && /^(?:kube-[a-z-]+|etcd)$/.test(words[0] ?? '');
   const fields = Object.entries(isComponent ? { ...others, command: JSON.stringify(commandMeaning(words)) } : value)
     .map(([name, inner]) => [name, normalForm(inner, [...path, name])] as const)

@@ -34,7 +34,7 @@ export function staticPod(pod: StaticPod): string {
       // Both fields are set, because Kubernetes does not derive a static pod's priority from its priority class.
       priorityClassName: 'system-node-critical',
       priority: 2_000_001_000,
-      // The pod need not wait until open connections have ended, because clients connect again through another machine.
+      // These pods (HAProxy and keepalived) need not wait for open connections to end, because clients reconnect through the load balancer on another machine.
       terminationGracePeriodSeconds: 5,
       containers: [
         {

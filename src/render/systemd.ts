@@ -35,7 +35,7 @@ RestartSec=2
 }
 
 /**
- * Returns 10-kubeadm.conf as in the kubelet's package. kubeadm writes the files that it refers to. Source:
+ * Returns the systemd drop-in 10-kubeadm.conf, as in the kubelet's package. The drop-in refers to files that kubeadm writes, such as kubelet.conf. Source:
  * https://github.com/kubernetes/release/blob/master/cmd/krel/templates/latest/kubeadm/10-kubeadm.conf
  */
 export function kubeadmDropIn(program: string): string {

@@ -1,7 +1,7 @@
 import { MARK } from '../model/mark.ts';
 import { quote } from '../model/shell-word.ts';
 
-/** The settings of the program for a machine's scheduled maintenance and renewal. They are written as shell variables. */
+/** The settings of the scheduled job that maintains etcd's database and renews certificates on a machine. They are written as shell variables. */
 export interface UpkeepSettings {
   /** Path of containerd's socket. */
   socket: string;

@@ -8,7 +8,10 @@ export interface SpaceBounds {
   largePercent: number;
   /** Defragmentation runs only if free pages exceed this share of the database, because the member does not answer while it runs. */
   freePercent: number;
-  /** A full database counts as having space again only below this share of the quota. With less free space, the NOSPACE alarm would soon return. */
+  /**
+   * After a NOSPACE alarm, the database must shrink below this share of the quota before it no longer counts as full. With less free space, the alarm would
+   * soon return.
+   */
   fullPercent: number;
 }
 

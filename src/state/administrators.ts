@@ -11,7 +11,12 @@ export const SYSTEM_NAMESPACE = 'kube-system';
 /** The subjects that are highly privileged in every kubeadm cluster. */
 const USUAL = new Set(['system:masters', 'kubeadm:cluster-admins', 'system:kube-controller-manager']);
 
-/** Returns the RBAC grants, except those of Kubernetes itself, of `access.admins`, and of the manifests of the pod network and the add-ons. */
+/**
+ * Returns `grants` without these RBAC grants:
+ * - Kubernetes' built-in grants
+ * - grants to the users and groups in `access.admins`
+ * - grants that come from the manifests of the pod network or of add-ons
+ */
 export function ordinaryGrants(desired: Desired, grants: readonly LiveGrant[]): readonly LiveGrant[] {
   const isOfFile = grantedBy([
     ...desired.network,

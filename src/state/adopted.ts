@@ -13,11 +13,14 @@ export function isAdopted({ desired }: View): boolean {
   return desired.cluster.adoptedAt !== undefined;
 }
 
-/** Whether the cluster was adopted, and this machine is already part of it. keelson need not prepare such a machine. */
+/**
+ * The vault gets its list of machines (the inventory) only at the end of the adoption. Until then, every machine counts as part of the cluster, unless a backup
+ * is being restored.
+ */
 export function standsInAdopted(view: View, on: HostId): boolean {
   if (!isAdopted(view)) return false;
-  // The vault gets its list of machines (the inventory) only at the end of the adoption. Until then, every machine counts as working, unless a backup is being
-  // restored.
+  // The vault gets its list of machines (the inventory) only at the end of the adoption. Until then, every machine counts as part of the cluster. The exception
+  // is the restore of a backup: in that case no machine counts.
   return inventoryIn(view) === undefined ? view.desired.cluster.seed === null : isKnownMachine(view, on);
 }
 

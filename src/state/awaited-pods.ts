@@ -35,10 +35,10 @@ export function isAgent({ kind }: PodOwner): boolean {
 }
 
 /**
- * Describes the ready pods that a workload lacks, compared with `before`; null if it lacks none. Pods lost to a scale-down or to the workload's deletion do not
- * count.
- * Some pods are recreated with the same name, as in a StatefulSet. Once all pods named in `before` are ready again, nothing is lacking, even if a pod on
- * another node is not ready.
+ * Describes the ready pods that a workload lacks after a node's upgrade or reboot; null if it lacks none. `before` is the record of its ready pods from before
+ * that work. Pods lost to a scale-down or to the workload's deletion do not count.
+ * `before.pods` names the workload's pods on that node. Some workloads, such as StatefulSets, recreate pods under the same names. Once all the named pods are
+ * ready again, nothing is lacking, even if one of the workload's pods on another node is not ready.
  */
 export function lackOf(before: Awaited, now: Replicas): string | null {
   const { wanted, pods } = now;

@@ -18,7 +18,10 @@ interface Backup {
   keys?: BackupKeys;
 }
 
-/** Whether this copy of the vault is outdated: the backup is newer, and the cluster then used keys that this copy does not know. */
+/**
+ * Whether this copy of the vault is outdated. It is outdated if the backup is newer than the copy, and the cluster used keys at the time of the backup that the
+ * copy does not know.
+ */
 export function isAheadOfVault(view: View, { createdAt, keys }: Backup): boolean {
   if (keys === undefined) return false;
   const { serial, rotations } = historyOf(view);

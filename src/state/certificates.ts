@@ -186,7 +186,8 @@ export function certificateFaults(view: View, on: HostId): CertificateFault[] {
   // An etcd that runs as a systemd service keeps its certificates elsewhere.
   if (isService(view, on)) return [];
   const leaves = host.certificates.flatMap((spec) => {
-    // `foreign` is ignored while the cluster's CA certificate is unknown, because keelson then cannot check the signature.
+    // The problem `foreign` means that another CA has signed the certificate. It is ignored while the cluster's CA certificate is unknown, because keelson then
+    // cannot check the signature.
     const harmless = ['exposed', 'other', ...(view.desired.caCertificate === null ? ['foreign'] : [])];
     const problem = leafProblems(view, on, spec).find(({ is }) => !harmless.includes(is));
     if (problem === undefined) return [];

@@ -62,8 +62,8 @@ export function withAdditions(view: View, on: HostId, base: string): string {
     ...replacedSettings(view, on).map(({ path }) => ({ path, value: at(present, pathIn(present, path)) })),
   ].filter(({ value }) => value !== undefined);
   const wanted = withSettings(ours, added);
-  // The last test keeps a file that keelson rewrote when the last drop-in was removed. That file has the same settings as `base`, but is formatted by
-  // `tomlText`.
+  // When the last drop-in is removed, keelson rewrites the file with `tomlText`. The file then has the same settings as `base`, but another format. The
+  // comparison with `tomlText` recognises such a file, so that it is not rewritten again.
   if (isSameToml(wanted, present) && (added.length > 0 || text === tomlText(present, text))) return text;
   return isSameToml(wanted, ours) ? base : tomlText(wanted, base);
 }

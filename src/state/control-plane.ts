@@ -10,8 +10,8 @@ import { trustsOurs } from './node-remains.ts';
 export const CONTROL_PLANE_LABEL = 'node-role.kubernetes.io/control-plane';
 
 /**
- * Whether kubeadm has finished making the machine a control plane. If kubeadm has finished and one of its files is missing, that file must have been deleted
- * later. While no API server answers, the result is based only on the machine's files.
+ * Whether kubeadm has finished making the machine a control plane. The result can be true although one of kubeadm's files is missing: that file must have been
+ * deleted after kubeadm finished. While no API server answers, the result is based only on the machine's files.
  */
 export function isControlPlane(view: View, on: HostId): boolean {
   if (!isMade(view)) return hasOutlivedEtcd(view, on);
@@ -80,7 +80,10 @@ export function lacksControlPlanes(view: View): boolean {
   return hasNoServer(view) && formerServers(view).length === 0;
 }
 
-/** Whether the cluster and its external etcd exist, but no control plane in cluster.yaml has ever run an API server. */
+/**
+ * Whether a cluster with an external etcd was created earlier, but has only new control planes now. No control plane in cluster.yaml has ever run an API
+ * server.
+ */
 export function hasNoServer(view: View): boolean {
   const { config, controlPlanes } = view.desired;
   if (config.spec.etcd.topology !== 'external' || !isMade(view) || clusterOf(view) !== null) return false;

@@ -15,7 +15,7 @@ export function isCorrupt(view: View): boolean {
 export function corruptMembers(view: View): readonly HostId[] | null {
   if (view.facts.etcd.is === 'unknown' || !isCorrupt(view)) return [];
   const { endpoints } = view.facts.etcd.value;
-  // etcd rejects writes during the alarm, so all members have reached the same revision.
+  // The members' hashes can be compared: etcd rejects writes during the alarm, so all members have reached the same revision.
   const held = [...endpoints].flatMap(([host, { hash }]) =>
     hash?.is === 'ok'
       ? [{ host, data: `${hash.value.hash} ${hash.value.hashRevision} ${hash.value.compactRevision}` }]

@@ -5,9 +5,10 @@ import type { HostId } from '../model/ids.ts';
 import { isThere } from './fact.ts';
 
 /**
- * Whether the member is unreachable because it has not yet restarted with etcd's new CA. This happens only if the rotation switches CAs at once, without a
- * period in which both are trusted. Until the member restarts, neither keelson nor the restarted members can connect to it.
- * If `on` is a control plane, returns whether that machine still has the old CA.
+ * Whether the machine is cut off from etcd because it does not use etcd's new CA yet. This happens only in an `outright` rotation, which has no period in which
+ * both CAs are trusted.
+ * - An etcd member is cut off until it restarts with the new CA. Neither keelson nor the restarted members can connect to it.
+ * - A control plane, as a client of etcd, is cut off while it still has the old CA.
  */
 export function isCutOff(view: View, on: HostId): boolean {
   return view.desired.rotation?.outright === true && awaitsLastRestart(view, on);

@@ -37,7 +37,10 @@ export function hasOwnKeys({ config }: Desired): boolean {
   );
 }
 
-/** Returns the encryption state that the vault has recorded. It differs from the desired state in a plan that begins another encryption pass. */
+/**
+ * Returns the state of encryption at rest that the vault has recorded. When a plan begins the next pass (phase) of an encryption change, `desired.encryption`
+ * already has the new state, and this one is the old state.
+ */
 export function recordedEncryption({ facts: { vault } }: View): Encryption | undefined {
   return vault.is === 'known' && vault.value.is === 'open' ? vault.value.encryption : undefined;
 }
@@ -55,7 +58,10 @@ export function noteDigest({ facts: { vault } }: View, state: EncryptionState): 
   return digestOf([placedPart(state), recipients.toSorted((a, b) => (a < b ? -1 : 1))]);
 }
 
-/** Returns the text that keelson records once it has verified how the objects in etcd are encrypted in this state, such as `3 in clear`. */
+/**
+ * Returns the text that keelson records after it has verified how etcd's objects are stored. The text has the serial number of the last encryption change, and
+ * then the key's name. For unencrypted objects it is, for example, `3 in clear`.
+ */
 export function proofOf({ since, writes }: EncryptionState): string {
   return `${since} ${writes ?? 'in clear'}`;
 }
@@ -76,11 +82,11 @@ export function isLastState(desired: Desired, state: EncryptionState): boolean {
 }
 
 /**
- * Adds the encryption keys that etcd's data needs to the vault's `state`. Returns the same object if nothing has to change. `note` is a marker in etcd that
- * lists these keys.
- *
- * The vault lacks keys after the restore of a backup that is older than a key rotation. `note` can also be newer than `state`: this happens when a backup is
- * restored on new machines with an old copy of the vault.
+ * Returns the vault's `state`, plus any missing encryption keys that etcd's data needs. `note` is keelson's list of the needed keys, and is stored in etcd.
+ * Returns `state` itself if nothing has to change.
+ * A restore can make the two differ:
+ * - The backup was made before a key rotation. Its data needs old keys that the vault no longer has.
+ * - The backup is restored on new machines with an old copy of the vault. `note` is then newer than `state`.
  */
 export function withKeysOf(note: EncryptionNote | null, state: EncryptionState): EncryptionState {
   if (note === null || (note.proved === proofOf(state) && note.serial <= state.serial)) return state;
@@ -94,8 +100,8 @@ export function withKeysOf(note: EncryptionNote | null, state: EncryptionState):
 
 /**
  * Returns the next pass (`read`, `write` or `drop`) of a change to the encryption at rest. Returns null if no pass is needed, or if the current pass is
- * incomplete. Pass `rotation` to get a new key. `unique` becomes part of a new key's name, so that two copies of the vault never give different keys the same
- * name.
+ * incomplete. If `rotation` is given, the pass adds a new key. `unique` becomes part of a new key's name, so that two copies of the vault never give different
+ * keys the same name.
  */
 export function nextPass(view: View, rotation?: EncryptionState['rotation'], unique = 'new'): NextPass | null {
   const { desired } = view;
@@ -107,8 +113,9 @@ export function nextPass(view: View, rotation?: EncryptionState['rotation'], uni
   let state = withKeysOf(note, now);
   // During a Kubernetes upgrade no encryption pass begins, except one that adds decryption keys: API servers need those to read a restored backup.
   if (versionChangeOf(view) !== null) return state.reads.length > now.reads.length ? { pass: 'read', state } : null;
-  // If etcd records a newer state than this vault, and no API server has keys, then a run with another copy of the vault has switched encryption off. So this
-  // pass starts without encryption: the first API server that restarts must not write objects that the others cannot read.
+  // Another copy of the vault may have been used to switch encryption off. The signs are that etcd records a newer encryption state than this vault, and that
+  // no API server has keys. In that case this pass must not encrypt yet. Otherwise the first API server to restart would write objects that the others cannot
+  // read.
   if (serial > now.serial + 1 && servers.length > 0 && haveNoKeys(view))
     state = { ...state, writes: null, wanted: null, resources: [] };
   const needsKey = resources.length > 0 && (state.wanted === null || rotation !== undefined);
@@ -150,12 +157,15 @@ export function encryptionLacks(view: View, state: EncryptionState): readonly st
   return [...serversBehind(view), ...(isWaiting ? ['some objects in etcd may not have been rewritten yet'] : [])];
 }
 
-/** Whether the plan only restores a backup into a new external etcd. The restored data determines which keys the surviving control planes need. */
+/**
+ * Whether the plan must end after it has restored a backup into a new external etcd. The remaining work waits for the next plan, because the restored data
+ * determines which encryption keys the surviving control planes need.
+ */
 export function awaitsRestoredData(view: View): boolean {
   const { cluster, config, encryption } = view.desired;
   const isRebuilt = cluster.seed !== null && !isBootstrapped(cluster.phase) && config.spec.etcd.topology === 'external';
-  // keelson calls this function twice: before the first encryption pass begins, to announce the follow-up plan, and afterwards, to list the steps. Both calls
-  // must agree, so a pass counts whether it has begun or is still to come.
+  // The result must be the same before and after the first encryption pass begins. keelson calls this function before, to announce the follow-up plan, and
+  // afterwards, to list the steps. So the condition accepts both a pass that has begun (`encryption`) and one that is still to come (`nextPass`).
   return isRebuilt && (encryption !== undefined || nextPass(view) !== null) && possibleServers(view).length > 0;
 }
 

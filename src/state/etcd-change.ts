@@ -7,7 +7,7 @@ import { compareVersions, isSameMinor, minorOf, parseVersion } from '../model/ve
 import { manifestVersion } from '../render/manifest.ts';
 import { statusOf } from './member-status.ts';
 
-/** Returns the version of etcd that kubeadm gives the member; null while this is unknown. */
+/** Returns the etcd version in the manifest that kubeadm generates for this member; null while this is unknown. */
 export function wantedEtcd({ facts }: View, on: HostId): string | null {
   const manifests = facts.hosts.get(on)?.manifests;
   const running = manifests?.is === 'known' ? manifests.value.running : undefined;

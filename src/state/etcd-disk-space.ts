@@ -19,7 +19,8 @@ export function fullDisk({ full }: DataDirectoryFact, host: HostId): Finding | n
   if (full === undefined) return null;
   if (!full.writable) {
     const message = `${full.mount} on ${host}, which holds etcd’s data, is read-only`;
-    return finding('check.file-system', 'error', message, { host });
+    const action = `Check the kernel’s log on ${host} for disk errors (journalctl -k), and repair any that it shows. Then mount ${full.mount} read-write.`;
+    return finding('check.file-system', 'error', message, { host, action });
   }
   const message = `${full.mount} on ${host} has ${size(full.availableBytes)} free: etcd cannot write its log there`;
   return finding('host.disk-full', 'error', message, { host });

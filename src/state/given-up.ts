@@ -1,6 +1,7 @@
-// When a lost cluster is rebuilt from a backup, keelson's record on a machine may still name the lost etcd cluster, for example after a manual `kubeadm reset`.
-// keelson appends this separator and the lost cluster's id to the new etcd cluster token. The bootstrap then accepts records with that id only. A record with
-// another id is refused, because it may belong to a newer cluster than this copy of the vault knows.
+// The separator in the etcd cluster token of a cluster that is rebuilt from a backup: `TOKEN-instead-of-ID`. `ID` is the id of the lost etcd cluster.
+// keelson's record on a machine (`/etc/keelson/host.json`) may still name the lost cluster, for example after a manual `kubeadm reset`. The id in the token
+// lets the bootstrap accept such a machine. The bootstrap refuses a machine whose record has any other id, because that machine may belong to a newer cluster
+// than this copy of the vault knows.
 const MARK = '-instead-of-';
 
 /** Returns the token for a cluster that replaces the etcd cluster with the id `former`. */

@@ -63,8 +63,8 @@ export interface TheftWork {
 }
 
 /**
- * Returns what `keelson rotate --stolen` has to do for the keys in `names`. All of these keys may have been reported as stolen before, and their replacement
- * may be unfinished. The command then continues that replacement, and records no new theft.
+ * Returns what `keelson rotate --stolen` has to do for the keys in `names`. Normally it records them as stolen, and replaces them. If all of them were already
+ * reported as stolen, and their replacement is unfinished, it only continues that replacement and records no new theft.
  */
 export function theftWork(history: History, keys: Keys, names: readonly KeyName[]): TheftWork {
   const named = keysInUse(keys).filter((id) => names.includes(nameOfKey(id)));

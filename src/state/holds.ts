@@ -21,7 +21,10 @@ export interface Hold {
   /** The machines to which this hold applies; empty if it applies to the whole cluster. */
   hosts: readonly HostId[];
   what: string;
-  /** The operations that could lose or break the trait, such as `upgrade`. keelson refuses them on the affected machines. */
+  /**
+   * The operations that keelson refuses on the affected machines, such as `upgrade`. They could lose or break the part of the adopted cluster that `what`
+   * describes.
+   */
   blocks: readonly string[];
   lift: string;
 }
@@ -30,7 +33,8 @@ export type Operation =
   | `joining ${'a node' | 'a control plane' | 'an etcd member'}`
   | `removing ${'a control plane' | 'an etcd member'}`
   | 'upgrade'
-  // Holds only list this operation. The version skew of all Nodes is checked elsewhere, for every cluster.
+  // This operation is only shown in the `blocks` list of a hold, and no hold ever refuses it. The version skew of all Nodes is checked elsewhere, for every
+  // cluster.
   | 'an upgrade beyond the version skew'
   | 'restore'
   | 'certificates renew'
@@ -226,7 +230,8 @@ const foreignBalancer: Row = (view) => {
 };
 
 const podKubeconfig: Row = (view) => {
-  // kube-vip.yaml does not count, because keelson does restart that pod after replacing the kubeconfig that the pod reads.
+  // Lists the static pods that would keep using an old kubeconfig after keelson has replaced the file. kube-vip.yaml is left out, because keelson restarts that
+  // pod.
   const readers = (on: HostId): readonly string[] =>
     [...(traitsOn(view, on)?.staticPods ?? [])].flatMap(([file, reads]) =>
       reads && file !== 'kube-vip.yaml' ? file : [],

@@ -82,7 +82,7 @@ export function oldKubeconfigs(view: View, on: HostId): readonly KubeconfigName[
   );
 }
 
-/** Returns the components that have to restart when the machine gets other keys, because they read them only when they start. */
+/** Returns the components that must restart because a rotation changes this machine's keys. These components read the keys only at startup. */
 export function readersOfChangedKeys(view: View, on: HostId): readonly Component[] {
   const { text, publicKeys } = factOf(view, on, 'files');
   const files = clusterKeyFiles.find(({ name }) => name === 'service-account');

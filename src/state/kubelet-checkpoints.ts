@@ -75,7 +75,7 @@ function textOf(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-/** Returns the list of reserved CPUs, or else their number. */
+/** Returns `reservedSystemCPUs` if it is set. Otherwise returns the number of reserved CPUs, rounded up. */
 function reservedCpus({ reservedSystemCPUs, kubeReserved, systemReserved }: Fields): string | number {
   const cpus = (reserved: unknown): number => (isMap(reserved) ? (quantityValue(String(reserved.cpu)) ?? 0) : 0);
   return textOf(reservedSystemCPUs) || Math.ceil(cpus(kubeReserved) + cpus(systemReserved));

@@ -61,8 +61,8 @@ export function kubeletLacks(view: View, on: HostId): KubeletLacks {
 }
 
 /**
- * Whether a control plane that is leaving the cluster may still use the old keys of a key rotation. It would hand out outdated tokens and CAs, so kubelets and
- * pods are updated only in the next plan.
+ * Whether a key rotation has switched to the new keys, but a leaving control plane may still run with the old ones. That control plane would hand out outdated
+ * tokens and CAs. So the current plan does not update kubelets and pods, and leaves that to the next plan.
  */
 export function formerKeyStillSigns(view: View): boolean {
   const { keyRotation, leaving } = view.desired;

@@ -7,8 +7,8 @@ import { votersLeft } from './leaving-members.ts';
 import { hasToJoinAgain, standingControlPlanes } from './upgrade.ts';
 
 /**
- * Returns the new control planes that must join before an upgrade stops anything, because they replace lost ones. Otherwise the upgrade would stop one of only
- * two stacked etcd members, or one of the few remaining API servers. Other new control planes join after the upgrade.
+ * Returns the new control planes that replace lost ones. They must join before an upgrade stops anything. If they joined later, the upgrade would stop an etcd
+ * member while the stacked etcd has only two, or would stop one of the few remaining API servers. Other new control planes join after the upgrade.
  */
 export function replacements(view: View): readonly HostId[] {
   if (clusterOf(view) === null) return [];

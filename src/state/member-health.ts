@@ -5,7 +5,7 @@ import { corruptMembers } from './corrupt-members.ts';
 import { factOf, isThere } from './fact.ts';
 import { isBeingReplaced } from './pod-cgroup.ts';
 
-/** Whether a stacked member already has kubeadm's static pod manifest, so that its bootstrap is over. */
+/** Whether etcd is stacked, and the machine already has kubeadm's static pod manifest for etcd. If so, the bootstrap of this member is over. */
 export function isStaticPod(view: View, on: HostId): boolean {
   return view.desired.config.spec.etcd.topology === 'stacked' && hasManifest(view, on);
 }

@@ -74,7 +74,7 @@ export function isLetGo(view: View, member: Member): boolean {
 /**
  * Whether the member has no vote in etcd. This is true if etcd's member list lacks the member, or shows it as a learner (for example after an interrupted
  * join). Only lists from members with a quorum count.
- * After a restore, no member may have a quorum yet. In that case a member without data counts as having no vote, because it has not joined the restored member
+ * Just after a restore, there may be no such list. In that case a member without data counts as having no vote, because it has not joined the restored member
  * yet.
  */
 function hasNoVote(view: View, member: Member): boolean {

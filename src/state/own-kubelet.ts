@@ -16,7 +16,7 @@ import { yamlText } from '../render/yaml.ts';
 
 export interface OwnKubelet {
   fields: Fields;
-  /** The names of the flags. */
+  /** The names of the kubelet flags that keelson has recorded for this node. */
   flags: readonly string[];
 }
 

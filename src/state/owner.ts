@@ -4,10 +4,10 @@ import { hasMark } from '../model/mark.ts';
 import { factOf } from './fact.ts';
 
 /**
- * Returns who has set up the part of a machine that these files configure:
+ * Returns who has set up one part of a machine. `part` lists the paths of that part's configuration files.
  * - `keelson`: keelson has written one of the files.
- * - `adopted`: somebody else has, before `keelson adopt`. The cluster's data and keys there are keelson's to remove, but the software is not.
- * - `foreign`: somebody else has, or nobody.
+ * - `adopted`: somebody else set the part up before `keelson adopt`. keelson may remove the cluster's data and keys from it, but not the software.
+ * - `foreign`: somebody else has set the part up, or nobody has.
  */
 export function ownerOf(view: View, on: HostId, ...part: readonly string[]): 'keelson' | 'adopted' | 'foreign' {
   if (part.some((path) => isMarked(factOf(view, on, 'files'), path))) return 'keelson';
@@ -19,7 +19,7 @@ export function isMarked(files: FilesFact, path: string): boolean {
   return hasMark(files.text.get(path));
 }
 
-/** Whether the machine answers, and has the cluster's record. */
+/** Whether the machine answers, and its /etc/keelson/host.json says that it belongs to this cluster. */
 export function hasOurRecord({ desired, facts }: View, host: HostId): boolean {
   const record = facts.hosts.get(host)?.record;
   return (

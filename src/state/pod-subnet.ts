@@ -17,7 +17,10 @@ export function formerSubnet(view: View, on: HostId): string | null {
   return `they have addresses of ${former}, and the node has ${wanted}`;
 }
 
-/** Returns the node's subnet of the pod network in flannel's format, with the first address that a pod can have; null when the node has no IPv4 subnet. */
+/**
+ * Returns the node's pod CIDR as flannel writes it, with the first usable address: `10.244.1.0/24` becomes `10.244.1.1/24`. Returns null when the node has no
+ * IPv4 pod CIDR.
+ */
 export function subnetOf(view: View, on: HostId): string | null {
   const range = nodeFactOf(view, nodeOf(view, on).name)?.podCidr ?? '';
   const [, begin, last, length] = /^(\d+\.\d+\.\d+\.)(\d+)(\/\d+)$/.exec(range) ?? [];

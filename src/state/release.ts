@@ -14,7 +14,10 @@ export function isReleased({ facts: { vault } }: View): boolean {
   return vault.is === 'known' && vault.value.is === 'open' && vault.value.identity.releasedAt !== undefined;
 }
 
-/** Returns the components that mount a directory of keelson, and so must restart during a release. */
+/**
+ * Returns the components that mount a directory of keelson. They must restart when `keelson release` hands the cluster back to kubeadm, because their files
+ * move.
+ */
 export function movedComponents({ desired }: View): readonly Component[] {
   const sets = fileSetsOf(desired.config, desired.files);
   return components.filter((name) => sets.some(({ of }) => of === componentFields[name]));
@@ -41,7 +44,9 @@ export function releasedPatches(view: View, on: HostId): readonly FileSpec[] {
   }));
 }
 
-/** Whether any node has patches. All nodes then get the directory, so that the same kubeadm command works on each. */
+/**
+ * Whether any node has kubeadm patches. If so, every node gets the patch directory, so that the same `kubeadm upgrade --patches` command works on all nodes.
+ */
 export function hasPatches(view: View): boolean {
   return view.desired.nodes.some(({ host }) => releasedPatches(view, host).length > 0);
 }

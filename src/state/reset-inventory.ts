@@ -18,14 +18,11 @@ import { registryFiles } from './registry-files.ts';
 export interface Remains {
   dataDir: string;
   /**
-   * The parts of etcd that exist on the machine. Null if neither keelson nor kubeadm has begun to set up etcd there. Any etcd data on such a machine belongs to
-   * somebody else.
+   * The parts of etcd that exist on the machine. Null if neither keelson nor kubeadm has begun to set up etcd there. In that case, any etcd data on the machine
+   * belongs to somebody else.
    */
   member: { manifest: boolean; process: boolean; data: boolean } | null;
-  /**
-   * The parts of etcd that exist on the machine. Null if neither keelson nor kubeadm has begun to set up etcd there. Any etcd data on such a machine belongs to
-   * somebody else.
-   */
+  /** The files of a Kubernetes node that kubeadm and keelson have left on the machine; null if the machine was never a node. */
   node: NodeRemains | null;
   /** The kubelet service. `ran` is true if the kubelet ran for this cluster. `state` is true if all of the kubelet's data belongs to this cluster. */
   kubelet: { stop: boolean; disable: boolean; ran: boolean; state: boolean };
@@ -159,8 +156,10 @@ function balancerRemains(
 }
 
 /**
- * Returns the etcd certificates and keys that keelson has issued. A certificate is keelson's if the cluster's CA has signed it, or if it is unreadable and the
- * machine has that CA's certificate. A key is keelson's if its certificate is keelson's, or was not written yet.
+ * Returns the paths of the etcd certificates and keys that keelson has issued. These are:
+ * - each certificate signed by the cluster's CA, and its key
+ * - each unreadable certificate and its key, if the machine has that CA's certificate
+ * - each key whose certificate was not written yet, on the same condition
  */
 function pkiFiles(view: View, files: FilesFact): string[] {
   const { vault } = view.facts;

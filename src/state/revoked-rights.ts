@@ -30,7 +30,7 @@ export function revokedGrants(view: View): readonly Grant[] {
 export function replacingGrants(view: View, revoked: readonly Grant[]): readonly Grant[] {
   const present = [...(clusterOf(view)?.rights.values() ?? [])];
   const isPresent = grantedBy(present);
-  // A subject must not be added to a binding whose role somebody has changed.
+  // The role that each binding has in the cluster now. If that role differs from the one in cluster.yaml, no subject may be added to the binding.
   const roles = new Map(
     present.flatMap(({ object }) => grantsIn(object)).map((one) => [bindingText(one), one.role.name]),
   );

@@ -26,8 +26,8 @@ export function canCrossSign({ desired, facts: { vault } }: View): boolean {
 }
 
 /**
- * Whether the member must restart to trust the CAs of the current rotation pass, because etcd reads its CAs only at start. keelson finds this out by testing
- * whether the member accepts a certificate of the other CA.
+ * Whether the member must restart to trust the right CAs for the current pass of a CA rotation. etcd reads its CAs only at start. A rotation has an old and a
+ * new CA, and only one of them signs in each pass. keelson tests whether the member accepts a certificate from the CA that does not sign.
  */
 export function memberLags(view: View, on: HostId): boolean {
   const { facts } = view;
@@ -39,8 +39,8 @@ export function memberLags(view: View, on: HostId): boolean {
   if (facts.etcd.is === 'known' && refusesOther(rotation, new Date(facts.etcd.at))) return false;
   const trustsBoth = rotation.pass !== 'drop';
   const { acceptsOther } = endpoint;
-  // There is no test result yet, because the CA rotation only starts with this plan. The member still trusts only the old CA, so it must restart unless the old
-  // CA cross-signs the new one.
+  // keelson has not yet tested which CAs the member accepts, because the CA rotation only starts with this plan. The member still trusts only the old CA, so it
+  // must restart unless the old CA cross-signs the new one.
   if (acceptsOther === undefined) return trustsBoth && rotation.cross === undefined;
   return acceptsOther.is === 'ok' && acceptsOther.value !== trustsBoth;
 }
@@ -57,8 +57,8 @@ export function refusesOther({ other, lent, pass }: Rotation, now: Date): boolea
 export function serverLags(view: View, on: HostId): boolean {
   const { rotation, caCertificate, cluster, config, controlPlanes } = view.desired;
   if (caCertificate === null || !controlPlanes.has(on)) return false;
-  // Without a rotation, the CA can differ in only one case: an external etcd was rebuilt from a backup (`seed`) with another CA, while the control plane
-  // survived.
+  // Outside a CA rotation, the API server can trust an outdated etcd CA in only one case. An external etcd was rebuilt from a backup (`seed`) with another CA,
+  // while the control plane survived.
   if (rotation === undefined && (cluster.seed === null || config.spec.etcd.topology === 'stacked')) return false;
   // The pass `issue` of a CA rotation needs no restart: it only changes which of the two trusted CAs comes first.
   if (rotation?.pass === 'issue' || (rotation?.pass === 'trust' && rotation.cross !== undefined)) return false;

@@ -62,7 +62,10 @@ interface Judged {
    * flags.
    */
   foreign: readonly SecurityFlag[];
-  /** The flags that a new manifest would lose and that are not `foreign`. Each is written as in the vault's `told.json`: `HOST POD --NAME=VALUE`. */
+  /**
+   * keelson's own security flags that a manifest has now, but a new manifest would lack. Each has the form `HOST POD --NAME=VALUE`, as in the vault's
+   * `told.json`.
+   */
   retired: readonly string[];
   /** The flags that cluster.yaml has and the last apply did not have, in the same form. */
   added: readonly string[];
@@ -85,8 +88,8 @@ export function securityFlags(view: View): Judged {
 }
 
 /**
- * Returns the security flags that this run adds or removes, and that the vault's `told.json` does not list yet. They must be recorded before any change.
- * Otherwise, after an interruption, keelson could not recognise them as its own.
+ * Returns the security flags that this run adds to or removes from static pods, and that are not recorded yet. The vault's `told.json` must record them before
+ * any manifest changes. Otherwise, after an interruption, keelson could find such a flag in a manifest and conclude that somebody else has put it there.
  */
 export function unrecordedFlags(view: View): readonly string[] {
   if (isFirstApply(view)) return [];
@@ -118,7 +121,7 @@ function judgePod(view: View, host: HostId, files: FilesFact, { pod, of, places 
     .flatMap(([name, values]) => values.map((value) => ({ host, of, path, name, value })))
     .filter((flag) => isGuarded(config, flag) && !wanted.some((one) => keeps(one, flag)))
     .filter((flag) => !omitted.some(({ name }) => name === flag.name));
-  // A flag also counts as keelson's own if cluster.yaml now gives it a new value.
+  // Whether keelson may drop a flag. It may if it has set the flag itself, or if cluster.yaml now gives the flag a new value.
   const isOwn = (flag: NameValue): boolean =>
     isFirstApply(view) || known.has(key(flag)) || wanted.some((one) => one.name === flag.name && !known.has(key(one)));
   const added = new Set([...wanted, ...common].filter((flag) => isGuarded(config, flag)).map(key));

@@ -3,8 +3,9 @@ import type { View } from '../facts/types.ts';
 import { tryParseCertificate } from '../model/x509.ts';
 
 /**
- * Returns the time (ISO 8601) until which the machines renew certificates without an apply: until the prepared successor certificates expire, or the CA does.
- * Returns null when the machines do not renew certificates themselves, or when this is unknown.
+ * Returns the time (ISO 8601) until which the machines can renew their certificates without an apply. That is the earliest expiry of the Kubernetes CA, or of a
+ * replacement certificate that keelson has put on a machine in advance. Returns null when the machines do not renew certificates themselves, or when this is
+ * unknown.
  */
 export function renewedUntil(view: View): string | null {
   const { desired, facts } = view;

@@ -64,7 +64,7 @@ function unlisted({ desired }: View, hosts: readonly HostId[]): readonly HostId[
   return hosts.filter((host) => !desired.members.some((member) => member.host === host));
 }
 
-/** Whether enough members for a quorum have their old data, without the members in `stopped`. */
+/** Whether a quorum of `members` still has its etcd data from before the restore. The members in `stopped` are not counted. */
 function ableWithout(view: View, members: readonly HostId[], stopped: readonly HostId[]): boolean {
   const able = members.filter((host) => !stopped.includes(host) && (holdsData(view, host) || isBetween(view, host)));
   return able.length >= quorumOf(members.length);
@@ -74,8 +74,9 @@ function ableWithout(view: View, members: readonly HostId[], stopped: readonly H
 function mayServeRestored(view: View, host: HostId): boolean {
   const on = restoredOn(view);
   const data = dataOn(view, host);
-  // An unreachable machine cannot be inspected. Instead, the vault names the only machine on which etcd was started with the restored data (`on`). If the vault
-  // names no machine, the other machines are checked: if one has restored data that etcd has never used, the restore has not started any member yet.
+  // The data of an unreachable machine cannot be inspected. But only one machine starts etcd with the restored data, and the vault names that machine (`on`).
+  // If the vault names none, this member may have served clients, unless another machine has restored data that etcd has never used. Such unused data shows
+  // that the restore has not started any member yet.
   if (data === undefined) return on === undefined ? !isUnused(view) : on === host;
   return isHalfRestored(view, host);
 }
@@ -91,7 +92,7 @@ export function isUnused(view: View): boolean {
   return view.desired.members.some(({ host }) => hasUnused(view, host));
 }
 
-/** Whether an interrupted restore has left data on the machine that was never used. */
+/** Whether the machine has restored data that etcd has never used. An interrupted restore leaves such data. */
 export function hasUnused(view: View, host: HostId): boolean {
   return dataOn(view, host)?.restored !== undefined;
 }

@@ -29,8 +29,9 @@ export type Situation = Goal & {
    */
   etcd: 'usable' | 'needs-certificates' | 'stopped';
   /**
-   * `installer` means that a machine still has the layout of Kubespray or KubeKey: etcd as a systemd service, or the installer's directories. The plan then
-   * only converts the machines to kubeadm's layout.
+   * - `answers`: an API server answers.
+   * - `silent`: the Kubernetes cluster has been created, but no API server answers.
+   * - `absent`: the Kubernetes cluster has not been fully created yet, or cluster.yaml lists no nodes.
    */
   api: 'answers' | 'silent' | 'absent';
   /**
@@ -69,10 +70,10 @@ function etcdOf(view: View): Situation['etcd'] {
 }
 
 /**
- * Whether the plan only replaces etcd's damaged or expired certificates, and postpones all other work.
- * An upgrade is always postponed, because its checks need members that answer.
- * Other work is postponed only if a member of a stacked etcd is lost or leaving. No other member may restart until that member is removed. But keelson cannot
- * connect to etcd to remove it, although the API servers still work over connections that are already open.
+ * Whether the plan only replaces etcd's damaged or expired certificates, and postpones all other work. This happens in two cases:
+ * - An upgrade is pending. Its checks need members that answer.
+ * - A member of a stacked etcd is lost or leaving. Normally keelson removes that member first, because no other member may restart before then. But with the
+ *   bad certificates, keelson cannot connect to etcd to remove it. Only the API servers still reach etcd, over connections that are already open.
  */
 function needsCertificates(view: View): boolean {
   const { config, members, leaving, rotation } = view.desired;
@@ -94,7 +95,8 @@ function isStopped(view: View): boolean {
   const former = leaving.filter(({ member }) => member !== null);
   if (former.length === 0 || memberLists(view).length > 0) return false;
   const present = presentMembers(view);
-  // Replacing damaged or expired certificates is enough to learn etcd's member list, because a member reports that list even without a quorum.
+  // One member with damaged or expired certificates that keelson can replace is enough. Once repaired, that member reports etcd's member list even without a
+  // quorum.
   if (present.some(({ host }) => hasRepairableCertificates(view, host))) return true;
   if (config.spec.etcd.topology !== 'external') return false;
   const able = present.filter(({ host }) => holdsData(view, host));

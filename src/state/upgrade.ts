@@ -52,7 +52,7 @@ export function versionsOfServers(view: View): readonly string[] {
   const recorded = inventoryIn(view)?.kubernetesVersion;
   return standingControlPlanes(view).flatMap(({ host }) => {
     const versions = versionsOfManifests(view, host);
-    // With preinstalled software the kubelet's version proves nothing, because users install the new kubelet before the upgrade.
+    // With preinstalled software, the kubelet's version does not show the control plane's version, because users install the new kubelet before the upgrade.
     if (versions.length > 0 || recorded === undefined || view.desired.software.source === 'preinstalled')
       return versions;
     const kubelet = kubeletVersion(view, host);

@@ -57,7 +57,7 @@ export function isUnfinished(view: View, on: HostId): boolean {
   return settled === view.desired.config.spec.kubernetesVersion && isPreparedByApply(view, on);
 }
 
-/** Whether the worker's upgrade still waits for its Node to be Ready, or for its pods. */
+/** Whether the worker's upgrade is unfinished because keelson still has to uncordon the Node, or to wait until the Node or its pods are ready. */
 export function isNotBack(view: View, on: HostId): boolean {
   if (!isUnfinished(view, on)) return false;
   return isClosed(view, on) || nodeFactOf(view, nodeOf(view, on).name)?.ready === false;
@@ -104,7 +104,8 @@ function otherVersions(view: View, on: HostId): readonly string[] {
   const others = [kubeletVersion(view, on) ?? [], software.source === 'preinstalled' ? [] : packagedVersions(view, on)]
     .flat()
     .filter((version) => parseVersion(version) !== null && compareVersions(version, to) !== 0);
-  // The patch version of a preinstalled kubelet is the user's choice, unless an upgrade has begun on the machine.
+  // If the user installs the kubelet (`preinstalled`), any patch release of the wanted minor version is accepted. Once an `apply` has begun to upgrade the
+  // machine, only the exact version is.
   const isChoice = isAwaited(view, on, 'kubelet') && !isPreparedByApply(view, on);
   return isChoice ? others.filter((version) => !isSameMinor(version, to)) : others;
 }

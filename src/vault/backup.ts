@@ -18,7 +18,10 @@ export const FILES = 'files.json';
 export const VAULT = 'vault.age';
 export const DATABASE = 'etcd.db';
 
-/** A backup of format 2 is made without cluster.yaml and vault. In their place it has instructions, and two directories with plain files. */
+/**
+ * A backup with `version: 2` in backup.json is made without a cluster.yaml or a vault. It has these three entries instead: instructions for a restore, and two
+ * directories with plain files.
+ */
 export const RESTORE = 'RESTORE.txt';
 export const CONFIG_MAPS = 'configmaps';
 export const MACHINES = 'machines';
@@ -81,7 +84,10 @@ export async function* checkedSnapshot(pieces: AsyncIterable<Uint8Array>): Async
     yield piece;
   }
   if (last.length < SHA256_BYTES || !hash.digest().equals(last))
-    throw new KeelsonError('backup.damaged', 'the checksum at the end of etcd’s data is not right');
+    throw new KeelsonError(
+      'backup.damaged',
+      'the etcd snapshot is damaged: its data does not match the checksum at its end',
+    );
 }
 
 /** Reads the identity that decrypts backups. Rejects with `vault.identity-missing` when there is none. */

@@ -30,8 +30,8 @@ export async function packFiles(fs: FileSystem, folder: string): Promise<Secret>
 }
 
 /**
- * Writes a backup's copy of the vault into a directory that has no vault, or only a part of this same vault. Recorded host keys are kept. Returns the paths of
- * the new files.
+ * Writes a backup's copy of the vault into `folder`, and returns the paths of the new files. Files that already exist, such as `known_hosts`, are kept. Nothing
+ * is written if a key or record in `folder` differs from the copy.
  */
 export async function unpackVault(
   sealed: string,

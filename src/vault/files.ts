@@ -57,11 +57,16 @@ export async function createAtomic(fs: FileSystem, path: string, content: string
       // is waiting for the lock.
       if (errorCode(error) === 'ENOENT') return createAtomic(fs, path, content);
       if (NO_LINKS.includes(errorCode(error)))
-        throw new KeelsonError('vault.write-failed', `${dirname(path)} is on a file system without hard links`, {
-          where: path,
-          action: 'Keep the vault on a file system with hard links: --vault FOLDER.',
-          cause: error,
-        });
+        throw new KeelsonError(
+          'vault.write-failed',
+          `keelson needs hard links to create ${path} safely, but its file system does not support them`,
+          {
+            where: path,
+            action:
+              'Keep the vault and your age identity on a file system with hard links. Give their places with --vault FOLDER and --identity FILE.',
+            cause: error,
+          },
+        );
       throw error;
     } finally {
       await fs.unlink(temporary).catch(() => undefined);

@@ -101,6 +101,6 @@ function busy(path: string, holder: Holder | null, state: 'alive' | 'unknown'): 
   const unseen = 'That process cannot be seen from here: it is on another computer, or in another container. ';
   return new KeelsonError('vault.busy', `The vault is being written by ${who}.`, {
     where: path,
-    action: `${state === 'unknown' ? unseen : ''}Wait for it to end. If it is gone, or is not keelson, remove ${path}.`,
+    action: `${state === 'unknown' ? unseen : ''}Wait for that process to end. If it no longer runs, or is not a keelson process, remove the lock file ${path}.`,
   });
 }

@@ -114,7 +114,7 @@ export async function openVault(fs: FileSystem, folder: string, identityFile: st
   try {
     return await readFiles(fs, folder, identityFile);
   } catch (error) {
-    // Another process may have advanced a rotation while the files were read.
+    // Another process may have changed the files during the read, as part of a key rotation. If the `cluster` file has changed, the read is repeated.
     if ((await readOptional(fs, cluster)) === before) throw error;
     return readFiles(fs, folder, identityFile);
   }
@@ -230,8 +230,8 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
 }
 
 /**
- * Returns the vault's `caKey` and `caCertificate` during a rotation, taken from the CA that currently signs. Also returns the inventory with that CA's
- * fingerprint, because the stored fingerprint may be stale after a crash.
+ * During a rotation of etcd's CA, returns the signing CA as the vault's `caKey` and `caCertificate`. Also returns the inventory with that CA's fingerprint,
+ * because the stored fingerprint may be stale after a crash.
  */
 function signedBy({ certificate, key }: CertificatePair, inventory: Inventory | null) {
   const { fingerprint256: caFingerprint256 } = parseCertificate(certificate);

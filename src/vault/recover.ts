@@ -59,7 +59,7 @@ interface Records {
   encryption?: EncryptionRecord;
 }
 
-/** The parts that can still be read of a vault that is damaged or cannot be decrypted. */
+/** A vault may be damaged, or impossible to decrypt. These are the parts of it that can still be read. */
 export interface VaultRemains extends Records {
   identity: ClusterIdentity | null;
   inventory: Inventory | null;
@@ -169,7 +169,14 @@ export async function writeRecovered(options: VaultOptions, vault: RecoveredVaul
 function checkPairs({ etcdCa, clusterKeys }: RecoveredVault): void {
   const pairs = [...clusterKeys.values(), { public: etcdCa.certificate, key: etcdCa.key }];
   if (pairs.every(({ public: half, key }) => key === null || isPair(half, key))) return;
-  throw new KeelsonError('vault.ca-mismatch', 'a private key does not belong to its certificate: nothing was written');
+  throw new KeelsonError(
+    'vault.ca-mismatch',
+    'keelson did not write the new vault, because one of the cluster’s private keys does not match its certificate or public key',
+    {
+      action:
+        'On the machines, check that the key of each CA matches its certificate, and that sa.key matches sa.pub. Replace the wrong file with a correct copy, then run the same command again.',
+    },
+  );
 }
 
 /** Returns the new files in the order in which they must be written. */

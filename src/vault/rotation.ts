@@ -75,8 +75,9 @@ async function writeAuthority(place: Place, vault: OpenVault, rotation: Rotation
   const { fs, paths, options } = place;
   const { signs } = authoritiesIn(rotation);
   const recipients = wantedRecipients(vault.age, options.recipients);
-  // While the signing CA is cross-signed, every leaf certificate needs the cross-signed CA certificate appended. That certificate is in the rotation record, so
-  // the CA's key is kept only there too. If the key outlived the record, keelson would issue leaf certificates without that chain.
+  // While the signing CA is cross-signed, keelson must append the cross-signed CA certificate to every leaf certificate. Only the rotation record contains that
+  // certificate. So the CA's key file is removed, and the key stays in the record alone. With a key file but no record, keelson would issue leaf certificates
+  // without the chain.
   if (chainIn(rotation) === '')
     await writeAtomic(fs, paths.caKey, await seal(encodeCaKey(signs.key, vault.identity.clusterUid), recipients));
   else if ((await readOptional(fs, paths.caKey)) !== null) await failingAs(paths.caKey, () => fs.unlink(paths.caKey));

@@ -72,7 +72,7 @@ async function* sealed(
   const nonce = randomBytes(NONCE_BYTES);
   const encrypt = chunkCipher(createSecretKey(Buffer.from(hkdfSync('sha256', fileKey, nonce, 'payload', 32))));
   let parts: Uint8Array[] = [header, nonce];
-  // The last chunk is encrypted differently. So a full chunk is encrypted only when more data has arrived.
+  // The age format marks the last chunk in its nonce. So a full chunk is held back until it is clear whether more data follows.
   let chunk: Uint8Array[] = [];
   let length = 0;
   for await (const piece of plain) {

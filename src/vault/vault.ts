@@ -121,8 +121,8 @@ export function createVault(options: VaultOptions): Vault {
           await endKeyRotation(context, await read(), cutShort(vault.keyRotation));
         }
         const { age, identity } = await read();
-        // The next apply bootstraps the cluster if there is no inventory and the phase is `new`. So the files are removed first, and the phase is written last.
-        // A crash between these two operations leaves the old phase, and does not lead to a bootstrap.
+        // The order matters: the next apply bootstraps the cluster if there is no inventory and the phase is `new`. The phase is written last, after the
+        // inventory and the other files are gone. A crash in between leaves the old phase, so no bootstrap follows.
         for (const path of [paths.told, paths.joining, paths.inventory]) await removeFile(context, path);
         await writeIdentity(context, age, { ...identity, clusterToken, etcd: { phase: 'new' }, seed });
       }),
@@ -226,8 +226,8 @@ export function createVault(options: VaultOptions): Vault {
           await writeAtomic(fs, paths.applied, await seal(new Secret(JSON.stringify(config)), recipients));
         }
         await writeAtomic(fs, paths.inventory, encodeInventory(inventory));
-        // Only a finished apply may clear the record of a restore (`seed` and `restoredOn`). Other callers, for example one that marks a machine as replaced,
-        // edit the existing inventory and leave `appliedAt` unchanged.
+        // Only a finished apply may clear the record of a restore (`seed` and `restoredOn`). A finished apply is recognised by a new `appliedAt`. Other changes
+        // to the inventory, such as marking a machine as replaced, keep the old `appliedAt`.
         if (vault.inventory?.appliedAt === inventory.appliedAt) return;
         const { seed, etcd, ...identity } = vault.identity;
         const { restoredOn, ...rest } = etcd;
@@ -400,6 +400,7 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
         `${path} was re-encrypted, but the new file could not be decrypted. The old file is kept.`,
         {
           where: path,
+          action: 'Check the disk that holds the vault directory for errors. Then run the same command again.',
         },
       );
     });

@@ -34,7 +34,8 @@ function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
     workloads.budgets.filter((budget) => !isDnsBudget(budget)),
     ({ namespace }) => namespace,
   );
-  // When a node is being removed, a blocking PodDisruptionBudget is only a warning: apply does its other work first, and the final drain waits for it.
+  // When a node is being removed, a blocking PodDisruptionBudget is only a warning. `apply` does its other work first and drains the node last. That drain
+  // waits until the budget allows the evictions.
   const blocking = purpose === 'removal' ? 'warning' : 'error';
   const found: Finding[] = [];
   const byBudget = new Map<PodBudget, LeavingPod[]>();
@@ -64,7 +65,8 @@ function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
     const message = `PodDisruptionBudget ${namespace}/${name} allows no eviction, because ${why}: ${places}`;
     const [host, ...others] = new Set(pods.map((pod) => pod.host));
     const details = { action: WITH_ROOM, ...(host === undefined || others.length > 0 ? {} : { host }) };
-    // A Kubernetes operator that owns a PodDisruptionBudget usually relaxes it once the node is cordoned, for example for a database primary.
+    // A PodDisruptionBudget that a Kubernetes operator owns (`isManaged`) causes only a warning. The operator usually relaxes the budget once the node is
+    // cordoned, for example for a database primary.
     found.push(finding('drain.budget', isForEver && isManaged !== true ? blocking : 'warning', message, details));
   }
   return found;
@@ -80,10 +82,10 @@ function pinnedToCordoned({ view, purpose, leaving }: DrainInput): Finding[] {
       !isClosed(view, pod.host),
   );
   return [...Map.groupBy(pinned, ({ host }) => host)].map(([host, pods]) => {
-    const message = `${host} was cordoned by somebody else and will stay cordoned, but these pods may be unable to run on another node: ${list(pods.map(podName))}`;
+    const message = `${host} was cordoned by somebody else, so keelson will not uncordon it after the drain. These pods may be unable to run on another node, and would then stay down: ${list(pods.map(podName))}`;
     return finding('drain.worse-off', 'warning', message, {
       host,
-      action: `Uncordon ${host}, or leave it out with --except ${host}.`,
+      action: `Uncordon ${host} first, so that the pods can return to it. Or leave it out with --except ${host}.`,
     });
   });
 }

@@ -35,11 +35,11 @@ function problemsOf(hook: PodWebhook, { view, purpose, hasBegun, workloads, leav
     return [finding('upgrade.webhook', 'warning', message, { host })];
   }
   if (backends.length === 1) {
-    const message = `${title} must admit its own new pods, and all its current pods are on ${host}: once they are evicted, no pod can be created any more`;
+    const message = `${title} has its only pod on ${host}, and the API server also calls this webhook to admit its own new pods. Once that pod is evicted, neither its replacement nor any other pod that the webhook checks can be created`;
     return [finding('upgrade.webhook', 'error', message, { host })];
   }
   if (others.length >= workersAtOnce(view)) return [];
-  const message = `${title} has all its pods on ${list([host, ...others])}, which will be drained. Its replacement pods cannot be created unless the webhook itself answers, so keelson evicts its pods one at a time`;
+  const message = `${title} has all its pods on ${list([host, ...others])}, which will be drained. The webhook must admit its own new pods, so one of its pods must always run. keelson therefore evicts them one at a time`;
   const action = 'Make sure that another node can run a pod of the webhook. Otherwise the drain fails.';
   return [finding('upgrade.webhook', 'warning', message, { action })];
 }

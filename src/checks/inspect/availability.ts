@@ -40,7 +40,10 @@ export function availability(input: InspectInput): Answer {
 
 function apiServers({ survey: { api }, servers }: InspectInput): readonly Finding[] {
   if (api.is === 'unknown') {
-    const action = servers.size === 0 ? 'Renew the certificates first, if they have expired.' : LOGS;
+    const action =
+      servers.size === 0
+        ? 'If the control planes’ certificates have expired, renew them first: see Certificates in this report.'
+        : LOGS;
     return [finding('status.no-api-server', 'error', `keelson cannot read the API: ${said(api.because)}`, { action })];
   }
   return [...servers].flatMap(([host, server]) => {

@@ -145,7 +145,7 @@ function ages(all: readonly InspectedCertificate[], now: number): readonly Findi
 
 /**
  * Finds control planes whose certificates were renewed without a restart. The controller manager and the scheduler read their certificates only at start-up,
- * and keelson cannot ask them which ones they use. So the API server's start time is compared instead.
+ * and keelson cannot ask them which ones they use. So it checks whether the controller manager's certificate was issued after the machine's API server started.
  */
 function renewedSinceStart(survey: Survey): readonly Finding[] {
   const stale = seenIn(survey, 'control-plane').filter(({ seen }) => {

@@ -11,7 +11,7 @@ export function notChecked(why: string): Answer {
   return { summary: `not checked: ${why}`, findings: [], unchecked: [why] };
 }
 
-/** Returns an entry for `unchecked` if machines of these roles were not seen. */
+/** Returns a line for the report's list of skipped checks (`unchecked`). It names the machines with these roles that could not be read, if there are any. */
 export function unseenIn({ machines }: Survey, ...roles: readonly SurveyedMachine['role'][]): readonly string[] {
   const unseen = machines.filter(({ seen, role }) => seen.is === 'unknown' && roles.includes(role));
   return unseen.length === 0 ? [] : [`${hostsOf(unseen)} (not seen)`];

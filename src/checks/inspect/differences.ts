@@ -149,7 +149,7 @@ function imageDifferences(config: Fields, machine: Seen, pod: StaticPod): readon
     : [{ kind: 'image', name: 'repository', value: said(repository), becomes: said(becomes) }];
 }
 
-/** The kubelet's settings that kubeadm writes for each node by itself. */
+/** Kubelet settings that kubeadm itself adds to a node's configuration file. They are not a difference if the shared ConfigMap lacks them. */
 const OF_THE_NODE: Fields = { resolvConf: '/run/systemd/resolve/resolv.conf', cgroupDriver: 'systemd' };
 
 /**

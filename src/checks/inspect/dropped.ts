@@ -87,7 +87,10 @@ function lostNames(survey: Survey, config: Fields): readonly InspectedFinding[] 
   return [finding('inspect.dropped', 'info', message, { action })];
 }
 
-/** Compares manifests and kubelets with kubeadm's ConfigMaps, from which `kubeadm upgrade` writes them again. */
+/**
+ * Finds the settings that `kubeadm upgrade` would drop or change. The upgrade regenerates static pod manifests and kubelet configurations from kubeadm's
+ * ConfigMaps, so this check compares them with those ConfigMaps.
+ */
 export function dropped(survey: Survey): Answer {
   const config = kubeadmConfigIn(survey);
   if (survey.api.is === 'unknown') return notChecked('no API server answers');

@@ -21,7 +21,7 @@ function listedMembers({ members }: Survey): SurveyedMember['members'] {
   return members.map((member) => member.members).toSorted((a, b) => b.length - a.length)[0] ?? [];
 }
 
-/** Returns etcd's voters. Without a member list, they are the machines that are set up to run a member. */
+/** Returns etcd's voting members. If no member has reported a member list, each machine that is set up to run etcd counts as a voter. */
 function votersOf(survey: Survey): readonly Voter[] {
   const listed = listedMembers(survey).filter(({ isLearner }) => !isLearner);
   const stateOf = (id: string, asked: SurveyedMember | undefined): Voter => {
@@ -64,7 +64,14 @@ export function etcd(survey: Survey): Answer {
   );
   if (isLost) {
     const action = 'Bring the members back first. Copy each data directory before you change anything in it.';
-    findings.unshift(finding('status.quorum-lost', 'error', `etcd has no quorum: it needs ${needed}`, { action }));
+    findings.unshift(
+      finding(
+        'status.quorum-lost',
+        'error',
+        `etcd has no quorum: it needs ${needed} of ${voters.length} members to work`,
+        { action },
+      ),
+    );
   }
   if (isSure && spare === 0) {
     const who = up.length === 1 ? hostsOf(up) : `any of ${hostsOf(up)}`;
@@ -99,7 +106,8 @@ function split(survey: Survey): readonly Finding[] {
   const clusters = [...Map.groupBy(answers(survey), ({ clusterId }) => clusterId)];
   if (clusters.length < 2) return [];
   const parts = clusters.map(([id, members]) => `${id} on ${hostsOf(members)}`).join('; ');
-  const action = 'Copy each data directory. Find out which cluster has your objects, and stop the other members.';
+  const action =
+    'First make a backup copy of each member’s data directory. Then find out which etcd cluster has your Kubernetes objects, and stop the members of the other clusters.';
   return [finding('status.cluster-split', 'error', `etcd has split into separate clusters: ${parts}`, { action })];
 }
 
@@ -112,7 +120,8 @@ function alarms({ members }: Survey): readonly Finding[] {
           action: `${SHRINK} Then run etcdctl alarm disarm.`,
         })
       : finding(type === 'CORRUPT' ? 'status.alarm-corrupt' : 'status.alarm', 'error', `etcd has the alarm ${type}`, {
-          action: 'Copy each data directory. Then follow the page “Data Corruption” of etcd.io.',
+          action:
+            'First save a copy of each etcd member’s data directory. Then follow the page “Data Corruption” on etcd.io.',
         }),
   );
 }
@@ -139,8 +148,8 @@ function oddMembers(survey: Survey): readonly Finding[] {
       return [finding('status.learner', 'warning', `${member} is a learner, and does not vote`, { action })];
     }
     if (!isLoopback(placesIn(peerUrls[0])[0]?.address ?? '')) return [];
-    const message = `${member} has the peer URL ${said(list(peerUrls))}, so no other member can join`;
-    const action = `Give it the machine’s address: in its certificates, in its manifest, and with etcdctl member update ${id}.`;
+    const message = `${member} has a loopback address in its peer URL ${said(list(peerUrls))}, so no other member can join`;
+    const action = `Put the machine’s address into the member’s certificates and static pod manifest. Then set the new peer URL with etcdctl member update ${id}.`;
     return [finding('inspect.fragile', 'warning', message, { action })];
   });
 }
@@ -156,6 +165,6 @@ function startingAnew(survey: Survey): readonly Finding[] {
   if (fresh.length === 0 || votersOf(survey).length < 2) return [];
   const message = `etcd on ${hostsOf(fresh)} has the initial cluster state new: after a loss of its data it may start an empty cluster`;
   const action =
-    'Never let such a member start with an empty data directory. Set --initial-cluster-state=existing, on one machine at a time.';
+    'Never let such a member start with an empty data directory. Change etcd’s flag --initial-cluster-state from new (the default) to existing, on one machine at a time.';
   return [finding('inspect.fragile', 'warning', message, { action })];
 }

@@ -21,7 +21,7 @@ export interface InspectedMachine {
   name: HostId;
   address: string;
   role: SurveyedMachine['role'];
-  /** Whether the machine runs an etcd member; null if it was not seen. */
+  /** Whether the machine runs an etcd member; null if keelson could not inspect the machine. */
   isMember: boolean | null;
   zone: string | null;
   kubelet: string | null;

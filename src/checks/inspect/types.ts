@@ -23,7 +23,7 @@ export interface AsManaged {
   grants: readonly LiveGrant[] | null;
 }
 
-/** Lines that are shown below the message, such as one line for each affected setting. */
+/** A finding that can have extra lines of detail below its message. */
 export interface InspectedFinding extends Finding {
   /** Lines to show below the message, such as each setting that would be lost. */
   details?: readonly string[];

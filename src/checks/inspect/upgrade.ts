@@ -79,8 +79,8 @@ function ofManaged(
   isKnown: boolean,
 ): readonly Finding[] {
   const { config } = present.desired;
-  // `controlPlane` is removed, because findings about its settings would refer to cluster.yaml. The caller checks these settings in kubeadm-config and the
-  // manifests instead.
+  // `controlPlane` is left out here. Findings about it would name fields of cluster.yaml, but an inspected cluster has no such file. The caller checks the
+  // control plane's settings in kubeadm-config and the static pod manifests instead.
   const spec = { ...config.spec, kubernetesVersion: change.to, controlPlane: undefined };
   const view = { ...present, desired: { ...present.desired, config: { ...config, spec } } };
   const input = { view, change, facts, now: Date.parse(survey.at) };
@@ -88,7 +88,7 @@ function ofManaged(
   const found = [
     ...(isKnown ? [settings, runtime] : []).flatMap((check) => check(input)),
     ...diskSpace.judge({ view, preflight: facts.machines }),
-    // The pods of a single node have nowhere to go, so nobody drains it.
+    // A single-node cluster skips the drain checks. Its node is never drained, because the pods have nowhere to go.
     ...(facts.workloads === 'not-asked' || nodes.size < 2
       ? []
       : drainFindings({ view, purpose: 'upgrade', nodes, hasBegun: false }, facts.workloads)),
@@ -152,11 +152,18 @@ function versions(survey: Survey, next: number): readonly Finding[] {
   const oldest = next - (next >= 28 ? 3 : 2);
   const behind = survey.machines.filter(({ node }) => node && minorOf(nodeFact(node).kubeletVersion) < oldest);
   const all = serverVersions(survey);
-  const mixed = finding('status.kubernetes-skew', 'warning', `the control planes run ${list(all)}`, {
-    action: 'An upgrade has stopped halfway. Finish it with kubeadm upgrade node on the older machines.',
+  const mixed = finding(
+    'status.kubernetes-skew',
+    'warning',
+    `the control planes run different versions of Kubernetes: ${list(all)}`,
+    {
+      action: 'An upgrade has stopped halfway. Finish it with kubeadm upgrade node on the older machines.',
+    },
+  );
+  const message = `the kubelet on ${hostsOf(behind)} is older than 1.${oldest}, the oldest version that a control plane of Kubernetes 1.${next} supports`;
+  const old = finding('status.kubernetes-skew', 'error', message, {
+    action: 'Upgrade these kubelets before you upgrade the control plane.',
   });
-  const message = `the kubelet on ${hostsOf(behind)} is older than 1.${oldest}, and so too old for 1.${next}`;
-  const old = finding('status.kubernetes-skew', 'error', message, { action: 'Upgrade these kubelets first.' });
   return [...(all.length > 1 ? [mixed] : []), ...(behind.length > 0 ? [old] : [])];
 }
 
@@ -167,6 +174,7 @@ function cgroups(survey: Survey, next: number): readonly Finding[] {
   );
   if (old.length === 0 || next < REFUSES_CGROUP_V1) return [];
   const message = `the kubelet 1.${next} does not start with the cgroup v1 of ${hostsOf(old)}`;
-  const action = 'Boot with systemd.unified_cgroup_hierarchy=1, or set failCgroupV1: false in kubelet-config.';
+  const action =
+    'Before the upgrade, switch to cgroup v2: boot with the kernel parameter systemd.unified_cgroup_hierarchy=1. Or set failCgroupV1: false in the ConfigMap kubelet-config.';
   return [finding('check.cgroup', 'error', message, { action })];
 }

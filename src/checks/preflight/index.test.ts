@@ -501,7 +501,7 @@ const cases: readonly Case[] = [
     bad: { facts: { 'etcd-0': machine({ hostname: 'etcd-1' }), 'etcd-1': machine({ hostname: 'Box.example.com' }) } },
     says: [
       'warning etcd-0: the host name of etcd-0 is etcd-1, which is the name of another machine in cluster.yaml',
-      'info etcd-1: the host name of etcd-1 is Box.example.com',
+      'info etcd-1: the host name of etcd-1 is Box.example.com, which differs from its name in cluster.yaml',
     ],
     good: {
       facts: { 'etcd-0': machine({ hostname: 'ETCD-0.example.com' }), 'etcd-1': machine({ hostname: 'etcd-1' }) },

@@ -62,7 +62,7 @@ export const operatingSystem = ofEachHost('check.os', ({ id, view, facts }, say)
       say('error', `${id} runs ${name}, which has neither apt-get nor dnf, but spec.software.source is packages`),
     ];
   }
-  // Debian's next release has no version number yet, and its C library is new enough.
+  // A system without a version number does not count as old. Debian's next release has no number yet, and its C library is new enough for runc.
   const isOld = os.version !== '' && Number(os.version) < (STARTS_RUNC[os.id] ?? 0);
   if (view.desired.software.source === 'bundle' && isOld) {
     return [
@@ -184,9 +184,12 @@ export const hostname: Check = {
         ];
       }
       return [
-        finding('check.hostname', 'info', `the host name of ${id} is ${said(facts.machine.hostname) || 'empty'}`, {
-          host: id,
-        }),
+        finding(
+          'check.hostname',
+          'info',
+          `the host name of ${id} is ${said(facts.machine.hostname) || 'empty'}, which differs from its name in cluster.yaml`,
+          { host: id },
+        ),
       ];
     });
   },

@@ -19,7 +19,7 @@ function graveIfNew(subject: Subject): Severity {
 export const podNetworkSettings = ofEachHost('check.cni', (subject, say) => {
   const { id, view, node, preflight } = subject;
   const found = node === null ? null : foreignNetwork(view.desired, id, preflight.fitness?.cniFiles ?? []);
-  // When keelson installs no pod network, the configuration that was found may belong to the user's own pod network.
+  // If keelson installs no pod network, the CNI configuration on the machine may belong to the user's own pod network. The finding is then only a warning.
   const isOwn = !view.desired.podNetwork.isInstalled;
   return found === null ? [] : [say(isOwn ? 'warning' : graveIfNew(subject), found.message, found.action)];
 });

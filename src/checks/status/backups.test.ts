@@ -90,6 +90,6 @@ it('a backup from the future counts for nothing, and is an error', () => {
   // The other backup may be good: no advice to remove it.
   const good = { ...nas, ahead: 'lab-20261221T120000Z-1a2b3c4d.backup' };
   expect(told('12:10:00', { 'etcd-0': made('11:00:02', [good, ssh]) })).toEqual([
-    'error backup.future -: the clocks of machines differ: etcd-0 made b after lab-20261221T120000Z-1a2b3c4d.backup, but the older backup has the later timestamp',
+    'error backup.future -: the machines’ clocks differ: etcd-0 made the latest backup, b, but the older backup lab-20261221T120000Z-1a2b3c4d.backup has a later timestamp',
   ]);
 });

@@ -34,7 +34,10 @@ export const databaseSize: StatusCheck = ({ view }) => {
 /** `uncompacted` reports nothing until a member's data in use reaches this fraction of etcd's storage quota. */
 const GROWN = 0.1;
 
-/** Finds an etcd without Kubernetes that nobody compacts. In a Kubernetes cluster, the API servers compact etcd. */
+/**
+ * Reports a standalone etcd (one without Kubernetes) that has automatic compaction turned off. A Kubernetes cluster is skipped, because its API servers compact
+ * etcd.
+ */
 export const uncompacted: StatusCheck = ({ view }) => {
   const { nodes, members, config } = view.desired;
   const told = config.spec.etcd.extraArgs.some(

@@ -4,8 +4,8 @@ import { unknown } from '../preflight/unknown.ts';
 import type { StatusCheck, StatusInput } from './types.ts';
 
 /**
- * A disk may have too little room for etcd's database to grow. If at least this share of the disk is free, the finding is only `info`, because a warning would
- * never go away.
+ * A small disk may have too little room for etcd's database to grow, even when much of the disk is free. A warning about such a disk would never go away. So
+ * the finding is only `info` if at least this share of the disk is free.
  */
 const PLENTY = 0.25;
 

@@ -54,7 +54,10 @@ function strangersEtcd(view: View): Finding[] {
   return [finding(running.length > 0 ? 'check.foreign-etcd' : 'safety.foreign-data', 'error', message)];
 }
 
-/** Reports the progress of the bootstrap, until etcd has been handed over to the kubelets. */
+/**
+ * Reports that the cluster does not exist yet, or how far its first `keelson apply` has got. Reports nothing once etcd is hardened and verified (phase
+ * `handed-over`).
+ */
 export const founding: StatusCheck = ({ view }) => {
   const { vault: fact } = view.facts;
   if (fact.is === 'unknown' || fact.value.is === 'sealed') return [];

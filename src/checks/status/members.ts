@@ -24,7 +24,7 @@ export const membersDown: StatusCheck = (input) => {
     if (lostData(view, member.host) !== null) return [];
     if (member.id === null && memberList(cluster.members)) return [];
     if (member.health === 'unknown') {
-      // Another finding reports a machine that could not be reached.
+      // The member is skipped if its machine is unreachable, because another finding already reports that.
       if (!reached || cluster.quorum.held === null) return [];
       const message = `cannot tell whether member ${member.host} is healthy: ${list(member.problems, 3)}`;
       const details = { host: member.host, ...(isSlow(view, member.host) ? { action: LOOK_AT_IT } : {}) };
@@ -150,7 +150,7 @@ export const quorum: StatusCheck = ({ view, cluster }) => {
     ];
   }
   const lost = `the quorum is lost: ${healthy} of ${plural(voters, 'voter')} healthy, ${needed} needed`;
-  // During the first apply the etcd members are handed over to the kubelets one by one, so a missing member is normal.
+  // During the first apply, the etcd members are restarted as static pods one by one, so a missing member is normal.
   const underWay = view.desired.cluster.phase === 'founded';
   const gone = view.desired.members.filter((m) => lostData(view, m.host) !== null).map((m) => m.host);
   if (voters - gone.length >= needed) {
@@ -165,7 +165,10 @@ export const quorum: StatusCheck = ({ view, cluster }) => {
   ];
 };
 
-/** Reports etcd members that do not answer. They may still have a quorum among themselves, but that is unlikely if a reachable member sees no leader. */
+/**
+ * Reports etcd members that do not answer. These members may still have a quorum among themselves, so the message normally says that keelson cannot tell
+ * whether etcd takes writes. If a reachable member sees no leader, the message says that etcd probably takes no writes.
+ */
 function outOfReach({ facts }: View, { members }: ObservedCluster): Finding {
   const endpoints = facts.etcd.is === 'known' ? facts.etcd.value.endpoints : new Map<HostId, EtcdEndpointFacts>();
   const named = (is: (endpoint: EtcdEndpointFacts | undefined) => boolean): string[] =>

@@ -189,7 +189,7 @@ export const nodes = ofCluster((input, kubernetes) => {
         const message = `${name} is still a node of the cluster, but cluster.yaml no longer lists it`;
         return [finding('status.node-leaving', 'warning', message, insteadOfApply(plan))];
       }
-      // In an adopted cluster, the hold (restriction) `unlisted-nodes` already reports workers that are missing from cluster.yaml.
+      // In an adopted cluster, an unlisted worker is already reported elsewhere: see `unlisted-nodes` in state/holds.ts.
       if (role === 'worker' && view.desired.cluster.adoptedAt !== undefined) return [];
       return [
         finding(

@@ -104,7 +104,7 @@ function silentDns(view: View, tested: Tested): readonly Finding[] {
     const action =
       address === service
         ? 'Look at the pods of kube-proxy on these nodes, and at those of CoreDNS: kubectl -n kube-system get pods -o wide.'
-        : `CoreDNS has the address ${service}. Start the server at ${address}, or set spec.kubelet.clusterDNS to [${service}], run keelson apply, and restart the pods.`;
+        : `CoreDNS has the address ${service}. Start the DNS server that should answer at ${address}. Or, to use CoreDNS, set spec.kubelet.clusterDNS to [${service}], run keelson apply, and restart the pods.`;
     return finding('node.network', severityIn(view, tested), message, {
       ...(hosts.length === 1 && { host: hosts[0] }),
       action,

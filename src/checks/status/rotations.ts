@@ -73,7 +73,11 @@ function ofEncryption(view: View): Finding[] {
   }
   if (isLastState(desired, state) && (noteIn(view) === undefined || isProved(view, state))) return [];
   const message = 'keelson has not confirmed that all objects in etcd are encrypted as cluster.yaml specifies';
-  return [finding('status.rotation', 'info', message, { action: 'Run keelson apply.' })];
+  return [
+    finding('status.rotation', 'info', message, {
+      action: 'Run keelson apply: it rewrites the objects that need it, and then checks them in etcd.',
+    }),
+  ];
 }
 
 function ofKeys(rotation: KeyRotation): Finding {

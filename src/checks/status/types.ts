@@ -61,8 +61,8 @@ export interface QuorumReport {
 
 export interface ObservedCluster {
   /**
-   * Whether etcd's state is known. True if a member has answered. Also true if none has answered, but the members that keelson cannot reach are a minority:
-   * they cannot have a quorum among themselves.
+   * Whether etcd's state is known. True if a member has answered. If none has answered, it is still true when the members that keelson cannot reach are too few
+   * for a quorum. Even if those members run, etcd is then known to be down.
    */
   asked: boolean;
   /** The cluster ids that the etcd members have reported. */
@@ -144,7 +144,7 @@ export interface WorkloadReport {
   kind: string;
   namespace: string;
   name: string;
-  /** Set for an add-on, without which the cluster still works. */
+  /** Set if the workload is an add-on. The cluster still works when an add-on is down. */
   addon?: true;
   /** The number of pods that should exist. */
   wanted: number;
@@ -215,7 +215,10 @@ export interface StatusInput {
   waiting: WaitingObjects | null;
   /** The reasons why API servers cannot reach the OIDC issuer. */
   loginErrors: ReadonlyMap<HostId, string>;
-  /** The role bindings of the whole cluster and of kube-system. Absent when no API server answers, and null when the list request failed. */
+  /**
+   * The NetworkPolicies that are not enforced, as `namespace/name`. The list may be incomplete, because keelson reads only a limited number. Absent when no API
+   * server answers, and null when the list request failed.
+   */
   grants?: readonly LiveGrant[] | null | undefined;
   /** Some of the NetworkPolicies that are not enforced. Absent when no API server answers, and null when the list request failed. */
   ignoredPolicies?: readonly string[] | null | undefined;

@@ -85,7 +85,10 @@ function restore(addon: 'kube-proxy' | 'coredns'): string {
 
 const RIGHTS = 'kubeadm:cluster-admins';
 
-/** Finds essential objects that are missing in the cluster. A pod network that the user installs may replace kube-proxy, but flannel needs kube-proxy. */
+/**
+ * Finds essential objects that are missing in the cluster. A missing kube-proxy is reported only if the pod network is flannel. flannel needs kube-proxy, while
+ * another pod network may replace it.
+ */
 function missing({ desired, facts }: View): readonly Finding[] {
   const cluster = facts.kube.is === 'known' ? facts.kube.value.cluster : null;
   const lacking = cluster?.lacking ?? [];

@@ -13,7 +13,7 @@ export const deprecated: UpgradeCheck = ({ facts, change }) => {
     return [finding('check.unknown', 'warning', message)];
   }
   const gone = facts.deprecated.filter(({ removedIn }) => minorOf(`${removedIn}.0`) <= minorOf(change.to));
-  // Several API servers may report the same API.
+  // Groups the reports by API, because several API servers may report the same one.
   const found = new Map<string, readonly KubeWritten[]>();
   for (const { apiVersion, resource, removedIn, written = [] } of gone) {
     const name = `${said(resource)} of ${said(apiVersion)}, which v${said(removedIn)} no longer serves`;

@@ -39,7 +39,7 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { from, to } }) => {
     const action =
       first === undefined
         ? obstacle.action
-        : `Set spec.kubernetesVersion back to the running version, set spec.etcd.imageTag: v${first}, and run keelson apply. Remove the tag when you upgrade Kubernetes.`;
+        : `Upgrade etcd first: set spec.kubernetesVersion back to the running version, set spec.etcd.imageTag: v${first}, and run keelson apply. Remove the tag when you upgrade Kubernetes.`;
     return [finding('upgrade.etcd', 'error', message, { host, action })];
   });
   return [...obstacles, ...(stop === null ? [] : changesTooEarly(view, stop, from)), ...goneFlags(view, wanted)];

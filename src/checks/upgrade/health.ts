@@ -64,9 +64,9 @@ function unlisted(view: View, severity: Finding['severity']): readonly Finding[]
       finding(
         'upgrade.unhealthy',
         severity,
-        `the control plane ${name} is not in cluster.yaml, and would keep its version`,
+        `the control plane ${name} is not in cluster.yaml, so keelson would not upgrade it`,
         {
-          action: `Use the newest cluster.yaml and vault, or add ${name} to cluster.yaml before the upgrade.`,
+          action: `If a colleague has added ${name}, get the newest cluster.yaml and vault. Otherwise add ${name} to cluster.yaml before the upgrade.`,
         },
       ),
     );

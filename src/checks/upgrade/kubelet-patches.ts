@@ -22,7 +22,7 @@ export const kubeletPatches: UpgradeCheck = ({ view }) => {
       finding(
         'upgrade.setting',
         'warning',
-        `the kubelet on ${list(nodes.map(({ host }) => host))} differs from its patches in ${fields}, and the upgrade keeps its current settings`,
+        `the kubelet on ${list(nodes.map(({ host }) => host))} does not have the values that your kubeadm patches set for ${fields}, and the upgrade will not apply them`,
         {
           action: `Patches apply only when a node joins. Move these fields to spec.kubelet or to a group in spec.groups, or set them in ${paths.nodeKubeletConfig} and run keelson apply.`,
         },

@@ -127,7 +127,7 @@ function machinePlaces({ change, facts }: UpgradeInput): readonly Place[] {
     const placeOf = ({ file, text }: { file: string; text: string }): Place => {
       return { where: `${file} on ${host}`, text, host, kinds: ['gate', 'kubelet'] };
     };
-    // Removed flags that an older kubeadm has written are ignored here, because the upgrade itself deletes them.
+    // An older kubeadm may have written flags that the new kubelet refuses. These flags are not reported, because the upgrade itself deletes them.
     const stays = (text: string): string =>
       goneKubeletFlags(change.to).reduce((left, flag) => left.replaceAll(`--${flag}`, ''), text);
     return [

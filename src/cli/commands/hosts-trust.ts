@@ -110,10 +110,14 @@ async function mayReplace(
   const prompter = session.ask('--yes');
   const question = `${which} ${names.join(', ')} permanently lost? Its data is given up, and the machine that answers now takes its place.`;
   if (!(await prompter.confirm(question)))
-    throw new KeelsonError('usage', 'you did not confirm the replacement, so nothing was recorded', {
-      action:
-        'Do not replace a machine that may come back. If it is permanently lost, run keelson hosts trust --replace NAME, or --replace-all for all machines.',
-    });
+    throw new KeelsonError(
+      'usage',
+      'you did not confirm that the old machine is permanently lost, so nothing was recorded',
+      {
+        action:
+          'Do not replace a machine that may come back. If it is permanently lost, run keelson hosts trust --replace NAME (or --replace-all for all machines), and answer yes.',
+      },
+    );
 }
 
 /**

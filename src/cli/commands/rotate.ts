@@ -23,9 +23,13 @@ export const rotate: Handler = async (session, [named], options) => {
     return rotateVault(session, hasMore);
   }
   if (options.undo === true && options.stolen === true)
-    throw new KeelsonError('usage', '--undo would return to the keys that --stolen revokes', {
-      action: 'Leave out one of the two.',
-    });
+    throw new KeelsonError(
+      'usage',
+      '--undo cannot be combined with --stolen: it would roll the cluster back to the stolen keys',
+      {
+        action: 'Leave out one of the two.',
+      },
+    );
   const wanted = {
     names: names.filter((name) => name !== 'vault'),
     undo: options.undo === true,

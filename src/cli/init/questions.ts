@@ -75,7 +75,8 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
     else if (!has('worker')) await askMachines('worker', 'Workers: NAME=ADDRESS, separated by spaces, or nothing', '');
   }
 
-  // keelson asks for the API endpoint now, because adding one later would change all kubeconfigs. The endpoint is a virtual IP or an existing load balancer.
+  // The next two questions determine the API endpoint: a virtual IP or an existing load balancer. keelson asks now, because adding an endpoint to a running
+  // cluster would change all kubeconfigs.
   const controlPlanes = answers.hosts.filter(({ role }) => role === 'control-plane').length;
   if (controlPlanes > 0 && given.virtualIp === undefined)
     await ask('--virtual-ip', 'Virtual IP: an unused address of their subnet, or nothing for none', '', (virtualIp) => {

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { said } from '../yaml/problem-text.ts';
 import { dnsLabel, operatorPath } from './grammar.ts';
 
-/** Matches the address of a chart. It has no password, because plans and backups show cluster.yaml. */
+/** Matches the URL of a remote Helm chart. A URL with a password does not match, because plans and backups show cluster.yaml and would reveal the password. */
 const ADDRESS = /^(?:oci|https?):\/\/[\w.:[\]-]+\/[\w./+~%-]+$/;
 
 export function isRemoteChart(chart: string): boolean {

@@ -73,7 +73,7 @@ export const namePattern = text(
   317,
 );
 
-/** A command of the user's own. It is passed to `sh -c` as one argument, so every character keeps its meaning there. */
+/** A shell command that the user writes in cluster.yaml. It is passed to `sh -c` as one argument, so quotes, pipes and variables work as usual. */
 export const shellLine = text(
   /^(?=\s*\S)(?:[^\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|[\t\n])+$/u,
   'is not a command',
@@ -327,7 +327,10 @@ export const sshAddress = z.string().transform((value, ctx) => {
   return z.NEVER;
 });
 
-/** A network such as `10.244.0.0/16`, or for dual stack one of each address family with a comma between them. They are stored in Go's notation. */
+/**
+ * A network such as `10.244.0.0/16`. For dual stack, an IPv4 and an IPv6 network with a comma between them. Addresses are stored as Go prints them: for
+ * example, `FD00:0::/64` becomes `fd00::/64`.
+ */
 export const networkPrefix = z.string().transform(networks);
 
 /** The value of `spec.network.podSubnet` in a cluster whose pod network manages the pods' addresses itself. */

@@ -251,7 +251,10 @@ function textProblems(node: YAMLMap, field: 'labels' | 'annotations'): YamlProbl
   });
 }
 
-/** Returns the offset of the value at a path. If the value does not exist, returns the offset of the nearest value that contains the path. */
+/**
+ * Returns the offset of the value at a path. If the value does not exist, returns the offset of its nearest existing parent: for example, `a.b` instead of
+ * `a.b.c`.
+ */
 function nearestOffset(node: YAMLMap, path: readonly string[]): number {
   for (let length = path.length; length > 0; length--) {
     const found = node.getIn(path.slice(0, length), true);

@@ -1,4 +1,6 @@
-/** Directories that belong to the system or to other programs. Their subdirectories may be used. */
+/**
+ * Directories that belong to the system or to other programs. They are refused as etcd's data directory, but this list does not rule out their subdirectories.
+ */
 const shared = new Set(
   '/bin /boot /dev /etc /home /lib /lib32 /lib64 /libx32 /media /mnt /opt /proc /root /run /sbin /srv /sys /tmp /usr /var /var/lib'.split(
     ' ',

@@ -34,7 +34,7 @@ export class Draft {
   /** The notes tell the user what else to know, besides the settings that were not carried over. */
   readonly notes = new Set<string>();
   readonly hosts: { role: Role; from: Setting | string }[] = [];
-  /** The SSH user of the command line, which all machines get. */
+  /** The value of the `--user` flag. It becomes the SSH user of every machine. */
   user: string | undefined;
   readonly #byPath = new Map<string, Proposal>();
   readonly #used = new Set<string>();

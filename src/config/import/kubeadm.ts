@@ -103,7 +103,7 @@ function argumentOf(item: Setting): { name: unknown; value: Setting | undefined 
   return name === undefined ? { name: keyOf(item), value: item } : { name: name.value, value: at(item, 'value') };
 }
 
-/** Reads the machine of an InitConfiguration or a JoinConfiguration, if the document has its address. */
+/** Imports the machine that an InitConfiguration or a JoinConfiguration describes as a host, if the document has the machine's address. */
 const node: Rule = (document, draft) => {
   carry(document, ANY_NODE, draft);
   const isInit = at(document, 'kind')?.value === 'InitConfiguration';

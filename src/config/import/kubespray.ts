@@ -96,7 +96,7 @@ const mirrors = each(
   })),
 );
 
-/** Kubespray's cluster-wide variables. Their values are read from the first control plane. */
+/** Kubespray's cluster-wide variables. The import uses the values that the Ansible inventory gives to the first control plane. */
 const CLUSTER: Table = {
   kube_version: version,
   kube_pods_subnet: subnet('podSubnet'),
@@ -116,7 +116,7 @@ const CLUSTER: Table = {
   supplementary_addresses_in_ssl_keys: each(to(`${API}.certSANs.+`)),
   kube_apiserver_node_port_range: flag(API, 'service-node-port-range'),
   kube_apiserver_enable_admission_plugins: (setting, ...rest) =>
-    // keelson's flag replaces kubeadm's, which has NodeRestriction.
+    // NodeRestriction is added, because kubeadm enables it with this same flag, and keelson's value replaces kubeadm's.
     flag(API, 'enable-admission-plugins')(
       { ...setting, value: [...new Set(['NodeRestriction', setting.value].flat())].join() },
       ...rest,
@@ -202,7 +202,7 @@ export function readKubespray(source: SourceFile, files: readonly VariablesFile[
     draft.leaveRest(setting, reasonOf(setting, listed));
 }
 
-/** Returns why a variable was not used; undefined if there is only the general reason. */
+/** Returns why a Kubespray variable was not imported. Returns undefined if the default reason applies: keelson knows no counterpart for the variable. */
 function reasonOf(setting: Setting, machines: readonly Machine[]): string | undefined {
   const name = keyOf(setting);
   const isHere = ({ file, line }: Setting) => file === setting.file && line === setting.line;

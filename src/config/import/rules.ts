@@ -134,7 +134,9 @@ export function subnet(field: string): Rule {
   };
 }
 
-/** Returns a rule that imports a host setting as `controlPlane.endpoint`. The port comes from `port`, or is 6443. */
+/**
+ * Returns a rule that imports the API's host name or address as `controlPlane.endpoint`. The rule appends the port from the setting `port`, or 6443 by default.
+ */
 export function endpoint(port: Setting | undefined): Rule {
   return (setting, draft, base) => {
     draft.use(port);
@@ -175,8 +177,8 @@ export function schedulable(draft: Draft, host: Path): void {
 }
 
 /**
- * Chooses the pod network. keelson can configure flannel and Cilium; any other network becomes `none`. flannel is no substitute, because it ignores
- * NetworkPolicies, and a cluster cannot change its pod network later.
+ * Chooses the pod network. keelson can configure flannel and Cilium; any other network becomes `none`. The import does not fall back to flannel, because
+ * flannel ignores NetworkPolicies, and a cluster cannot change its pod network later.
  */
 export function podNetwork(draft: Draft, name: string, from?: Setting): void {
   draft.use(from);

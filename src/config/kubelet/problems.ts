@@ -13,7 +13,10 @@ export interface PlacedProblem extends KubeletProblem {
   patch?: { file: string; line: number };
 }
 
-/** Finds the fields of a patch that the kubelet does not have, or that have the wrong type. The kubelet would ignore the former, and exit on the latter. */
+/**
+ * Finds unknown fields, and values of the wrong type, in a patch for the kubelet's configuration. The kubelet would ignore an unknown field, and exit on a
+ * wrong type.
+ */
 export function patchFieldProblems(file: PatchFile, version: string): readonly (KubeletProblem & { line: number })[] {
   return kubeletEdits(file).flatMap(({ fields, lineOf }) =>
     Object.entries(patched({}, fields)).flatMap(([name, value]) => {

@@ -8,7 +8,7 @@ export interface KubeletEdit {
   file: string;
   fields: Fields;
   lineOf: (path: Path) => number;
-  /** Top-level fields whose changes keelson cannot track, such as a change to one list item. `*` means all fields. */
+  /** Top-level fields whose patched value keelson cannot work out, for example because the patch changes a single list item. `*` means all fields. */
   unfollowed: readonly string[];
 }
 

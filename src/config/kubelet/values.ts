@@ -51,7 +51,7 @@ function each(rule: Rule): Rule {
     );
 }
 
-/** Applies a rule to each value of a map that may have only the `known` keys, and those that match `further`. */
+/** Returns a rule that checks a map. Each key must be in `known` or match `further`. The value of each such key is checked with `rule`. */
 function keyed(what: string, known: readonly string[], rule: Rule, further?: RegExp): Rule {
   return (value) =>
     Object.entries(isMap(value) ? value : {}).flatMap(([key, item]) =>

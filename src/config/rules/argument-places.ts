@@ -54,7 +54,10 @@ export const bindAddress: ConfigRule = (draft) =>
     return [{ code: 'config.unsafe-argument', path: [...path, 'value'], message, action }];
   });
 
-/** Requires that etcd still serves its metrics at the loopback address, where the machine's own jobs read them. kubeadm's probes use the first URL. */
+/**
+ * Checks a custom `--listen-metrics-urls`. etcd must still serve its metrics at the loopback address, because keelson's monitoring service on the machine
+ * connects there. The first URL must have the metrics port, because kubeadm points etcd's probes at that URL.
+ */
 export const metricsUrls: ConfigRule = (draft) =>
   placedEntries(draft, 'etcd').flatMap(({ name, value, path, host }): FieldProblem[] => {
     if (name !== 'listen-metrics-urls' || typeof value !== 'string') return [];

@@ -28,8 +28,9 @@ export function unknownFields(spec: Sections, place: Path = ['spec']): readonly 
 }
 
 /**
- * Finds settings that the configured Kubernetes or etcd version lacks. A kubelet silently ignores an unknown setting, and an older etcd exits. If keelson does
- * not know the Kubernetes version, unknown fields may be valid, so the plan only warns about them.
+ * Finds settings that the configured Kubernetes or etcd version does not have. A kubelet would silently ignore such a setting, and etcd would exit.
+ * cluster.yaml may name a Kubernetes version that keelson does not know. A field that keelson does not know may be valid in that version. So this rule accepts
+ * such a field, and the plan only warns about it.
  */
 export const newerFields: ConfigRule = ({ spec = {} }) => {
   const { kubernetesVersion = '', etcd } = spec;

@@ -20,7 +20,10 @@ const fields = [
   'containerd',
 ] as const;
 
-/** Refuses the settings of nodes on machines that are not Kubernetes nodes. Only control planes and workers are nodes. */
+/**
+ * Refuses node settings, such as `labels` and `taints`, on a host with the role `etcd` or `load-balancer`. Only control planes and workers are Kubernetes
+ * nodes.
+ */
 export const nodeFields: ConfigRule = (draft) =>
   hostsOf(draft).flatMap(({ path }, index) => {
     const host = draft.spec?.hosts?.[index];

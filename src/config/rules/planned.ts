@@ -79,7 +79,10 @@ const kubeVipVersion: PlannedRule = ({ spec }) => {
   ];
 };
 
-/** Refuses kube-proxy's profiling together with `spec.monitoring`, because kube-proxy serves profiles on its metrics port, without authentication. */
+/**
+ * Refuses kube-proxy's profiling when `spec.monitoring` is set. Monitoring opens kube-proxy's metrics port, and kube-proxy would serve profiles on that port
+ * without authentication.
+ */
 const proxyProfiling: PlannedRule = ({ spec }) => {
   if (spec.monitoring === undefined || spec.kubeProxy.enableProfiling !== true) return [];
   return [

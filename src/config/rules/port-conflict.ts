@@ -19,7 +19,7 @@ const kubeletPorts: readonly Taken[] = [
   { port: 10_250, use: 'the API of the kubelet' },
 ];
 
-/** The ports of the other programs that run on every control plane. */
+/** The ports that kube-proxy, the controller manager and the scheduler use on every control plane. */
 const controlPlanePorts: readonly Taken[] = [
   { port: 10_249, use: 'the metrics of kube-proxy' },
   { port: 10_256, use: 'the health check of kube-proxy' },

@@ -31,8 +31,8 @@ function nextMultiline(text: string, from: number): { start: number; end: number
 }
 
 /**
- * Returns the end offset of the flow collection or quoted string that starts at `from`. The text from there is read as a separate YAML document, so that its
- * lines need no indentation.
+ * Returns the end offset of the flow collection or quoted string that starts at `from`. The lexer gets only the text from that offset, as a separate YAML
+ * document. The value is then at the top level, where YAML allows unindented continuation lines.
  */
 function endOf(text: string, from: number): number | null {
   let depth = 0;

@@ -33,8 +33,9 @@ export function backupSecret(config: EtcdClusterConfig): KubeObject {
 }
 
 /**
- * Returns the leftover backup objects (CronJob and Secret, without data) after backups were removed from the configuration. For a reset, returns the Secret
- * even if backups are still configured. A Secret that the user may not read counts as absent, because such a user cannot have set up backups.
+ * Returns the backup CronJob and Secret if they still exist after backups were removed from the configuration. Only their kind and metadata are returned. For a
+ * reset, returns the Secret even if backups are still configured. A Secret that the user may not read counts as absent, because such a user cannot have set up
+ * backups.
  */
 export async function backupRemains(
   api: Pick<KubeApi, 'get'>,

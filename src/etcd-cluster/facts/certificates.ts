@@ -61,8 +61,9 @@ export function isCaNew(config: EtcdClusterConfig, secrets: SecretFacts): boolea
 }
 
 /**
- * Whether keelson's CA in cert-manager has changed its key since it issued `otherCertificate`. If so, the Secret of that certificate holds an outdated CA. This
- * matters before a change of issuer, when the members load the next CA from that Secret.
+ * Whether the Secret of `otherCertificate` holds an outdated CA. This happens when keelson's CA in cert-manager gets a new key after it has issued that
+ * certificate.
+ * The certificate exists only for a change of issuer: members load the CA from its Secret, so that they trust the new issuer too.
  */
 export function isOtherOutdated(config: EtcdClusterConfig, secrets: SecretFacts): boolean {
   return hasOtherSigner(config, secrets, [namesOf(config).otherCertificate]);

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 
-/** Whether the member serves requests: the kubelet's readiness probe makes a linearizable read. */
+/** Whether the member's pod is Ready and is not being deleted. Such a member serves requests, because the readiness probe makes a linearizable read. */
 export function isReady(pod: KubeObject | undefined): boolean {
   return pod !== undefined && pod.metadata.deletionTimestamp === undefined && isTrue(pod, 'Ready');
 }

@@ -40,8 +40,8 @@ export function formAfter(config: EtcdClusterConfig, { set, pods, secrets, isHel
   if (isHeld || !isSettled) return now;
   const isOwn = wanted.issuers.includes(`Issuer/${namesOf(config).ca.name}`);
   const [present = '', other] = now.issuers;
-  // cert-manager has replaced the new CA since the members loaded it, so they would reject certificates from its replacement. The change of issuer or CA
-  // therefore starts again, with only the present issuer.
+  // The members are changing to a new CA, and already trust it. But cert-manager has since given that CA another key, so the members would reject the
+  // certificates that it issues now. The change therefore starts again, with only the present issuer.
   if (isOwn && !isLate && other === wanted.issuers[0] && isOtherOutdated(config, secrets))
     return { ...now, issuers: [present] };
   return nextForm(now, wanted, isOwn && (isLate || isCaNew(config, secrets)));

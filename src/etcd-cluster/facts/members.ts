@@ -43,9 +43,10 @@ interface Standing {
 }
 
 /**
- * Returns the number of replicas that gives every voting member a pod. The StatefulSet may have fewer, if somebody has re-applied older manifests. Without a
- * quorum the voters are unknown, so every member with a volume counts as a voter. If the bootstrap is not complete either, no data can be lost, and the
- * configured number is returned.
+ * Returns the number of replicas that gives every voting member a pod. The StatefulSet may have fewer, if somebody has re-applied older manifests.
+ * Without a quorum, etcd's member list cannot be read (`members` is null). There are then two cases:
+ * - If etcd has finished its bootstrap, every member with a volume counts as a voter.
+ * - If it has not, there is no data to lose, so the configured number of replicas is returned.
  */
 export function standingMembers(config: EtcdClusterConfig, { replicas, founded, members, claims }: Standing): number {
   if (members === null && !founded) return config.spec.replicas;

@@ -38,8 +38,8 @@ export async function readSetRotation(
   { config, rotation, pods }: { config: EtcdClusterConfig; rotation: Rotation; pods: readonly KubeObject[] },
   signal: AbortSignal,
 ): Promise<SetRotation> {
-  // Retries a failed request, because a kubectl port forward ends when its pod is replaced or resets a connection. The next connection then fails, and only the
-  // one after it gets a new port forward.
+  // Retries a failed request. `kubectl port-forward` exits when the pod is replaced, or when the pod resets a connection. The next connection then fails, and
+  // only the one after it starts a new port forward.
   async function answer<T>(ask: () => Promise<Reply<T>>): Promise<Reply<T>> {
     for (let n = 1; ; n += 1) {
       const reply = await ask();

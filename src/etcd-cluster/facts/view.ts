@@ -48,7 +48,10 @@ export interface SetFacts {
   /** The rotation of the CA in the vault; null when none is in progress. */
   rotation: SetRotation | null;
   trust: TrustFact;
-  /** The members that still use a certificate of the previous CA, while all members still trust both CAs. */
+  /**
+   * The members that still use a certificate of the previous CA. The list is filled only during a change of CA, when the members trust both the previous and
+   * the new CA.
+   */
   late: readonly LateCertificate[];
   /** The differences between the members' volumes and the configured ones. */
   storage: readonly StorageGap[];
@@ -135,8 +138,8 @@ export async function readSet(
     const isRecreated = makesOthers(config, set);
     const founded = there.founded !== null;
     const replicasNow = replicasOf(config, set, pods);
-    // The member list is read unless everything is as configured. An extra volume may belong to a removed member, or to a voter whose pod is missing, and only
-    // the member list shows which is the case.
+    // etcd's member list is skipped only if the configured number of pods is ready, and there are no extra pods or PersistentVolumeClaims. An extra claim may
+    // belong to a removed member, or to a voter whose pod is missing. Only the member list shows which is the case.
     const isWhole = replicasNow === replicas && ready.length === replicas && !hasFurther(config, claims);
     const members = isWhole ? null : await membersOf(etcd, config, ready, call.signal);
     const standing = standingMembers(config, { replicas: replicasNow, founded, members, claims });

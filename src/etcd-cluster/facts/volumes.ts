@@ -77,7 +77,7 @@ function isMet({ key, operator, values = [] }: Requirement, labels: ReadonlyMap<
     case 'DoesNotExist':
       return value === undefined;
     default:
-      // The remaining node selector operators (`Gt`, `Lt`) compare numbers, and never identify a node.
+      // The remaining node selector operators (`Gt`, `Lt`) compare numbers, and never tie a volume to one node. So they count as met.
       return true;
   }
 }

@@ -97,8 +97,8 @@ function memberSteps(view: SetView): Candidate[] {
   const { desired } = view;
   const pods = podNames(desired.config);
   const standing = statefulSetIn(view).live === null ? 0 : desired.standing;
-  // Whether moving a member to new volumes also gives it the new settings, so that it needs no second restart. This is false if the StatefulSet's template is
-  // updated in place, because the member's pod then comes back with the previous settings.
+  // Whether moving a member to new volumes also gives it the new settings, so that it needs no second restart. This is false if the pod template changes but
+  // the StatefulSet is not recreated. The StatefulSet's rolling update partition then makes the member's new pod start with the old template.
   const getsSettings = isRecreated(view) || !hasNewSettings(view);
   const joins = (pod: string): Candidate => ({ step: setMemberJoins, params: { pod }, why: 'one member at a time' });
   const moves = (pod: string): Candidate => ({ step: setMemberMoves, params: { pod }, why: 'one member at a time' });
@@ -106,8 +106,8 @@ function memberSteps(view: SetView): Candidate[] {
   return [
     // First, any member that has lost its data joins again. No other member may be stopped until that member has a new copy of the data.
     ...pods.slice(0, standing).map(joins),
-    // `joins` above does not promote a learner that needs new volumes. Such a learner gets its volumes here, before the remaining changes, because they all
-    // wait until it is ready.
+    // `joins` above does not promote a learner that has to move to new volumes. Such a learner is moved here, before the steps below, because those steps wait
+    // until the learner is ready.
     ...learners.map(moves),
     ...leavingPods(view).map((pod) => ({ step: setMemberLeaves, params: { pod }, why: 'the last one first' })),
     ...setFacts(view).storage.map(({ claim }) => ({
@@ -146,7 +146,10 @@ function memberSteps(view: SetView): Candidate[] {
   ];
 }
 
-/** Returns the step that waits until the existing members are ready. New members are added by a later run. */
+/**
+ * Returns the last step of a plan that only repairs etcd. The step waits until the existing members are ready. If `spec.replicas` asks for more members, a
+ * later run adds them.
+ */
 function restFollows({ desired: { config, standing } }: SetView): Candidate {
   const params = standing < config.spec.replicas ? { members: String(standing) } : {};
   return { step: setMembersReady, params, why: 'another run does the rest' };
@@ -168,8 +171,8 @@ function trustBack(view: SetView): Candidate[] {
       params: { pod },
       why: 'members must accept the current certificates',
     })),
-    // `restFollows` waits until all members are ready, so it is left out if a member has lost its data. Such a member is not restarted, and is not ready until
-    // the next plan replaces it.
+    // The last step waits until all members are ready. It is left out if a member has lost its data, because the wait could not succeed: that member is not
+    // restarted, and stays unready until the next plan replaces it.
     ...(restarts.length === desired.standing ? [restFollows(view)] : []),
   ];
 }

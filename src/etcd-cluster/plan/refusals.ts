@@ -57,8 +57,8 @@ const volumesGone: Refusal = (view) => {
 };
 
 /**
- * Refuses when too many members have their volumes on deleted nodes, so that these members cannot be replaced. After the bootstrap, that means all members.
- * During the bootstrap, it means that the remaining members are too few for a quorum.
+ * Refuses when members have their volumes on deleted nodes, and too few other members are left to replace them. After the bootstrap, one remaining member is
+ * enough to avoid this refusal. During the bootstrap, the remaining members must be enough for a quorum.
  */
 const nodesGone: Refusal = (view) => {
   const { claims, pods, stranded } = setFacts(view);

@@ -14,8 +14,8 @@ export interface SetRestore {
   /** The time at which the restore was requested. It distinguishes this restore from an interrupted one. */
   at: string;
   /**
-   * `keelson reset` archives a cluster's vault in a directory. `folder` is the path of that directory for the cluster that made the backup. If the directory
-   * exists (`isThere`), this etcd counts as that cluster's successor, and may restore its backups.
+   * `folder` is where `keelson reset` would have archived the vault of the backup's cluster: `retired-UID`. If that directory exists (`isThere`), this etcd
+   * counts as the successor of the backup's cluster, and may restore its backups.
    */
   retired?: { folder: string; isThere: boolean };
 }
@@ -47,7 +47,7 @@ function otherCluster(view: SetView, { backup, retired }: SetRestore): readonly 
   if (vault?.is !== 'open' || clusterUid === '' || clusterUid === vault.identity.clusterUid) return [];
   if (retired?.isThere === true) return [];
   const message = `${file} is a backup of another etcd named ${cluster}: its UID is ${clusterUid}, but this vault has ${vault.identity.clusterUid}`;
-  const action = `Use a backup of this etcd. If this etcd replaces the one in the backup, confirm that by creating an empty directory, then run the same command again: mkdir ${retired?.folder ?? `retired-${clusterUid}`}`;
+  const action = `Use a backup of this etcd. If this etcd replaces the one in the backup, create an empty directory, which keelson takes as your confirmation. Then run the same command again. To create the directory, run mkdir ${retired?.folder ?? `retired-${clusterUid}`}`;
   return [finding('restore.other-cluster', 'error', message, { action })];
 }
 

@@ -28,7 +28,7 @@ export function backupSelector(config: Pick<EtcdClusterConfig, 'metadata'>): str
     .join();
 }
 
-/** The keys of the files in the Secret for backups. Keys of a Secret cannot contain `/`. */
+/** The names of the files in the Secret for backups. Each name is also a key of the Secret, so it cannot contain `/`. */
 export const backupFileKeys = ['job', 'settings', 'recipients', 'cluster.yaml'] as const;
 export type BackupFileKey = (typeof backupFileKeys)[number];
 

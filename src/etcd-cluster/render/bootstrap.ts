@@ -20,7 +20,7 @@ export type Newcomers =
  */
 export type Halt = 'restore-begins' | 'restore-replaces';
 
-/** The keys in these ConfigMaps. They become environment variables in the pods. */
+/** The data keys of the two ConfigMaps that determine how a member without data starts. They become environment variables in the pods. */
 export const bootstrapKeys = {
   state: 'INITIAL_CLUSTER_STATE',
   cluster: 'INITIAL_CLUSTER',
@@ -70,8 +70,9 @@ export function haltOf(founded: KubeObject | null): Halt | null {
 }
 
 /**
- * Returns the value of `initial-cluster`. A member without data exits unless it finds its own name in this list. So after the bootstrap the list names no real
- * member, and during a join it names only the new member. The existing members get placeholder names, because etcd compares only their URLs.
+ * Returns the value of `initial-cluster`, which controls who may start without data: such a member exits unless it finds its own name in this list. After the
+ * bootstrap nobody may, so the list names no real member. During a join, the list names only the new member. The existing members get placeholder names,
+ * because etcd compares only their URLs.
  */
 function listFor(newcomers: Newcomers): string {
   if (newcomers === 'none') return 'nobody=http://localhost:1';

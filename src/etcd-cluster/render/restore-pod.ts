@@ -70,8 +70,10 @@ export function restorePod(config: EtcdClusterConfig, member: RestoredMember): K
 }
 
 /**
- * Returns a trial pod: it has the same requirements as the restore pod, but changes nothing. If the member is running on `node`, the trial pod does not mount
- * the member's volumes, because some container runtimes transfer the ownership of a volume's files to the pod that started last.
+ * Returns a pod that tests whether the restore pod could run. It has the same images and volumes, but its commands change nothing.
+ *
+ * If the member is running on `node`, the trial pod runs there too, with empty volumes instead of the member's. This is because some container runtimes
+ * transfer the ownership of a volume's files to the pod that started last.
  */
 export function trialPod(config: EtcdClusterConfig, member: RestoredMember, node: string | undefined): KubeObject {
   const pod = podWith(config, member, { receive: ['true'], restore: ['version'], replace: ['true'] });

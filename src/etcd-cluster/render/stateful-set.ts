@@ -5,7 +5,7 @@ import { bootstrapKeys } from './bootstrap.ts';
 import { metadataOf, namesOf, ports, selector } from './names.ts';
 import { ETCD, issuersNote, type TlsForm, type TlsMode } from './tls-form.ts';
 
-/** The annotation that records etcd's version. It is needed because an image tag may not contain the version. */
+/** The annotation that records etcd's version. It is needed because not every image tag shows the version. */
 export const VERSION = 'keelson.dev/etcd-version';
 const IMAGE_REPOSITORY = 'quay.io/coreos/etcd';
 const CERTIFICATES = '/etc/etcd/certs';
@@ -149,8 +149,8 @@ function container(config: EtcdClusterConfig, tls: TlsForm): Record<string, unkn
 }
 
 /**
- * Returns the container's environment variables. Kubernetes replaces $(NAME) in values and arguments. A value can only use variables that are defined before
- * it.
+ * Returns the container's environment variables. Their order matters: Kubernetes expands `$(NAME)` in a value only if `NAME` is defined earlier in the list.
+ * The container's arguments can use `$(NAME)` too.
  */
 function environment(config: EtcdClusterConfig, { clients }: TlsForm): Record<string, unknown>[] {
   const names = namesOf(config);
@@ -238,7 +238,7 @@ function volumesOf(config: EtcdClusterConfig, tls: TlsForm): { volumes?: unknown
   return volumes.length === 0 ? {} : { volumes };
 }
 
-/** Returns the volume with the client certificate, and the CAs that clients trust. */
+/** Returns the volume that holds both the client certificate and the CAs that clients trust. */
 export function clientVolume(config: EtcdClusterConfig): Record<string, unknown> {
   return certificateVolume(config, 'etcd-client-tls', namesOf(config).clientCertificate.secret);
 }

@@ -36,7 +36,8 @@ export function leafProblem(view: SetView, { secret, dnsNames, ipAddresses = [] 
  */
 export function replacedLeaves(view: SetView): readonly SetLeaf[] {
   const { others, pods } = setFacts(view);
-  // Nothing counts as overwritten while no member exists yet, or while the issuer is being changed. A certificate from cert-manager is harmless in both cases.
+  // keelson does not look for certificates that cert-manager has overwritten while no member exists yet, or while the issuer is being changed. A certificate
+  // from cert-manager is harmless in both cases.
   if (pods.length === 0 || view.desired.tls.issuers.length > 1) return [];
   const managed = others.map(keyOf);
   return ownLeaves(view).filter(

@@ -55,7 +55,10 @@ export function leftByRestore(view: SetView): 'whole' | 'half' | null {
   return statefulSetIn(view).live?.metadata.annotations?.[RESTORING] === undefined ? null : 'half';
 }
 
-/** Whether voting members are prevented from running: the StatefulSet has too few replicas, or a restore was interrupted before it changed any data. */
+/**
+ * Whether voting members are prevented from running. Either the StatefulSet has too few replicas, or an interrupted restore still forbids all members to start.
+ * Such a restore counts only if it has not changed any data.
+ */
 export function areTakenAway(view: SetView): boolean {
   const { live } = statefulSetIn(view);
   const { founded, standing } = view.desired;
@@ -69,7 +72,10 @@ export function lacksController(view: SetView): boolean {
   return founded && statefulSetIn(view).live === null && pods.length > 0 && pods.length < standing;
 }
 
-/** Returns the facts, or empty ones while they are unknown. Steps are checked only when the facts are known. */
+/**
+ * Returns the facts from the Kubernetes API, or empty facts while they are unknown. No step is checked against the empty facts, because keelson refuses to
+ * continue without the real ones.
+ */
 export function setFacts({ facts }: SetView): SetFacts {
   return facts.kube.is === 'known' ? facts.kube.value : NOTHING;
 }

@@ -33,7 +33,10 @@ export function stoppedByOldSettings(view: SetView): readonly string[] {
   return old.filter((name) => lossOf(view, name) === null && !isRolled(name) && mayRestart(view, podIn(view, name)));
 }
 
-/** Whether new settings might let the pod's member start. A member that only waits for its node is left alone, because its settings are known to work. */
+/**
+ * Whether a restart with new settings might let the pod's member start. The result is false if the member is down only because its node is down: that member's
+ * settings are known to work.
+ */
 function mayRestart(view: SetView, pod: KubeObject | undefined): boolean {
   if (pod === undefined || isReady(pod)) return false;
   const ready = setFacts(view).pods.filter(isReady);
@@ -45,7 +48,10 @@ function mayRestart(view: SetView, pod: KubeObject | undefined): boolean {
   return lacksImage(pod) || hasNeverStarted || (isCrashing(pod) && !isProven);
 }
 
-/** Whether the settings in etcd.yaml keep the member's write-ahead log in the same place. Otherwise the member would seem to have lost its data. */
+/**
+ * Whether this pod and etcd.yaml agree on where the write-ahead log is: on its own volume, or on the data volume. If they disagree, a restarted member would
+ * not find its log, and would seem to have lost its data.
+ */
 export function findsItsLog(view: SetView, { spec }: KubeObject): boolean {
   const { containers = [] } = (spec ?? {}) as {
     containers?: readonly { volumeMounts?: readonly { name: string }[] }[];

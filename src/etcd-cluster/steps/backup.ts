@@ -232,5 +232,9 @@ async function begin(world: World, { desired: { config } }: SetView, on: HostId,
     spec: jobTemplate.spec,
   });
   if (made.is === 'exists' || made.is === 'ok') return;
-  throw new KeelsonError('kube.refused', `the backup did not start: ${made.message}`);
+  throw new KeelsonError(
+    'kube.refused',
+    `the backup did not start, because keelson could not create a Job from CronJob ${metadata.name}: ${made.message}`,
+    { action: 'Fix the cause that the message names. Then run the same command again.' },
+  );
 }

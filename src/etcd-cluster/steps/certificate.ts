@@ -101,8 +101,8 @@ function isOfOthers(view: SetView, { name, secret }: SetLeaf): boolean {
 }
 
 /**
- * Whether the members are starting to switch from another issuer to keelson's CA. If so, an existing certificate Secret is left over from an earlier switch. It
- * does not mean that a vault with the CA was lost.
+ * Whether the members are starting to switch from another issuer to keelson's CA. Normally, a certificate Secret without a CA in the vault means that the right
+ * vault is missing. At the start of a switch, however, such a Secret is only left over from an earlier switch.
  */
 function isFirstUse(view: SetView): boolean {
   const { pods } = setFacts(view);

@@ -10,7 +10,7 @@ export const setCertificatesShown = defineStep<Record<string, never>, Readonly<R
   traits: { onlyWaits: true },
   risk: 'safe',
   attempts: 1,
-  // A kubelet updates mounted Secrets about once a minute.
+  // The timeout is long, because a kubelet updates mounted Secrets only about once a minute.
   settleMs: 300_000,
   parse: noParams,
   title: () => 'wait until all members show their new certificates',

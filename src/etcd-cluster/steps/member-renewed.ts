@@ -49,7 +49,8 @@ async function makeReady(world: World, view: SetView, pod: string): Promise<void
   const isBack = isMissed(view, pod);
   const url = peerUrl(config, pod, isBack ? present : tls.peers);
   const moves = isBack || peerUrl(config, pod, present) !== url;
-  // In a one-member cluster no request is sent to etcd unless the URL changes. The member may be down because of a wrong setting, and must still get the fix.
+  // In a one-member cluster, etcd is contacted only if the peer URL changes. A wrong setting may keep the only member down. A failed request must not then
+  // block the restart that corrects the setting.
   if (isAlone && !moves) return;
   const through = isAlone ? memberEndpoint(config, pod) : throughOther(view, pod);
   const members = await membersThrough(world, through);

@@ -29,8 +29,8 @@ import { removeObject } from './writes.ts';
  * Restarts stopped members with the new settings, because a rolling update would wait for these members for ever. `pods` is a comma-separated list. No serving
  * member is stopped.
  *
- * Lowering the StatefulSet's partition would also restart the members with higher ordinals. So the StatefulSet is recreated instead. The controller then
- * forgets the old settings, and creates every missing pod with the new ones.
+ * The step recreates the StatefulSet. The controller then forgets the old settings, and creates every missing pod with the new ones. Lowering the StatefulSet's
+ * partition would update a stopped member too, but would also restart the members with higher ordinals.
  */
 export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }, SetView>({
   kind: 'set-members-restarted',

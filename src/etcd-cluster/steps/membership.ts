@@ -57,8 +57,8 @@ export async function haltMembers(world: World, view: SetView, on: HostId, halt:
 }
 
 /**
- * Returns the peer URL that the member would use if it started now. The URL depends on whether peers use TLS. An existing pod keeps its own TLS setting when it
- * is recreated, so its URL stays the same. A new pod gets the desired setting.
+ * Returns the peer URL that the member would use if it started now. The URL depends on whether peers use TLS. An existing pod keeps its current TLS setting
+ * even if it is deleted, because the StatefulSet's partition makes the controller recreate it from the old template. A new pod gets the desired setting.
  */
 export function ownUrl(view: SetView, pod: string): string {
   const { config, tls } = view.desired;

@@ -12,8 +12,8 @@ const GONE_MS = 180_000;
 const POLL_MS = 500;
 
 /**
- * Undoes a failed bootstrap after etcd.yaml has changed, so that it can start again. This is needed because the controller does not update pods that have never
- * been ready. Only volumes that certainly have no data are removed.
+ * Undoes a failed bootstrap after etcd.yaml has changed, so that a new bootstrap can start with the new settings. The StatefulSet must be removed, because its
+ * controller does not update pods that have never been ready. A volume is removed only if it certainly has no data.
  */
 export const setRebuilt = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
   kind: 'set-begun-anew',
@@ -56,7 +56,8 @@ export const setRebuilt = defineStep<Record<string, never>, Readonly<Record<stri
       throw new KeelsonError('kube.refused', `the etcd pods did not stop in time: ${why}`, {
         action: 'Run kubectl describe pod to see why. Then run the same command again.',
       });
-    // Unbound claims are removed last: if this step is interrupted, they still prove that etcd never had a quorum, and so has stored no data.
+    // `empty` lists the unbound PersistentVolumeClaims last. If this step is interrupted, they show the next run that too few members had a volume for a
+    // quorum. This proves that etcd has stored no data.
     for (const claim of empty) await removeObject(world, on, claim);
   },
 });

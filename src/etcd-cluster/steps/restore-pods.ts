@@ -109,8 +109,11 @@ export async function makePod(world: World, on: HostId, pod: KubeObject): Promis
 async function create(world: World, on: HostId, pod: KubeObject, options: { dryRun?: boolean } = {}): Promise<void> {
   const made = await world.kube.create({ on, signal: world.signal }, pod, options);
   if (made.is === 'ok') return;
-  const why = made.is === 'exists' ? 'it is there' : made.message;
-  throw new KeelsonError('kube.refused', `pod ${pod.metadata.name} was not made: ${why}`);
+  const why = made.is === 'exists' ? 'it already exists' : made.message;
+  throw new KeelsonError(
+    'kube.refused',
+    `the API server refused to create the pod ${pod.metadata.name} for the restore: ${why}`,
+  );
 }
 
 /** Polls a pod until `look` returns null. Rejects when the pod has failed, unless `isEnding` says that the caller waits for the pod's deletion. */
@@ -130,7 +133,10 @@ export async function untilPod(
     if (!isEnding && (pod?.status as PodStatus | undefined)?.phase === 'Failed') throw failed(name, namespace, pod);
     return got.is === 'refused' ? got.message : look(pod);
   });
-  if (why !== null) throw new KeelsonError('kube.refused', `keelson timed out waiting for pod ${name}: ${why}`);
+  if (why !== null)
+    throw new KeelsonError('kube.refused', `keelson timed out waiting for pod ${name}: ${why}`, {
+      action: `Run kubectl -n ${namespace} describe pod ${name} to see why, and fix the cause. Then run the same command again.`,
+    });
 }
 
 function failed(name: string, namespace: string, pod: KubeObject | null): KeelsonError {

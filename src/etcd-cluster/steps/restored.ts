@@ -153,9 +153,13 @@ async function untilEnded(world: World, view: SetView, on: HostId): Promise<void
     return `${names.join(' and ')} still run`;
   });
   if (why !== null)
-    throw new KeelsonError('kube.refused', `the members do not stop: ${why}`, {
-      action: 'Run kubectl describe pod to see why. keelson apply starts the members again with their old data.',
-    });
+    throw new KeelsonError(
+      'kube.refused',
+      `the restore must stop all etcd pods before it replaces their data, but ${why}`,
+      {
+        action: 'Run kubectl describe pod to see why. keelson apply starts the members again with their old data.',
+      },
+    );
 }
 
 /**
@@ -187,8 +191,8 @@ async function untilPlaced(world: World, view: SetView, on: HostId): Promise<voi
     const waiting = restored.filter((pod) => !placed.some(({ metadata }) => metadata.name === pod));
     if (waiting.length === 0) return null;
     for (const pod of placed.filter(({ metadata }) => lost.includes(metadata.name))) {
-      // The volume claims of this pod are not in the facts, because the StatefulSet controller has created them later. Their names are therefore built from the
-      // claim templates.
+      // The StatefulSet controller has created this pod's volume claims after keelson read the facts. The claims' names are therefore built from the claim
+      // templates.
       for (const { metadata } of claimTemplates(view.desired.config)) {
         const claim = {
           name: `${metadata.name}-${pod.metadata.name}`,

@@ -7,8 +7,8 @@ import { letAnotherLead, membersThrough, podParam, throughOther } from './member
 import { removeObject } from './writes.ts';
 
 /**
- * Restarts a member that started before its CA was renewed or rotated. Without a restart, the member would reject all other members when the old CA
- * certificate expires. If the CA has a new key, it would reject them at once.
+ * Restarts a member that started before its CA was renewed or rotated. Without a restart, the member would reject all other members when the old CA certificate
+ * expires. If the CA has a new key, the member would reject the others at once.
  */
 export const setTrustRenewed = defineStep<{ pod: string }, { pod: string }, SetView>({
   kind: 'set-trust-renewed',

@@ -74,8 +74,8 @@ async function askHost(
     const isMember = desired.hosts.has(host.id);
     const isNode = desired.nodes.some((node) => node.host === host.id);
     const notAsked = (): typeof NOT_ASKED => NOT_ASKED;
-    // The machines must test each other's ports at about the same time, so the port tests run early. Only the probes that the tests' listeners would disturb
-    // run before them.
+    // The port tests (`peers`, `ways`, `overlay`) run early, because the machines must test each other at about the same time. Only `listeners` and
+    // `usersEndpoint` run earlier: the port tests open listening sockets, which would distort these two probes.
     const read = {
       listeners: rest.add(listenersProbe),
       usersEndpoint: isNode ? rest.add(usersEndpointProbe) : notAsked,

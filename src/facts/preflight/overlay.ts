@@ -8,8 +8,8 @@ import type { View } from '../types.ts';
 import type { OverlayFact } from './types.ts';
 
 /**
- * Each new node sends datagrams to this many nodes before it in the list of new nodes, and to as many after it. That is enough to detect a network partition,
- * because the partition always separates some of these neighbours.
+ * The new nodes are arranged in a ring. Each node sends test datagrams to this many neighbours on each side. That is enough to detect a network partition,
+ * because a partition always separates some neighbours.
  */
 const NEIGHBOURS = 5;
 

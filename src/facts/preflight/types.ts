@@ -42,7 +42,7 @@ export interface FitnessFact {
   lacks: readonly string[];
   /** The available cgroup v2 controllers. Absent with cgroup v1. */
   cgroupControllers?: readonly string[];
-  /** The kernel modules of a node that are not built in, and cannot be loaded. */
+  /** The kernel modules that Kubernetes needs but this machine lacks: they are not built in, and cannot be loaded. */
   missingModules?: readonly string[];
   addresses: readonly { interface: string; cidr: string }[];
   /** The addresses that expire, such as those from DHCP, each with its prefix length. */
@@ -53,7 +53,7 @@ export interface FitnessFact {
   defaultRoutes?: readonly string[];
   /** The names of the CNI configuration files. */
   cniFiles?: readonly string[];
-  /** Arguments that the machine’s own files give to the kubelet. */
+  /** The kubelet's arguments from `KUBELET_EXTRA_ARGS` in /etc/default/kubelet or /etc/sysconfig/kubelet. */
   kubeletArguments?: readonly { file: string; text: string }[];
   /** Arguments that kubeadm’s own file gives to the kubelet. */
   kubeadmArguments?: readonly { file: string; text: string }[];
@@ -70,7 +70,7 @@ export interface FitnessFact {
 }
 
 export interface ClockFact {
-  /** The lower bound of the machine's clock minus this computer's clock, in milliseconds. */
+  /** How far the machine's clock is ahead of this computer's clock, at least, in milliseconds. A negative value means behind. */
   earliestMs: number;
   /** The upper bound of the machine's clock minus this computer's clock, in milliseconds. */
   latestMs: number;
@@ -108,7 +108,7 @@ export interface PreflightFacts {
   nodeFiles: Fact<readonly string[]>;
   peers: Fact<PeersFact>;
   forwarding: Fact<ForwardingFact>;
-  /** Whether the nodes reach each other. The key is the port. */
+  /** The results of this node's test connections to the other nodes, by port: that of the API server, the kubelet or a stacked etcd. */
   ways: Fact<ReadonlyMap<number, PeersFact>>;
   /** Whether UDP datagrams from other new nodes reach this machine on flannel's port. Null when there is no other new node to test with. */
   overlay: Fact<OverlayFact | null>;

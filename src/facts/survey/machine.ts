@@ -105,7 +105,10 @@ export function isPath({ name, value }: NameValue): boolean {
   return value.startsWith('/') && !/log-(?:path|file|dir|outputs)$|-dir$/.test(name);
 }
 
-/** Returns the files that the flags of the control plane's components name, with their paths on the machine. */
+/**
+ * Returns the files that the control plane components read according to their flags, such as `--client-ca-file`. Each path is the one on the machine, not in
+ * the container.
+ */
 export function namedFiles(
   manifests: ReadonlyMap<string, string>,
 ): readonly { component: Component; flag: string; path: string }[] {
@@ -137,7 +140,7 @@ function etcdIn(lines: readonly string[]): EtcdProcess | null {
     });
     return { argv, flags: [...inherited, ...flagsOf(argv)], unit: line.split('|')[2] || null };
   });
-  // Kubespray can run a second etcd for events, on other ports.
+  // Prefers the etcd on port 2379, because Kubespray can run a second etcd for events on other ports.
   return all.find(({ flags }) => /:2379\b/.test(flagValue(flags, 'listen-client-urls') ?? '')) ?? all[0] ?? null;
 }
 

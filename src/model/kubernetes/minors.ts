@@ -9,10 +9,7 @@ import { record as v136 } from './v1-36.ts';
 import { record as v137 } from './v1-37.ts';
 import { record as v138 } from './v1-38.ts';
 
-/**
- * Kubelet flags that an older kubeadm has written, and that this version's kubelet refuses. kubeadm removes them during the upgrade to this version, but not
- * during later upgrades.
- */
+/** A Kubernetes minor version: its generated record, and further facts that are written by hand. */
 export interface Minor extends MinorRecord {
   /** The day on which the Kubernetes project stops supporting this minor version. Source: kubernetes.io/releases. */
   readonly supportedUntil: string;

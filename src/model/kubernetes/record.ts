@@ -22,7 +22,7 @@ export interface MinorRecord {
   readonly patchTargets: Names;
   /** The API versions that an API server can serve. */
   readonly servedApis: Names;
-  /** The API versions that `--runtime-config` may name. An API server does not start with another one. */
+  /** The API versions that `--runtime-config` may name. If the flag names any other version, the API server does not start. */
   readonly knownApis: Names;
 }
 

@@ -15,8 +15,8 @@ export interface SavedBefore {
 /**
  * Backs up the cluster's data to the working directory before a restore replaces the data. Returns null if no member answers.
  *
- * `restore --undo` restores this backup instead of reusing the old data directory. Watchers ignore revisions older than those they have seen, and only a
- * restore raises etcd's revision.
+ * `restore --undo` restores this backup, and does not reuse the old data directory. With that directory, etcd's revision would go back, and watchers ignore
+ * revisions older than those they have seen. A restore raises the revision instead.
  *
  * During an undo, or when an unfinished restore is repeated, the current data itself comes from a restore. The backup is then named `after-restore` instead of
  * `before-restore`, and `--undo` ignores it. So `--undo` still finds the original data, however often a command is interrupted.

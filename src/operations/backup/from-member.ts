@@ -76,7 +76,9 @@ export async function backupFromMember(
   const read = await ports.etcd.get(endpoint, 'keelson/cluster', signal, { linearizable: false });
   const snapshot = await ports.etcd.snapshot(endpoint, signal);
   if (read.is === 'failed' || snapshot.is === 'failed')
-    throw new KeelsonError('backup.member', `the data of ${best.host} cannot be read`, { host: best.host });
+    throw new KeelsonError('backup.member', `keelson cannot read the copy of etcd’s data on ${best.host}`, {
+      host: best.host,
+    });
   const at = ports.clock.now().toISOString();
   const { identity } = facts.vault.value;
   const { version: etcdVersion } = best.status;

@@ -84,9 +84,13 @@ export function isNameOnTarget(name: string): boolean {
 export function newestIn({ backups, odd = [], unseen }: BackupList): StoredBackup {
   if (backups[0] !== undefined) return backups[0];
   if (odd.length > 0)
-    throw new KeelsonError('backup.unfetched', 'none of the backups on the targets can be chosen as the latest', {
-      action: 'Run keelson backup list to see why. To restore one of them anyway, give its name.',
-    });
+    throw new KeelsonError(
+      'backup.unfetched',
+      'keelson cannot choose the latest backup: each backup on the targets belongs to another cluster or is dated in the future',
+      {
+        action: 'Run keelson backup list to see why. To restore one of them anyway, give its name.',
+      },
+    );
   const why = unseen.map(({ target, why }) => `${target}: ${why}`).join('; ');
   throw new KeelsonError('backup.unfetched', why === '' ? 'no target has a backup' : `no backup can be seen: ${why}`);
 }

@@ -19,8 +19,8 @@ export interface Unpacked {
 }
 
 /**
- * Extracts the files that a restore needs from the backup, if they are missing: cluster.yaml with the files
- * that it names, and the vault. Replaces no file. Also copies the records of stolen keys from other backups beside `file`.
+ * Extracts the files that a restore needs from the backup, if they are missing: cluster.yaml with the files that it names, and the vault. Replaces no file.
+ * Also reads the cluster's other backups in the directory of `file`, and copies their records of stolen keys into the vault.
  */
 export async function unpackBackup(file: string, options: OpenOptions): Promise<Unpacked> {
   const identityFile = identityFileOf(options);

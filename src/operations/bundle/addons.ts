@@ -10,7 +10,7 @@ import { type OpenOptions, readConfig } from '../open/context.ts';
 import { readForPlans } from '../open/operator-files.ts';
 import { unwritten } from './download.ts';
 
-/** The needs of a cluster's pod network and add-ons. */
+/** The images and charts that a bundle must contain for a cluster's pod network and add-ons. */
 export interface AddonNeeds {
   readonly kubernetesVersion: string;
   readonly images: readonly string[];

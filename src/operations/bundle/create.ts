@@ -118,8 +118,9 @@ function mirrorsOf({ mirrors, images }: BundleRequest): Mirrors {
 }
 
 /**
- * Makes the bundle for one version of Kubernetes. An upgrade across several minor versions needs one bundle for each. `whole` is then the directory of the
- * final version's bundle, which contains the others. Files from these bundles are reused.
+ * Makes the bundle for one version of Kubernetes. An upgrade across several minor versions needs one bundle for each version. For such an upgrade, `whole` is
+ * the directory of the final version's bundle, and the other bundles are in its subdirectories. If one of these bundles already has a file, the file is not
+ * downloaded again.
  */
 async function makeBundle(
   request: BundleRequest,

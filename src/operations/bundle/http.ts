@@ -5,7 +5,7 @@ import { Refused, Transient } from './retry.ts';
 
 export interface Ask {
   readonly headers?: Readonly<Record<string, string>>;
-  /** These credentials are sent only to this origin, even after a redirect. */
+  /** The `Authorization` header. `value` is sent only to `origin`, so a redirect to another origin does not get the credentials. */
   readonly authorization?: { readonly origin: string; readonly value: string };
 }
 

@@ -8,7 +8,7 @@ import { textIn } from './unpack.ts';
 /** The computer on which the bundle is made. */
 export interface Computer {
   readonly platform: string;
-  /** The CPU architecture, in Node's notation. */
+  /** The CPU architecture as Node.js names it, such as `x64` or `arm64`. */
   readonly arch: string;
 }
 

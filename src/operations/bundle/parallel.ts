@@ -16,7 +16,8 @@ export function together(signal: AbortSignal): Together {
       } catch (error) {
         failed.abort(error);
         await Promise.allSettled(works);
-        // Throws the first failure, which is not always `error`. A task in another call of `all` may have failed earlier, and so aborted these tasks.
+        // Throws the first failure, which is not always `error`. All calls of `all` share one abort signal. If a task of another call has failed first, `error`
+        // may be only a result of that abort.
         throw failed.signal.reason;
       }
     },

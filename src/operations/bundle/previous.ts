@@ -20,8 +20,8 @@ export async function previousBundle(folder: string, wanted: Wanted): Promise<Bu
       action: 'Choose another directory with --out.',
     });
   });
-  // The subdirectories for charts and for bundles of intermediate versions are ignored. keelson writes them before the main bundle, so they do not count as
-  // other files.
+  // The subdirectories for charts and for bundles of intermediate versions are ignored. keelson writes them before the main bundle, so they must not cause the
+  // error "holds other files" below.
   const names = all.filter((name) => name !== WAY && name !== CHARTS);
   const file = names.includes(MANIFEST) ? join(folder, MANIFEST) : join(folder, WORK, MANIFEST);
   const found = await readManifest(file);

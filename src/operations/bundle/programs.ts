@@ -33,7 +33,7 @@ export async function programsOf(making: Making, release: Release): Promise<File
   for (const program of programs) {
     const { name, install } = program;
     const place = placeOf(program);
-    // The downloaded file stays in the work directory until the bundle is complete, in case this run is interrupted.
+    // The download is linked or copied, not moved. It must stay in the work directory until the bundle is complete, in case this run is interrupted.
     if (program.member === undefined) await linkOrCopy(fetched, place);
     await chmod(place, 0o755);
     const digest = await digestFile(place);

@@ -71,7 +71,7 @@ export class TunnelAgent extends HttpsAgent {
     const { host, port, servername, timeout } = options as RequestOptions & { host: string; servername?: string };
     const done = callback as ((error: Error | null, stream?: Duplex) => void) | undefined;
     this.#tunnel(`${isIP(host) === 6 ? `[${host}]` : host}:${port}`, timeout).then(
-      // TLS has no server name (SNI) for an IP address. `host` is passed so that Node does not check the certificate against the proxy's name.
+      // A server that is addressed by IP has no `servername` (SNI). Without `host`, Node would then check the server's certificate against the proxy's name.
       (socket) => done?.(null, connect({ socket, host, ...(servername === undefined ? {} : { servername }) })),
       (error: Error) => done?.(error),
     );

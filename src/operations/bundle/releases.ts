@@ -37,7 +37,7 @@ const github = 'https://github.com';
 const programs = '/usr/local/bin';
 const plugins = '/opt/cni/bin';
 
-/** Returns the files to download for a bundle. A bundle for a whole cluster needs more than one for etcd machines only. */
+/** Returns the files to download for a bundle. A bundle for etcd machines only leaves out kubectl and flannel's CNI plug-in. */
 export function releasesFor(
   kubernetesVersion: string,
   architecture: Architecture,

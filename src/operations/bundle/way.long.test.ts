@@ -126,7 +126,7 @@ it('takes the versions that are named, also where the newest one is not known', 
   await rm(join(published, 'release/stable-1.34.txt'));
   await expect(create()).rejects.toMatchObject({
     code: 'bundle.source',
-    message: expect.stringContaining('the newest release of v1.34 is not known'),
+    message: expect.stringContaining('cannot look up the latest patch release of Kubernetes v1.34'),
     details: expect.objectContaining({ action: expect.stringContaining('--through v1.34.PATCH') }),
   });
   await create({ through: ['v1.34.9'] });

@@ -125,9 +125,13 @@ export async function newestRelease(
     );
   } catch (error) {
     if (error instanceof KeelsonError && error.code === 'bundle.source')
-      throw new KeelsonError(error.code, `the newest release of v1.${minor} is not known: ${error.message}`, {
-        action,
-      });
+      throw new KeelsonError(
+        error.code,
+        `keelson cannot look up the latest patch release of Kubernetes v1.${minor}: ${error.message}`,
+        {
+          action,
+        },
+      );
     throw error;
   }
 }

@@ -192,7 +192,7 @@ function groupsOf({ spec }: ClusterConfig, { user, superAdmin }: KubeconfigReque
   );
   if (names.has(user)) return [];
   throw new KeelsonError('usage', `cluster.yaml gives ${user} no permissions`, {
-    action: 'Add the name to spec.access or to a namespace, run keelson apply, and then this command again.',
+    action: `Add ${user} to admins, editors or viewers, in spec.access or in an entry of spec.namespaces. Run keelson apply, and then this command again.`,
   });
 }
 

@@ -31,7 +31,7 @@ export async function storeLogins(options: OpenOptions, { host, ask, note }: Log
       action:
         known.length === 0
           ? 'First add a user to the entry of this registry in spec.registries.'
-          : `Run keelson login with ${known.join(' or ')}.`,
+          : `Run keelson login HOST with a host that has a user name in cluster.yaml: ${known.join(' or ')}.`,
     });
   }
   const vault = openVault(located);

@@ -16,7 +16,7 @@ it.each<[string, Reply<EtcdValue>, readonly string[]]>([
   [
     'has authentication, and no such user',
     { is: 'failed', reason: 'permission', message: 'etcdserver: permission denied' },
-    ['authentication is on, and user db has no permissions'],
+    ['authentication is on in etcd, and keelson connects as user db, which has no permissions'],
   ],
 ])('an etcd that %s is told as %j', async (_what, reply, messages) => {
   if (!parsed.ok) throw new Error('the file is wrong');

@@ -20,7 +20,7 @@ export async function authenticationFindings(
     finding(
       'set.authentication',
       'warning',
-      `authentication is on, and user ${config.metadata.name} has no permissions`,
+      `authentication is on in etcd, and keelson connects as user ${config.metadata.name}, which has no permissions`,
     ),
   ];
 }

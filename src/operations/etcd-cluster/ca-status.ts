@@ -37,5 +37,11 @@ function renewalAhead(view: SetView, now: Date): Finding[] {
   const due = life > RENEWED_BY_ITSELF_MS ? end : end - life / 3;
   if (now.getTime() < due - Math.min(life / 9, 30 * DAY_MS)) return [];
   const day = new Date(due).toISOString().slice(0, 10);
-  return [finding('set.ca-ends', 'warning', `the CA of ${issuer} will be renewed by ${day}, and may get another key`)];
+  return [
+    finding(
+      'set.ca-ends',
+      'warning',
+      `the CA of ${issuer} will be renewed by ${day}. If the CA then gets a new key, the etcd members will reject each other’s new certificates`,
+    ),
+  ];
 }

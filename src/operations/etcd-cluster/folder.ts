@@ -9,7 +9,7 @@ export interface Place {
   vault?: string;
 }
 
-/** Returns the directory of the journals. It is beside the configuration, with a separate subdirectory for each namespace and name. */
+/** Returns the directory for the run journals of an EtcdCluster. By default it is `.keelson/NAMESPACE.NAME`, beside the configuration file. */
 export function journalFolder({ config, file, vault }: Place): string {
   if (vault !== undefined) return resolvePath(vault, process.cwd());
   const { name, namespace } = config.metadata;

@@ -44,7 +44,11 @@ export async function readEtcdClusterRotation(
   const { ca, sealed, rotation } = setFacts(view);
   const { name } = context.config.metadata;
   if (sealed !== null) throw new KeelsonError(sealed.code, sealed.because);
-  if (ca === null) throw new KeelsonError('vault.absent', `keelson finds no vault that contains the CA of ${name}`);
+  if (ca === null)
+    throw new KeelsonError('vault.absent', `keelson finds no vault that contains the CA of ${name}`, {
+      action:
+        'Check that you are in the right directory, or restore the vault directory from its backup. If this etcd does not exist yet, run keelson apply: it creates the CA.',
+    });
   const report = { cluster: name, etcdCa: caOf(ca) };
   return rotation === null ? report : { ...report, rotation: progressOf(rotation, passLacks(view)) };
 }

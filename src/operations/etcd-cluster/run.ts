@@ -130,8 +130,8 @@ export async function applyEtcdCluster(
 }
 
 /**
- * Writes this run's fencing number to an annotation of each object, which changes the object's resourceVersion. The API server then rejects delayed writes of
- * an earlier run, because they carry the old resourceVersion.
+ * Writes this run's fencing number to an annotation on each Kubernetes object of the etcd cluster, such as its StatefulSet. This changes each object's
+ * resourceVersion. The API server then rejects delayed writes of an earlier run, because they carry the old resourceVersion.
  */
 async function stamp(context: EtcdClusterContext, fence: number, signal: AbortSignal): Promise<void> {
   const call = { on: KUBERNETES, signal };

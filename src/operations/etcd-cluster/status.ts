@@ -43,7 +43,10 @@ export interface EtcdClusterStatus {
   exists: boolean;
   /** Whether the members have finished forming the etcd cluster. From then on, a member cannot start with an empty data directory. */
   founded: boolean;
-  /** The numbers of voting members (including future voters), of ready members, and of members needed for a quorum. */
+  /**
+   * `members` counts etcd's voting members; if etcd's member list was not read, it is the expected number of pods. `ready` counts the ready members. `needed`
+   * is the size of a quorum.
+   */
   quorum: { members: number; ready: number; needed: number };
   members: readonly SetMemberReport[];
   certificates: readonly SetCertificateReport[];
@@ -56,7 +59,11 @@ const DESCRIBE = 'The table shows the reason. kubectl describe pod shows more.';
 const UNTOLD = finding(
   'set.not-ready',
   'error',
-  'a member waits for a node. keelson cannot tell whether its old node is permanently lost, because you have no permission to read nodes or volumes',
+  'an etcd pod is not scheduled on any node. keelson cannot tell whether the node with its volume is permanently lost, because you have no permission to read nodes or volumes',
+  {
+    action:
+      'Run kubectl describe pod to see why the pod is not scheduled. To let keelson see lost nodes, bind your user to the ClusterRole that keelson render --rbac writes.',
+  },
 );
 
 /** Reads the state of an etcd on Kubernetes from the API and the members. */

@@ -39,9 +39,14 @@ export function setTarget(context: EtcdClusterContext): Target {
 
 async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: PlanRequest): Promise<Planned> {
   if (wanted.kind === 'reset' && wanted.hosts.length > 0)
-    throw new KeelsonError('usage', 'an etcd on Kubernetes is removed as a whole', {
-      action: 'Run the command without machine names. To remove members, lower spec.replicas and run keelson apply.',
-    });
+    throw new KeelsonError(
+      'usage',
+      'keelson reset takes no machine names for an EtcdCluster, which is removed as a whole',
+      {
+        action:
+          'To remove the whole EtcdCluster, run the command without machine names. To remove only some members, lower spec.replicas and run keelson apply.',
+      },
+    );
   if (wanted.kind === 'back-up')
     throw new KeelsonError(
       'usage',
@@ -53,7 +58,7 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
   if (wanted.kind === 'release')
     throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines to hand back to kubeadm', {
       action:
-        'This etcd needs no release: it keeps running without keelson. To release a cluster of machines, give a file of kind Cluster with -f.',
+        'You do not need keelson release for this etcd: it keeps running without keelson. To release a cluster of machines, give a file of kind Cluster with -f.',
     });
   if (wanted.kind === 'reboot')
     throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines of its own to reboot', {
@@ -62,16 +67,22 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
     });
   if (wanted.kind === 'prepare')
     throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines of its own to prepare', {
-      action: 'Its nodes pull the image. To prepare machines, give a file of kind Cluster with -f.',
+      action:
+        'The Kubernetes nodes that run the etcd pods pull the etcd image themselves. To prepare machines, give a file of kind Cluster with -f.',
     });
   if (wanted.kind === 'adopt')
     throw new KeelsonError('usage', 'this file describes an etcd on Kubernetes, which keelson cannot adopt', {
-      action: 'To finish adopting a cluster of machines, use -f to name the cluster.yaml that keelson adopt wrote.',
+      action:
+        'keelson adopts only clusters of machines. To finish such an adoption, use -f to name the cluster.yaml that keelson adopt wrote.',
     });
   if (wanted.kind === 'apply' && wanted.choice !== undefined)
-    throw new KeelsonError('usage', 'an etcd on Kubernetes has no nodes to choose', {
-      action: 'Leave out --only and --except.',
-    });
+    throw new KeelsonError(
+      'usage',
+      '--only and --except choose machines, but this file describes an etcd on Kubernetes, which has no machines of its own',
+      {
+        action: 'Leave out --only and --except.',
+      },
+    );
   if (wanted.kind === 'rotate' && wanted.keys !== undefined)
     throw new KeelsonError(
       'usage',

@@ -51,7 +51,7 @@ export function lostWhileDrained(view: View, intent: Intent): readonly Finding[]
       finding(
         'upgrade.not-ready',
         'error',
-        `${on} has become unreachable while it was drained, so no other node is drained`,
+        `${on} has become unreachable while it was drained and is still cordoned, so keelson drains no other node`,
         {
           action: `Bring ${on} back, and run the same command again. To continue without it, add --except ${on}.`,
         },

@@ -20,7 +20,7 @@ export async function findOtherBindings(view: View, kube: KubeApi, signal: Abort
   const grants = await gatherGrants(kube, { on: cluster.through, signal });
   if (grants === null) {
     const message =
-      'the API server did not list the role bindings, so keelson cannot tell whether those who lose permissions in cluster.yaml keep some through other bindings';
+      'cluster.yaml takes permissions away from some users, groups or ServiceAccounts. keelson cannot tell whether other bindings still give them permissions, because the API server did not list the role bindings';
     return [finding('check.unknown', 'warning', message, { action: 'Run keelson plan again.' })];
   }
   const isOwn = grantedBy([...cluster.rights.values()]);

@@ -30,9 +30,9 @@ export interface CheckedPlan {
 }
 
 /**
- * Runs the checks before a Kubernetes upgrade. At first, any error makes `apply` refuse the plan. Once a control plane has been upgraded, an error may concern
- * only some nodes. The plan then skips those nodes and does the remaining work, if there is any. The next plan has only those nodes left, so the error makes
- * `apply` refuse it.
+ * Runs the checks before a Kubernetes upgrade. While no control plane has been upgraded yet, any error makes `apply` refuse the plan.
+ * Later in the upgrade, an error may block only some nodes. The returned plan then skips those nodes, and does the remaining work. Once only the blocked nodes
+ * are left to upgrade, `apply` refuses the plan.
  */
 export async function checkUpgrade(
   made: MadePlan,
@@ -125,7 +125,7 @@ function blockedBy(errors: readonly Finding[], view: View): readonly HostId[] | 
       for (const on of change === null ? workers : drained) blocked.add(on);
     else return null;
   }
-  // A broken control plane is left out of the result, so that its upgrade continues. Only finishing the upgrade can repair it.
+  // A broken control plane never counts as blocked, because only finishing its upgrade can repair it.
   return [...blocked].filter((on) => !controlPlanes.has(on) || !isBroken(view, on));
 }
 

@@ -141,9 +141,13 @@ async function write(
  */
 async function clearInterrupted(file: string): Promise<void> {
   if (file === '-')
-    throw new KeelsonError('usage', 'keelson adopt cannot write to standard output', {
-      action: 'Name a file with -f.',
-    });
+    throw new KeelsonError(
+      'usage',
+      '-f - does not work with keelson adopt, which writes cluster.yaml to a file and cannot write to standard output',
+      {
+        action: 'Use -f to name the file that keelson adopt should write, such as cluster.yaml.',
+      },
+    );
   const before = await readAdoptionFiles(file);
   if (before?.state === 'writing') await removeAdoptionFiles(file, before.paths);
   else if (before !== null)

@@ -94,8 +94,8 @@ export async function adoptedVault(
   const bundles = own.flatMap((host) => severalKeys(view, host));
   if (bundles.length > 0) throw refused(bundles);
   const now = ports.clock.now().toISOString();
-  // `drains: false` stops keelson from adding a shutdown delay: an adopted API server that has one keeps it in `extraArgs`. The key algorithm comes from
-  // cluster.yaml, because `runningSettings` reads etcd's, which may differ from the API servers'.
+  // `drains: false` stops keelson from adding `--shutdown-delay-duration` to the API servers. If they already have that flag, it stays in their `extraArgs`.
+  // The key algorithm comes from cluster.yaml, because `runningSettings` returns the algorithm of etcd's certificate. The API servers may use a different one.
   const running = { ...runningSettings(view, own), drains: false, algorithm: subject.config.spec.pki.algorithm };
   const [clusterId = ''] = seenIn(survey).flatMap(
     ({ id, seen }) => (view.desired.hosts.has(id) && seen.etcdClusterId) || [],

@@ -13,7 +13,10 @@ import { cannotWrite } from '../../model/file-error.ts';
  * adoption is finished or undone.
  */
 const AdoptionFiles = z.object({
-  /** `writing` stays in the file if a run is interrupted while it writes `paths`. In the state `finishing`, the machines may already have keelson's records. */
+  /**
+   * The adoption's progress. The state is `writing` until all `paths` are written, so a later run can recognise an interrupted write. In the state `finishing`,
+   * the machines may already have keelson's records.
+   */
   state: z.enum(['writing', 'written', 'finishing']),
   /** Files and directories, relative to cluster.yaml. None of them existed before. */
   paths: z.array(z.string()),

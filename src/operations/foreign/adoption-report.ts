@@ -6,7 +6,7 @@ import type { Survey } from '../../facts/survey/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { Hold } from '../../state/holds.ts';
 
-/** The adoption that the user is asked about. It has the names of settings, but never their values. */
+/** The summary that `keelson adopt` shows before it asks the user to confirm the adoption. It contains the names of settings, but never their values. */
 export interface AdoptionProposal {
   cluster: string;
   kubernetesVersion: string;
@@ -23,7 +23,9 @@ export interface AdoptionProposal {
    * is absent if they apply to all machines.
    */
   kept: readonly { what: string; host?: string; names: readonly string[] }[];
-  /** The number of static pod manifests on the machines that a kubeadm dry run has reproduced from the new configuration files. */
+  /**
+   * The number of verified static pod manifests. For each one, a kubeadm dry run with the new configuration files has reproduced the manifest on the machine.
+   */
   proven: number;
   files: { configuration: string; patches: string | null; vault: string; backup: string | null };
 }

@@ -28,7 +28,7 @@ export interface MachineFiles {
 interface Named {
   /** The flag or the other file that refers to this file. */
   by: string;
-  /** The path as the program sees it. */
+  /** The file's path inside the pod's container. For a service, the path on the machine. */
   inside: string;
   /** The manifest of the program's pod; undefined for a service. */
   manifest: string | undefined;
@@ -101,7 +101,10 @@ export async function readMachineFiles(machine: Seen, host: ReadHost, signal: Ab
   return { machine, folder, files, gaps };
 }
 
-/** Returns the keys that no machine has. Throws if the data is encrypted, and the backup would have no encryption configuration. */
+/**
+ * Returns the keys that the backup will lack: CA private keys that were found on no machine, and the keys of a KMS provider. Throws if the cluster's data is
+ * encrypted, and the backup would have no encryption configuration.
+ */
 export function missingKeys(all: readonly MachineFiles[]): readonly BackupGap[] {
   const named = all.flatMap((of) =>
     namedByFlags(of.machine).map((one) => ({ ...one, of, file: of.files.get(onHost(one) ?? '') })),

@@ -62,7 +62,7 @@ export async function backUpSurveyed(
   const file = await placeFor(request, cluster, survey.at);
   const members = candidates(survey);
   if (etcd === null || members.length === 0) throw noMember(survey, etcd !== null);
-  // A machine whose etcd service is stopped looks like a worker, but it has data.
+  // A machine whose etcd service is stopped is classed as a worker. It is included anyway, because it has etcd data (`etcdClusterId`).
   const holders = seenIn(survey).filter(({ role, seen }) => role !== 'worker' || seen.etcdClusterId !== null);
   const machines = await Promise.all(
     holders.flatMap((one) => {
@@ -197,7 +197,7 @@ function noMember(survey: Survey, hasClient: boolean): KeelsonError {
     const why = hasClient ? silent : 'no machine has a client certificate for etcd';
     return new KeelsonError('backup.member', `no member of etcd answers; ${why}`, {
       action:
-        'Run keelson inspect with the same host, and start one member. It needs no quorum. If none starts, copy /etc/kubernetes and etcd’s data directory from each machine by hand.',
+        'Run keelson inspect with the same host to see what is wrong, and start at least one etcd member. The backup needs no quorum. If no member starts, copy /etc/kubernetes and etcd’s data directory from each machine by hand.',
     });
   }
   const renew = expired.path.startsWith(paths.pkiDirectory)

@@ -12,7 +12,7 @@ import { at, textAt } from '../../render/fields.ts';
 import { flagValue } from '../../render/flags.ts';
 import { hostPathIn } from '../../render/manifest.ts';
 
-/** A client certificate of a machine, with which keelson reads a cluster whose CA keys it does not have. */
+/** A client certificate and key that keelson has copied from a machine. keelson uses them to read a cluster when it does not have that cluster's CA keys. */
 export interface Borrowed {
   host: HostId;
   path: string;

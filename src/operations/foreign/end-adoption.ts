@@ -55,9 +55,13 @@ export async function undoAdoption(
       action: `Run ${isManaged ? '' : 'keelson adopt --finish, and then '}keelson release, which hands the cluster back to plain kubeadm.`,
     });
   if (files === null)
-    throw new KeelsonError('usage', `there is no ${options.file}.adopting, so no adoption is unfinished here`, {
-      action: 'Run the command in the directory where keelson adopt has written its files.',
-    });
+    throw new KeelsonError(
+      'usage',
+      `there is no adoption to undo here: the file ${options.file}.adopting, which marks an unfinished adoption, does not exist`,
+      {
+        action: 'Run the command in the directory where keelson adopt has written its files.',
+      },
+    );
   const paths = files.paths.filter((path) => existsSync(path));
   if (!(await confirm(paths))) return null;
   await removeAdoptionFiles(options.file, files.paths);

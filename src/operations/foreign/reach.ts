@@ -40,7 +40,7 @@ export interface OpenReach extends Reach, AsyncDisposable {
   readonly targetOf: (login: string) => SshTarget;
   /** Returns the host keys of the machines as lines of a known_hosts file. */
   readonly hostKeys: () => Promise<readonly string[]>;
-  /** Returns the machines that have a pending request. */
+  /** Returns the machines that have yet to answer a request from keelson. */
   readonly asked: () => readonly HostId[];
 }
 

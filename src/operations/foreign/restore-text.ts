@@ -63,7 +63,7 @@ function block(title: string, commands: readonly string[]): readonly string[] {
 }
 
 function putBack({ folder, files }: MachineFiles): readonly string[] {
-  // The kubelet rotates its certificate only if kubelet-client-current.pem is a link.
+  // Symbolic links are restored as links, because the kubelet rotates its certificate only if kubelet-client-current.pem is a link.
   const links = [...files.values()].flatMap(({ path, linkTo = '' }) =>
     files.has(linkTo) ? [`ln -sfn ${word(linkTo)} ${word(path)}`] : [],
   );

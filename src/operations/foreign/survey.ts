@@ -54,7 +54,7 @@ export interface Place {
 /** A survey of a cluster, with the connections and clients through which it was read. */
 export interface Surveyed {
   survey: Survey;
-  /** The clients for the Kubernetes API and for etcd. Each uses a client certificate from one of the machines, and is null if no machine has a valid one. */
+  /** The connection to each machine that could be read. */
   hosts: ReadonlyMap<HostId, ReadHost>;
   places: ReadonlyMap<HostId, Place>;
   /** `kube` and `etcd` log in with client certificates read from the machines. Each is null if no machine has a valid certificate. */
@@ -136,8 +136,8 @@ async function visit(
         ...mention,
         seen: { is: 'unknown', because: `its address ${mention.address} leads to the machine ${own.id}` },
       };
-    // If the machine's files suggest a worker, its Node takes precedence. The Node reports a worker's address. It also still identifies a control plane that
-    // has lost its API server manifest.
+    // `own` has the role and address from the machine's files, and `mention` has those from its Node object. If the files suggest a worker, the Node is the
+    // better source. It reports a worker's address. It also shows the true role of a control plane that has lost its API server manifest.
     const known = own.role === 'worker' && mention.node !== undefined ? mention : own;
     return { ...known, seen: { is: 'known', value, at: clock.now().toISOString() } };
   } catch (error) {

@@ -76,7 +76,7 @@ export function idleChoice({ intent, steps }: Plan, view: View): readonly Findin
   if (intent.kind !== 'apply' || steps.some(isOfUpgrade) || stayingBehind(view, intent).length > 0) return [];
   const disturbed = (intent.held ?? []).filter((on) => steps.some((step) => step.on === on && step.risk !== 'safe'));
   if (disturbed.length === 0) return [];
-  const message = `--only and --except limit only upgrades. This plan upgrades no node, and would still disrupt ${list(disturbed)}`;
+  const message = `--only and --except choose which nodes are upgraded, and do not limit other changes. This plan upgrades no node, and its other changes would disrupt ${list(disturbed)}`;
   return [finding('usage', 'error', message, { action: 'Run the command without these flags.' })];
 }
 

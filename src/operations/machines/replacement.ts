@@ -17,7 +17,7 @@ export async function replaceable(options: OpenOptions, names: readonly string[]
   return known;
 }
 
-/** Removes the host keys of all machines from the vault, because other machines have replaced them. */
+/** Removes the SSH host keys of all machines in cluster.yaml from the vault. This is for a user who has replaced every machine with a new one. */
 export async function forgetMachines(options: OpenOptions): Promise<void> {
   const { config, vault } = await opened(options);
   await vault.forgetHostKeys(config.spec.hosts.map(({ address }) => address));
@@ -93,9 +93,13 @@ function mayGo(inventory: Inventory, names: readonly string[]): void {
   const stay = inventory.hosts.filter(({ name, replaced }) => replaced !== true && !names.includes(name));
   const last = inventory.hosts.find(({ name, roles }) => names.includes(name) && roles.includes('control-plane'));
   if (last !== undefined && !stay.some(({ roles }) => roles.includes('control-plane')))
-    throw new KeelsonError('leave.last-control-plane', `--replace ${last.name}: it is the last control plane`, {
-      action: AFTER_TOTAL_LOSS,
-    });
+    throw new KeelsonError(
+      'leave.last-control-plane',
+      `--replace ${last.name}: it is the last control plane, so its replacement would have no cluster to join`,
+      {
+        action: AFTER_TOTAL_LOSS,
+      },
+    );
   const member = inventory.hosts.find(({ name, roles }) => names.includes(name) && roles.includes('etcd'));
   if (member !== undefined && !stay.some(({ roles }) => roles.includes('etcd')))
     throw new KeelsonError(

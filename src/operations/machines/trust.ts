@@ -39,7 +39,7 @@ export async function scanCluster(
   const named = [...request.hosts.map(nameIn), ...request.replace];
   const unknown = [...named, ...request.fingerprints.keys()].filter((name) => !all.some((t) => t.id === name));
   if (unknown.length > 0) {
-    throw new KeelsonError('usage', `not in the configuration: ${unknown.join(', ')}`, {
+    throw new KeelsonError('usage', `cluster.yaml lists no machine named ${unknown.join(' or ')}`, {
       action: `The machines are ${all.map((t) => t.id).join(', ')}.`,
     });
   }
@@ -60,7 +60,10 @@ export async function scanCluster(
   return { cluster: config.metadata.name, knownHostsFile, scanned, ...(swapped.length === 0 ? {} : { swapped }) };
 }
 
-/** Returns the named machines that are not in the configuration. Their host keys are needed to reset an old member that has come back with its old disk. */
+/**
+ * Returns the machines that the command's arguments (`hosts`) name, but cluster.yaml does not list. keelson needs their host keys to reset them, for example
+ * when a removed etcd member comes back with its old disk.
+ */
 async function unlisted(located: Located, hosts: readonly string[]): Promise<readonly FormerHost[]> {
   const listed = new Set<string>(located.config.spec.hosts.map(({ name }) => name));
   const named = hosts.filter((argument) => !listed.has(argument));

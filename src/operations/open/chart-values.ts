@@ -16,7 +16,7 @@ export interface ChartValues {
   documents: readonly GoDocument[];
 }
 
-/** Reads a chart's values. Rejects with file and line if they are no YAML map. */
+/** Reads a chart's values file. If its content is not a YAML map, rejects with an error that names the file and the line. */
 export async function readValues(file: string | undefined, folder: string): Promise<ChartValues | { unread: string }> {
   if (file === undefined) return { text: new Secret(''), documents: [] };
   const bytes = await readFile(resolvePath(file, folder)).catch((error: unknown) => ({
@@ -39,7 +39,10 @@ export async function readValues(file: string | undefined, folder: string): Prom
   return { file, text: new Secret(text), documents };
 }
 
-/** Gives each violation of the chart's schema its line in the values file. Returns any other message of helm as it is. */
+/**
+ * Rewrites helm's message about values that violate the chart's schema, so that each violation names its line in the values file. Returns any other message
+ * unchanged.
+ */
 export function valuesError(message: string, chart: string, { file, documents: [values] }: ChartValues): string {
   if (file === undefined || values === undefined || !message.includes('specifications of the schema')) return message;
   let below: string[] = [];

@@ -37,13 +37,16 @@ export interface OpenOptions {
   /** The path of the age identity file. */
   identity?: string;
   /**
-   * The machines that a reset names, as `NAME` or `NAME=ADDRESS`. If this field is set, keelson also connects to these machines, and to those that were removed
-   * from cluster.yaml.
+   * The machines that the user has passed to `keelson reset`, as `NAME` or `NAME=ADDRESS`. If this field is set, keelson also connects to these machines, and
+   * to those that were removed from cluster.yaml.
    */
   former?: readonly string[];
   /** Whether to also connect to machines that leave the cluster. These machines are in the inventory, but no longer in the configuration. */
   leaving?: boolean;
-  /** Asks the user for a sudo password, at most once for each password. Without this callback, a machine that needs a password causes an error. */
+  /**
+   * Asks the user for a sudo password. It is called at most once for each SSH user name. Without this callback, a machine that needs a password causes an
+   * error.
+   */
   askPassword?: (prompt: string) => Promise<Secret>;
   /**
    * Renews the certificates of these machines regardless of their expiry; an empty list means all machines. Certificates that were issued within the last hour
@@ -53,8 +56,10 @@ export interface OpenOptions {
   /** Whether to start the SSH logins to all machines at once, while the vault is being opened. A failed login is reported when its machine is first used. */
   connect?: boolean;
   /**
-   * How to treat the software source (the bundle or the repository's key) and the pod network's manifests. `required` (the default) fails if they are
-   * unreadable. With `if-readable`, only planning fails, which suits a monitoring computer. `unread` does not read them at all.
+   * Whether the software source (the bundle or the repository's key) and the pod network's manifests must be readable.
+   * - `required` (the default): opening the cluster fails if they are unreadable.
+   * - `if-readable`: opening succeeds even then, but planning fails. So `status` works on a monitoring computer without the bundle.
+   * - `unread`: they are not read at all.
    */
   software?: 'required' | 'if-readable' | 'unread';
   /**
@@ -189,7 +194,7 @@ interface HostLogin {
 }
 
 export async function openContext(options: OpenOptions): Promise<Context> {
-  // Only work that installs software needs a version that keelson knows. The version never blocks status, backups or renewals.
+  // Only commands that install software refuse a Kubernetes version that keelson does not know. Status, backups and certificate renewals work with any version.
   const installs = (options.software ?? 'required') === 'required' && options.renew === undefined;
   const located = await locate({ anyVersion: !installs, ...options });
   const { config, folder, knownHostsFile } = located;
@@ -272,8 +277,8 @@ function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | '
   const { configuration: _text, named: _texts, placeOf: _placeOf, charts = {}, ...files } = named.files;
   const some = files.manifests.length > 0 || Object.keys(files.patches).length > 0 || files.certificates !== undefined;
   const contents = {
-    // The content of secret files is not part of the digest. Editing a control plane component's file still changes the digest, because `files` also has the
-    // SHA-256 of that file.
+    // The digest does not cover the content of a `Secret`. The files for control plane components are held as `Secret` values, but `files` also has their
+    // SHA-256. So editing one of them still changes the digest.
     ...(some || (files.forComponents ?? files.addons ?? files.containerd) !== undefined ? { files } : {}),
     ...(software.source === 'bundle' ? { software: software.bundle.manifest } : {}),
     ...(software.source === 'packages' ? { software: software.repository } : {}),
@@ -316,7 +321,7 @@ async function leavingOf({ config, vaultFolder }: Located, { leaving }: OpenOpti
     import('../../vault/inventory.ts'),
     import('../reset.ts'),
   ]);
-  // Before the first apply has finished, no machine can leave.
+  // No inventory means that the first apply has not finished. Until then, no machine can be removed from the cluster.
   if ((await readInventory(vaultFolder)) === null) return [];
   return leavingHosts(config, await readMachines(vaultFolder));
 }

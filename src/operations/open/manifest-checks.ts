@@ -40,8 +40,9 @@ export function withoutProxyProblems(manifests: readonly KubeManifest[], config:
 }
 
 /**
- * Returns the problems in Helm charts as warnings, because only the cluster can show whether they are real. A chart may choose other API versions when it sees
- * the cluster. And a pod network with an unexpected subnet may already be running, and then keeps that subnet.
+ * Returns the problems in Helm charts. They are only warnings, because they may be false alarms in the real cluster:
+ * - A chart may choose its API versions according to what the cluster supports.
+ * - A chart's unexpected pod subnet may have no effect, because a pod network that is already running keeps its subnet.
  */
 export function chartWarnings(config: ClusterConfig, { charts }: OperatorFiles): readonly Finding[] {
   return releasesOf(config, charts).flatMap(({ id, isPodNetwork, chart: { manifests = [] } = {} }) =>

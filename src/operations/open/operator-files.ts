@@ -50,8 +50,8 @@ export async function filesOf(
   read: ReadConfig,
   file: string,
 ): Promise<ReadFiles> {
-  // The empty `files` must not be used for a plan, but `filesUnread` is not needed to prevent that. With `unread`, keelson does not read the software source
-  // (bundle or repository key) either, and that already makes every plan fail.
+  // With `unread`, `files` is empty and must not be used for a plan. There is no need to set `filesUnread` here: `softwareOf` also gets `unread`, and skips the
+  // software source (bundle or repository key). That already makes keelson refuse every plan.
   if (need === 'unread') return { files: noFiles };
   if (need === 'required') return { files: await readForPlans(read, file) };
   try {

@@ -38,7 +38,10 @@ export function vaultOptions({ config, vaultFolder, identityFile }: Located): Va
 /** The timeout of one request to one etcd member. It is shorter than etcd's own limit: etcd lets a linearizable read wait about 7 s for a quorum. */
 const ETCD_TIMEOUT_MS = 5_000;
 const KUBE_TIMEOUT_MS = 10_000;
-/** The timeout for connecting to a server. On a busy computer, opening the vault and the SSH login may take this long. */
+/**
+ * The timeout for connecting to a server. It includes the time to read credentials from the vault and to log in over SSH. On a busy computer, these tasks may
+ * take this long.
+ */
 const WAY_MS = 10_000;
 const DNS_PORT = 53;
 

@@ -53,10 +53,14 @@ async function readSoftware(config: ClusterConfig, folder: string, offline: bool
   }
   const { plugin } = podNetworkOf(config);
   if (plugin !== undefined && nodesOf(config).length > 0 && !manifest.files.some(({ install }) => install === plugin)) {
-    throw new KeelsonError('software.bundle', `${file} was made for etcd alone: it lacks ${plugin}`, {
-      where: file,
-      action: 'Create a bundle for whole clusters: keelson bundle create --content cluster.',
-    });
+    throw new KeelsonError(
+      'software.bundle',
+      `${file} was made for etcd alone: it lacks ${plugin}, which the pod network needs`,
+      {
+        where: file,
+        action: 'Create a bundle for whole clusters: keelson bundle create --content cluster.',
+      },
+    );
   }
   const way = await readIntermediateBundles(directory);
   return { source: 'bundle', bundle: { directory, manifest }, ...(way.length === 0 ? {} : { way }) };

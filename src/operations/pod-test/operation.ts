@@ -38,8 +38,8 @@ interface Opened {
 }
 
 /**
- * The time that a test pod has to start. The pod then has the same time to reach the other pods. The limit is longer after a run, because CoreDNS and the pod
- * network may still be starting.
+ * The time that a test pod has to start. The pod then has the same time to reach the other pods. `asked` applies to `keelson test`. `afterRun` applies right
+ * after keelson has changed nodes, and is longer because CoreDNS and the pod network may still be starting.
  */
 const LIMIT_MS = { asked: 30_000, afterRun: 120_000 };
 /** How long to repeat a network test that gives only warnings. The time is short, because waiting does not help if a NetworkPolicy is the cause. */
@@ -57,7 +57,7 @@ export async function testPods(
   const nodes = nodesOf(subject.config);
   if (nodes.length === 0)
     throw new KeelsonError('usage', 'this cluster has only etcd, and no nodes for pods', {
-      action: 'Run keelson status.',
+      action: 'To check the health of etcd, run keelson status.',
     });
   const unknown = hosts.find((name) => !nodes.some(({ host }) => host === name));
   if (unknown !== undefined)
@@ -89,7 +89,8 @@ export async function testAfterRun(
   }
 
   const findings = await findProblems().catch((error: unknown) => {
-    // The run is complete. A test that cannot be made, or that the user ends, does not turn it into a failure.
+    // All steps of the run have already finished. So if the pod test cannot run, or the user interrupts it, the result is only a warning and the run does not
+    // fail.
     if (!(error instanceof KeelsonError) && !signal.aborted) throw error;
     return [finding('node.untested', 'warning', signal.aborted ? 'it was interrupted' : (error as Error).message)];
   });

@@ -42,9 +42,14 @@ export async function recoverEncryption(
   if (latest === undefined) return remains === undefined ? {} : { encryption: remains };
   const [first] = records;
   if (first === undefined || first.state.serial !== serialOf(latest.path))
-    throw new KeelsonError('recover.key-missing', `${latest.path} is damaged on every control plane that has it`, {
-      host: latest.on,
-    });
+    throw new KeelsonError(
+      'recover.key-missing',
+      `the encryption configuration ${latest.path} is damaged on every control plane that has it`,
+      {
+        host: latest.on,
+        action: `Restore that file on ${latest.on} from a backup, then run the same command again.`,
+      },
+    );
   const keys = new Map([...(remains === undefined ? [] : [remains]), ...records].flatMap((one) => [...one.keys]));
   const other = records.flatMap((one) =>
     [...one.keys].filter(([name, key]) => key.sha256() !== keys.get(name)?.sha256()),

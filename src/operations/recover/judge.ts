@@ -116,8 +116,8 @@ function recordsOf({ desired, facts }: View): ReadonlyMap<HostId, HostRecord> {
 }
 
 /**
- * Returns a refusal for each machine if none of them has recorded the cluster name from cluster.yaml. One machine with that name is enough to pass. Machines
- * with a different name are then treated as part of another cluster.
+ * Checks that at least one machine has recorded the cluster name that cluster.yaml gives. If no machine has, returns a refusal for each machine. One match is
+ * enough, because the other machines may belong to another cluster.
  */
 function notNamed({ desired }: View, records: ReadonlyMap<HostId, HostRecord>): readonly Finding[] {
   const { name } = desired.cluster;
@@ -209,8 +209,8 @@ export function inventoryOf(
 ): Inventory {
   const caFingerprint256 = parseCertificate(ca).fingerprint256;
   if (before !== null && before.clusterUid === uid && before.caFingerprint256 === caFingerprint256)
-    // A vault that is recovered during a rotation holds only the signing keys, so it may lack the rotation's new key. `appliedAt` is updated, so that the vault
-    // is not mistaken for an outdated copy from before the rotation.
+    // During a rotation, machines trust both the old and the new key, but a recovered vault holds only the one that currently signs. Without the new key, the
+    // vault could be mistaken for an outdated copy from before the rotation. Setting `appliedAt` to the current time prevents that.
     return isRotating(view) ? { ...before, appliedAt: now } : before;
   const { desired, facts } = view;
   const isSilent = (id: HostId): boolean => except.includes(id) && facts.hosts.get(id)?.machine.is !== 'known';

@@ -28,7 +28,9 @@ export interface BothKeys {
   other: Held;
 }
 
-/** A rotation of Kubernetes' keys that is in the pass `issue`, according to the files on the control planes. */
+/**
+ * A rotation of Kubernetes' keys, as found in the files on the control planes. It is in its `issue` pass, in which certificates are reissued with the new keys.
+ */
 export interface FoundRotation {
   begunAt: string;
   back?: true;
@@ -42,8 +44,9 @@ export interface FoundRotation {
 }
 
 /**
- * Finds a key rotation that is in its `issue` stage. Only then may certificates and tokens of both the old and the new key be in use, so the new vault must
- * trust both keys until the stage ends. Returns null in the other stages: one key has signed everything, and `apply` can drop the other key.
+ * Finds a key rotation that is in its `issue` pass, in which certificates are reissued with the new key. Only in this pass may the cluster use certificates and
+ * tokens from both the old and the new key. The recovered vault must therefore trust both keys until the pass ends. Returns null in the other passes, because
+ * one key has signed everything, and `apply` can drop the other key.
  */
 export function rotationOf(view: View, among: readonly HostId[]): FoundRotation | null {
   const hosts = among.filter(
@@ -63,8 +66,9 @@ export function rotationOf(view: View, among: readonly HostId[]): FoundRotation 
     });
     if (first === undefined || second === undefined) return [];
     if (first.on !== null) return [[name, { signs: first, other: second }] as const];
-    // No control plane has the private key of `first`. Normally `first` is the new key, which then cannot have signed anything, so both keys are left out. In a
-    // rollback, the old and the new key have both signed already, so both are kept.
+    // `first` is the key that should sign, but no control plane has its private key. Normally `first` is the new key, so it cannot have signed anything yet,
+    // and the result omits this pair of keys. In a rollback (`mark.back`), both keys have signed already, so the result keeps both, with `second` as the
+    // signer.
     return mark.back === true ? [[name, { signs: second, other: first }] as const] : [];
   });
   if (keys.length === 0) return null;
@@ -77,8 +81,8 @@ export function rotationOf(view: View, among: readonly HostId[]): FoundRotation 
 }
 
 /**
- * Finds the cross-signed certificate of the new Kubernetes CA. `served` holds the API servers' certificate chains. The function searches a chain that the new
- * CA has issued.
+ * Finds the cross-signed certificate of the new Kubernetes CA. `served` holds the API servers' certificate chains. The function picks the chain of a server
+ * certificate from the new CA, and looks for the cross-signed certificate in that chain.
  */
 function crossOf({ signs, other }: BothKeys, isBack: boolean, served: readonly string[]): FoundRotation['cross'] {
   const next = isBack ? other : signs;
@@ -100,7 +104,7 @@ export function rotationFinding(found: FoundRotation): Finding {
   const isAlone = found.keys.has('kubernetes-ca') && found.back !== true && found.cross === null;
   const alone =
     ' The old CA cannot cross-sign the new one: people need new kubeconfigs at once, and pods of your own that use the API need a restart.';
-  const action = `After this, run ${commandFor(found)} until it finishes.${isAlone ? alone : ''}`;
+  const action = `When the vault is recovered, run ${commandFor(found)} until it finishes.${isAlone ? alone : ''}`;
   return finding('recover.rotation', 'warning', message, { action });
 }
 

@@ -101,7 +101,10 @@ function copiesOf(view: View, { public: path, key, on }: Place): { halves: reado
   return { halves, keys };
 }
 
-/** Finds a key pair that is being rotated. Each control plane may have the old or the new key; any other key causes a refusal. */
+/**
+ * Checks the control planes' copies of a key pair that is being rotated, and returns the pair that currently signs. Each copy may be the old or the new key;
+ * any other key causes a refusal.
+ */
 function keyInRotation(view: View, place: Place, { signs, other }: BothKeys): Found {
   const { halves, keys } = copiesOf(view, place);
   const known = [signs, other].map((held) => publicKeySha256(held.public));

@@ -97,7 +97,7 @@ export function ownCaLost(view: View): Finding {
   const until = first === undefined ? '' : `, and the first one expires on ${first.slice(0, 10)}`;
   const message = `${LOST}: keelson cannot renew etcd’s certificates${until}`;
   const action =
-    'Put the key where spec.pki.ca says, or remove spec.pki.ca so that keelson makes a new CA. Then run keelson vault recover again.';
+    'Put the CA’s private key at the path that spec.pki.ca names, or remove spec.pki.ca so that keelson makes a new CA. Then run keelson vault recover again.';
   return finding('vault.ca-key-missing', 'warning', message, { action });
 }
 
@@ -110,8 +110,10 @@ function secondCa({ desired, facts }: View): readonly Finding[] {
     const files = facts.hosts.get(host)?.files;
     return files?.is === 'known' && certificatesIn(files.value.text.get(etcdCa.certPath) ?? '').length > 1;
   });
-  const message = 'etcd’s CA was being replaced: members go on trusting both CAs until they restart';
-  const action = 'After this, run keelson apply, and then keelson rotate etcd-ca, with --stolen if a key was stolen.';
+  const message =
+    'a rotation of etcd’s CA was in progress, and the new vault cannot finish it: the members trust both the old and the new CA until they restart';
+  const action =
+    'After the vault is recovered, run keelson apply. Then run keelson rotate etcd-ca, with --stolen if a key was stolen.';
   return hasTwo ? [finding('recover.rotation', 'warning', message, { action })] : [];
 }
 

@@ -106,7 +106,8 @@ export async function makeNewVault(
   if (recovery.rotation !== null)
     contents.keyRotation = await rotationRecord(ports, recovery.rotation, contents.clusterKeys, signal);
   const written = await vault.write(withHistory(contents, view, remains));
-  // The vault is already written. A failure of this test is ignored, because the user must still get the report with the path of the age identity.
+  // `tryVault` tests the new vault, and its errors are ignored. The vault is already written, so the user must still get the report. If keelson has created an
+  // age identity (the vault's private key), the report gives its path.
   const tried = await tryVault(subject, ports, signal).catch(() => ({ next: null, unlisted: [] }));
   return { ...plan, ...written, ...tried };
 }

@@ -44,7 +44,8 @@ export function runningSettings(view: View, among: readonly HostId[]): Running {
     token: flags.get('initial-cluster-token') ?? null,
     algorithm: algorithmOf(textsAt(ETCD_SERVER)) ?? spec.pki.algorithm,
     kubernetesVersion: oldest === undefined ? spec.kubernetesVersion : `v${oldest}`,
-    // In a cluster that an older version of keelson has created, the API servers lack `--shutdown-delay-duration` until the next upgrade.
+    // `drains` says whether all API servers keep serving briefly at shutdown. If an older version of keelson created the cluster, they lack the flag for this
+    // until the next upgrade.
     drains: servers.every((text) => flagsIn(text).has('shutdown-delay-duration')),
   };
 }

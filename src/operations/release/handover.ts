@@ -113,7 +113,7 @@ async function differencesOn(host: ReadHost, view: View, shared: string, signal:
 function difference(on: HostId, name: string, running: string, next: string): Finding[] {
   if (running === '' || sameManifest(running, next)) return [];
   const lines = (text: string): string[] => text.split('\n').map((line) => line.replace(/^\s*(?:- )?|["']/g, ''));
-  // The value of a variable may be a password, such as that of a proxy.
+  // Returns the lines that only manifest `a` has. Values of environment variables are hidden, because they may contain a proxy's password, for example.
   const only = (a: string, b: string): string[] =>
     lines(a)
       .filter((line) => /^[^#]/.test(line) && !lines(b).includes(line))

@@ -16,7 +16,10 @@ import type { Rendered } from './render.ts';
 const MADE = 'made by the first apply';
 const SEALED = 'a private key: made by apply, never rendered';
 
-/** Returns the kubeadm files of a control plane or a worker: patches, shared keys and configuration. The kubelet's files are not included. */
+/**
+ * Returns the files that `keelson render` adds for a control plane or a worker: patches, shared keys and kubeadm's configuration. The caller adds the kubelet's
+ * configuration file and its systemd drop-in.
+ */
 export function renderedNode(view: View, node: Node): readonly Rendered[] {
   const patches = [
     ...[...patchFiles(view, node.host), ...ownKubeletFiles(view, node.host)].map(({ path, mode, content }) => ({

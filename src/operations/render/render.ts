@@ -50,7 +50,7 @@ export interface RenderReport {
 
 export interface RenderOptions {
   desired: Desired;
-  /** The bundle's kubeadm on this computer. Without it, etcd's manifests are listed but not created. */
+  /** Runs the software bundle's kubeadm on this computer, to generate etcd's manifests. If null, the report lists the manifests, but they are not written. */
   bundleKubeadm: ReadHost | null;
   directory: string;
   /** Whether to write into the directory even if it is not empty. */

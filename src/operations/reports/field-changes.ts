@@ -20,7 +20,7 @@ export interface FieldChange {
 /** Returns the changes since the last apply. Returns undefined if the vault does not have the configuration of that apply. */
 export async function changesSinceApply(view: View, vault: Vault): Promise<readonly FieldChange[] | undefined> {
   const { configDigest: digest, appliedAt } = inventoryIn(view) ?? {};
-  // If both times are equal, the adoption wrote the inventory, and there is no apply to compare with.
+  // If `appliedAt` equals `adoptedAt`, the inventory was written by `keelson adopt`. No apply has finished since then, so there is nothing to compare with.
   if (digest === undefined || appliedAt === view.desired.cluster.adoptedAt) return undefined;
   if (digest === configDigest(view.desired.config)) return [];
   const applied = await vault.appliedConfig();

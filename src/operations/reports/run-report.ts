@@ -151,7 +151,7 @@ export function listedRun({ steps, notes: _notes, ...rest }: RunReport): ListedR
   return { run: { ...rest, stepCount: steps.length }, done };
 }
 
-/** Returns all runs of the command that ended with this report, the oldest first. */
+/** Returns the reports of all runs of one command, the oldest first. The argument is the report of the command's last run. */
 export function runsOf({ earlier = [], writes: _writes, ...last }: RunReport): NonNullable<RunReport['earlier']> {
   return [...earlier, last].filter(({ run }) => run !== null);
 }

@@ -35,7 +35,7 @@ export interface RestoreTargetRequest
   signals?: RunSignals;
 }
 
-/** Throws unless the request asks for exactly one thing that this kind of target can do. */
+/** Throws a usage error unless the request selects exactly one action, such as `file` or `undo`. An `EtcdCluster` also rejects `discardOld` and `destroyed`. */
 export function checkRestore(kind: Target['kind'], which: WhichRestore): void {
   const { file, undo, fromMember, discardOld, destroyed = [] } = which;
   if (kind === 'etcd' && (discardOld === true || destroyed.length > 0))

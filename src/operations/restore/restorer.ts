@@ -5,7 +5,7 @@ import type { Rebirth } from '../backup/rebuild-cluster.ts';
 import type { RestoreRequest } from '../backup/restore.ts';
 import type { Planned, Target } from '../target.ts';
 
-/** The parts of a restore that differ between a cluster of machines and an etcd on Kubernetes. `restore` puts them in order. */
+/** The parts of a restore that differ between a cluster of machines and an etcd on Kubernetes. The function `restore` calls them in the right order. */
 export interface Restorer {
   /** Returns the backup that was made before the last restore. */
   readonly lastSaved: () => Promise<string>;

@@ -16,7 +16,10 @@ const THEIRS = 'keelson/upkeep';
 const SECONDS = 300;
 const AGAIN_MS = 100_000;
 const POLL_MS = 2_000;
-/** The longest wait for running maintenance. Maintenance of the largest database takes several minutes. */
+/**
+ * How long a run waits at most for a machine's timer to finish the maintenance of its etcd member. Even for the largest database, that takes only several
+ * minutes.
+ */
 const MOST_MS = 1_800_000;
 
 interface Asked {

@@ -88,8 +88,8 @@ export async function runLocked<T>(
       const left = await settleLeftovers(unsettled, leftoverMs, AbortSignal.any([cancel, stop]));
       for (const { host, units } of left.ended)
         note(`${host}: ${plural(units.length, 'command')} of an earlier run ${endOf(units)}`);
-      // `locked` omits the machines on which commands of earlier runs could not be stopped. The engine stops those commands before its first write to such a
-      // machine.
+      // `locked` omits the machines that became unreachable, because commands of earlier runs may still be running there. The engine stops those commands
+      // before its first write to such a machine.
       const locked = lock.taken.filter((id) => !left.unreachable.some((u) => u.host === id));
       const engineBegins = (): void => {
         engineBegan = true;

@@ -29,7 +29,8 @@ export async function probedRun(
     ended = endOf(await run({ ...signals, cancel: AbortSignal.any([signals.cancel, probe.exceeded]) }));
   } catch (error) {
     await probe.end();
-    // The run has thrown before its first step. If it was cancelled because a test write took too long, that slow write is reported as the cause.
+    // The run has thrown before its first step. The probe may have cancelled the run, because one of its test writes to the cluster took longer than
+    // `--max-gap`. In that case the slow write is reported instead of `error`.
     throw isOurs() ? tooLong() : error;
   }
   const writes = await probe.end();

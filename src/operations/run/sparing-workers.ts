@@ -2,7 +2,10 @@ import type { HostId } from '../../model/ids.ts';
 import { workerUpgraded } from '../../steps/upgrade/worker-upgraded.ts';
 import type { Target } from '../target.ts';
 
-/** Wraps a target so that its plans skip the upgrades of workers. Used for the `apply` after a restore, which the user does not confirm. */
+/**
+ * Wraps a target so that its plans skip the upgrades of workers. The `apply` that follows a restore uses this, because that `apply` runs without asking the
+ * user for confirmation.
+ */
 export function sparingWorkers(target: Target): Target {
   const held: HostId[] = [];
   const plan: Target['plan'] = async (wanted, request) => {

@@ -113,7 +113,7 @@ type Read = (host: HostId, signal: AbortSignal) => Promise<string | null>;
 
 interface Series {
   write: Attempt;
-  /** Reads the value back from another server. */
+  /** Reads the test value back from another server, to detect a lost write. */
   read?: Read;
   hosts: readonly HostId[];
   clock: Clock;

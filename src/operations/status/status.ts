@@ -216,7 +216,7 @@ function outOfSight(
   const node = kubernetes?.nodes.find((n) => n.host === host) ?? null;
   const server = kubernetes?.servers.find((s) => s.host === host) ?? null;
   const found = unreached(view, host);
-  // If the host key has changed, a different machine may now have this address.
+  // A changed host key may mean that a different machine now has this address. The `STILL_READY` remark is not used then, because it assumes a dead machine.
   const changed = found.some(({ code }) => code === 'host.key-changed');
   const remarks = [
     ...(health === 'healthy' ? ['its member answers and is healthy'] : []),

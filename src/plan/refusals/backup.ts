@@ -86,7 +86,8 @@ const unknownServers: RestoreRefusal = (view, { destroyed }) => {
 
 /**
  * Refuses a restore if a ready API server answers at the control plane endpoint, although no known control plane works. That server must run on a control plane
- * that was added after this copy of the vault was made. With stacked etcd, keelson cannot find such a newer control plane in the files of the older ones.
+ * that was added after this copy of the vault was made. The check applies only to stacked etcd. There, the files on the older control planes do not mention a
+ * newer one, so keelson has to ask the endpoint.
  */
 const unknownControlPlanes: RestoreRefusal = (view) => {
   const { desired, facts } = view;

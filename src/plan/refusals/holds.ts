@@ -27,7 +27,10 @@ import type { PlanRefusal } from './types.ts';
 
 type Work = readonly [operation: Operation, hosts: readonly HostId[]];
 
-/** These operations may run even if a machine's `traits` could not be read. No hold needs that fact to block them. */
+/**
+ * These operations may run even if keelson could not read a machine's own files and services (`traits`). Whether a hold (see `holds` below) blocks them does
+ * not depend on `traits`.
+ */
 const WITHOUT_TRAITS: readonly Operation[] = [
   'restore',
   'certificates renew',
@@ -40,7 +43,8 @@ const WITHOUT_TRAITS: readonly Operation[] = [
 export const holds: PlanRefusal = (view, intent) => {
   const work = isAdopted(view) ? workOf(view, intent).filter(([, hosts]) => hosts.length > 0) : [];
   if (work.length === 0) return [];
-  // If a machine's own files and services (`traits`) are unknown, the plan is refused: the operation might break one of them.
+  // The fact `traits` lists the files and services that the cluster's owner has set up on a machine. If this fact is unknown, the plan is refused, because the
+  // operation might break one of them.
   const unknown = [...view.facts.hosts].flatMap(([on, { machine }]) =>
     machine.is === 'known' && work.some(([operation]) => !WITHOUT_TRAITS.includes(operation))
       ? (factProblem([{ on, fact: 'traits' }], view, on) ?? [])
@@ -58,7 +62,10 @@ export const holds: PlanRefusal = (view, intent) => {
   );
 };
 
-/** Returns the operations that a run would begin, each with its machines. A rotation that has already begun is left out, so that no hold blocks it. */
+/**
+ * Returns the operations that a run would begin, each with its machines. The `holds` refusal checks these operations. A rotation in progress is left out, so
+ * that this refusal does not keep it from finishing.
+ */
 function workOf(view: View, intent: Intent): readonly Work[] {
   const { members, rotation, keyRotation, cluster, renewal } = view.desired;
   const restore: Work = ['restore', members.map(({ host }) => host)];
@@ -140,8 +147,9 @@ function isUpgraded(view: View, on: HostId): boolean {
 }
 
 /**
- * Whether cluster.yaml has settings that an adopted node's running kubelet lacks. The settings for all nodes count only if they have changed since the last
- * apply, because the user may have edited this kubelet's own configuration file.
+ * Whether cluster.yaml has settings that an adopted node's running kubelet lacks. The settings of the node's group and host entry are always compared. The
+ * cluster-wide settings are compared only if they have changed since the last apply. Otherwise a difference may just be the user's own edit of this kubelet's
+ * configuration file.
  */
 function getsSettings(view: View, on: HostId): boolean {
   const { config } = view.desired;

@@ -77,7 +77,7 @@ function servesCilium(view: View, { host, address, replaced }: Leaving): Finding
 }
 
 /**
- * Refuses to remove all machines that can hold the virtual IP at once. A new control plane can hold the address only after the load balancer is installed on
+ * Refuses a plan that removes every machine that can hold the virtual IP. A new control plane can hold the address only after the load balancer is installed on
  * it. Until then, an existing machine has to hold the address.
  */
 function lastHolders(view: View): Finding[] {

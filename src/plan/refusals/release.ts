@@ -18,8 +18,9 @@ import { unreached } from './unreached.ts';
 import { oldVault } from './vault/old-vault.ts';
 
 /**
- * Refuses `keelson release` while there is unfinished work that only keelson can finish. A release restarts a component to move its files out of keelson's
- * directories. So it is also refused if this restart would change anything else in the component's manifest.
+ * Refuses `keelson release`, which hands the cluster back to plain kubeadm, while there is unfinished work that only keelson can finish. The command restarts
+ * control plane components to move their files out of keelson's directories. So it is also refused if such a restart would change anything else in the
+ * component's manifest.
  */
 export const release: PlanRefusal = (view, intent) => {
   const away = unreached(view, intent);

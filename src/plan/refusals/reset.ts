@@ -13,7 +13,8 @@ export const reset: PlanRefusal<IntentOf<'reset'>> = (view, intent) => {
   return intent.hosts.flatMap((on): Finding[] => {
     const unknown = unknownFact(view, on, intent.scope);
     if (unknown !== null) return [unknown];
-    // A machine that cluster.yaml still lists cannot be reset on its own. This is true even if it lacks host.json, the file that names its cluster.
+    // With the scope `host`, `resetProblem` refuses a machine that cluster.yaml still lists. It does so even if the machine has no host.json, the file that
+    // says which cluster the machine belongs to.
     const problem = resetProblem(view, on, scope);
     return problem === null ? [] : [problem];
   });

@@ -35,7 +35,8 @@ export const restore: PlanRefusal<IntentOf<'restore'>> = (view, { backup }) => {
  */
 function noFormerMember(view: View): Finding[] {
   const hosts = view.desired.members.map(({ host }) => host);
-  // `isSilent` is also true for a replaced machine. The second condition excludes such a machine if its replacement answers.
+  // When a new machine has replaced an old one under the same name, `isSilent` is always true for that name. The second condition leaves the name out if the
+  // new machine answers.
   const silent = hosts.filter((host) => isSilent(view, host) && view.facts.hosts.get(host)?.machine.is !== 'known');
   const there = hosts.filter((host) => !silent.includes(host));
   if (there.length === 0 || !there.every((host) => isToJoin(view, host) || wasCleared(view, host))) return [];

@@ -28,8 +28,8 @@ export const quorum: SafetyRule = (step, view) => {
   if (voters(view).length === 1) return [];
   const { stay, need, healthy } = quorumMargin(view, step.on);
   if (stay >= need) return [];
-  // In a two-member etcd, steps that keep etcd running are allowed. Otherwise the members could never get new certificates, and would fail when the present
-  // ones expire.
+  // In a two-member etcd, the other member alone is never a quorum. A step is still allowed if it keeps etcd running. Otherwise the members could never get new
+  // certificates, and would fail when the present ones expire.
   if (
     healthy &&
     voters(view).length === 2 &&
@@ -37,7 +37,8 @@ export const quorum: SafetyRule = (step, view) => {
   )
     return [];
   if (!healthy && (etcdGoesOn(step, view) || isUnheard(view, step.on) || mayVote(view) < need)) return [];
-  // No order of restarts keeps a quorum when the CA is replaced without a transition period (`outright`).
+  // If etcd's CA is replaced without a transition period (`outright`), no order of restarts keeps a quorum. So the step is allowed on a member that still has
+  // to restart with the new CA.
   if (!healthy && isCutOff(view, step.on)) return [];
   const message = `“${step.title}” would leave ${stay} healthy ${stay === 1 ? 'voter' : 'voters'}; the quorum is ${need}`;
   const found = refusal('safety.quorum', message, step.on);

@@ -7,15 +7,16 @@ import type { Add } from '../candidate.ts';
 export interface WorkerSteps {
   /** The workers, in the order of their upgrade or reboot. All workers in the first worker's zone are handled before any other zone. */
   hosts: readonly HostId[];
-  /** Whether the worker's disruptive step is still to come. If not, the worker is done, or only waits for its pods. */
+  /** Whether the worker still has to be upgraded or rebooted. If not, the most that remains is to wait until its pods are ready again. */
   isDue: (on: HostId) => boolean;
   /** Adds the steps of one worker, and returns the key of the last one. */
   addWorker: (on: HostId, after: readonly string[]) => string;
 }
 
 /**
- * Lists the steps that upgrade or reboot workers, zone by zone, and returns the key of each worker's last step. The next worker begins as soon as the
- * disruption budget allows. Fixed batches are used only if `pause` or `beforeBatch` is set. Each batch then waits for its slowest worker.
+ * Lists the steps that upgrade or reboot workers, zone by zone, and returns the key of each worker's last step. Normally the next worker begins as soon as
+ * `spec.upgrade.maxUnavailable` allows. If `spec.upgrade` sets `pause` or `beforeBatch`, the workers are handled in fixed batches instead. A batch begins only
+ * when all workers of the previous batch are done.
  */
 export function inBatches(
   view: View,

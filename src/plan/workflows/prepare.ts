@@ -38,7 +38,7 @@ export function prepareWarnings(view: View): readonly Finding[] {
   return withSoftware(view)
     .filter((on) => isContainerdDown(view, on))
     .map((host) =>
-      finding('check.runtime', 'warning', `${host} is left out: containerd does not run`, { host, action }),
+      finding('check.runtime', 'warning', `keelson prepare skips ${host}: containerd does not run`, { host, action }),
     );
 }
 

@@ -54,9 +54,10 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
 }
 
 /**
- * Returns the reboot request, with the boot id of each selected machine. If the same request was interrupted earlier,
- * it is continued: its recorded boot ids are kept, and newly selected machines are added. A machine that requires a
- * reboot always gets its current boot id, because it may have been updated again since its last reboot.
+ * Returns the reboot request, with the boot id of each selected machine. A machine counts as rebooted once its boot id differs from the recorded one.
+ *
+ * If the same request was interrupted earlier, its recorded boot ids are kept, and newly selected machines are added. But if a machine's operating system
+ * requires a reboot, its current boot id is always recorded, because it may have been updated again since its last reboot.
  */
 export function requestOf(view: View, intent: RebootIntent): RebootRequest {
   const of = wordsOf(intent);
@@ -76,8 +77,8 @@ export function requestOf(view: View, intent: RebootIntent): RebootRequest {
       (boots[id] === undefined || intent.which === 'all')
     )
       boots[id] = before?.boots[id] ?? '';
-  // Removes the machines that the user has excluded from this run (`held`) from `boots`. A machine that has already rebooted keeps its old boot id in `boots`,
-  // so that a later command does not reboot it again.
+  // The user has excluded the machines in `held` from this run, so they are removed from `boots`. The exception is a machine that has already rebooted: its old
+  // boot id stays in `boots`, so that a later command does not reboot it again.
   for (const host of intent.held ?? [])
     if ((machineFacts(view, host)?.bootId ?? boots[host]) === boots[host]) delete boots[host];
   return { of, boots };

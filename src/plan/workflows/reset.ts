@@ -107,7 +107,7 @@ function unknownMachines(view: View): Finding[] {
   const names = new Set([...members, ...(clusterOf(view)?.nodes.keys() ?? [])]);
   const unknown = [...names].filter((name) => name !== '' && !known.has(name));
   if (unknown.length === 0) return [];
-  const message = `the reset leaves data and keys on ${list(unknown)}: the cluster has machines that neither cluster.yaml nor the vault lists`;
+  const message = `the reset will not remove the data and keys on ${list(unknown)}: it cleans only machines that cluster.yaml or the vault lists, and the cluster has more`;
   return [finding('reset.unknown-machine', 'warning', message)];
 }
 

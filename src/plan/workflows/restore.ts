@@ -78,8 +78,8 @@ export function restoreCandidates(
 }
 
 /**
- * Returns the control planes on which the restore must start the API server. Normally a later `apply` starts the API servers, and the list is empty. But
- * `apply` refuses to run while a machine other than a worker is down.
+ * Returns the control planes on which the restore itself must start the API server. Normally the list is empty, because the next `apply` starts the API
+ * servers. But `apply` refuses to run while a machine other than a worker is down, so in that case the restore starts them.
  */
 function serversToResume(view: View, first: HostId): readonly HostId[] {
   const { machines, config } = view.desired;

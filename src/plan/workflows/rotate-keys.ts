@@ -54,7 +54,7 @@ function ending({ desired }: View, before: readonly Candidate[]): readonly Candi
   return found;
 }
 
-/** Returns the view as it will be after the vault has moved to the rotation state `to`. */
+/** Predicts the view after the key rotation has reached the state `to` and the vault has recorded this. */
 function viewAt({ desired, facts }: View, to: RotationState, names: readonly ClusterKeyName[], stolen: boolean): View {
   const present = desired.keyRotation;
   const staysSame = formerSigns(to) === (present === undefined || formerSigns(present));

@@ -100,6 +100,6 @@ export function stopOfEtcd({ desired }: View, { stolen, keys, encryption }: Inte
   if (stolen !== true || keys !== undefined || encryption === true || desired.members.length !== 2) return [];
   const message = 'etcd has only two members, so it takes no writes while either restarts; pods keep running';
   const action =
-    'To avoid that, add a third member first. You can rotate the other keys now: keelson rotate kubernetes-ca front-proxy-ca service-account-key --stolen.';
+    'To avoid that, add a third member before you rotate etcd’s CA. If the Kubernetes keys were stolen too, you can rotate them now: keelson rotate kubernetes-ca front-proxy-ca service-account-key --stolen.';
   return [finding('safety.quorum', 'warning', message, { action })];
 }

@@ -33,7 +33,7 @@ export function auditEvents(folder: string, filter: AuditFilter, most: number): 
   });
 }
 
-/** Returns a text with the escapes that Go's JSON encoder writes. */
+/** Escapes `text` as Go's JSON encoder does, so that it matches the text in the audit log. */
 function asInLog(text: string): string {
   return JSON.stringify(text)
     .slice(1, -1)

@@ -1,4 +1,4 @@
-// The alerts follow those of etcd's and Kubernetes' own mixins, reduced to the metrics that `spec.monitoring` opens.
+// These alerts are based on etcd's and Kubernetes' own monitoring mixins. They use only the metrics that `spec.monitoring` exposes to Prometheus.
 
 export interface AlertFacts {
   /** The names of the cluster's Prometheus scrape jobs. */

@@ -55,8 +55,8 @@ export async function drainNode(
 }
 
 /**
- * Returns a node to service after its disruption. The node is uncordoned when its DaemonSet pods are ready again, and is done
- * when the replacements of its pods are ready, too. Rejects with `drain.worse-off` otherwise, which stops the run.
+ * Returns a node to service after its disruption. Waits until the node's DaemonSet pods are ready again, uncordons the node, and then waits until the
+ * replacements of the evicted pods are ready. If a wait times out, rejects with `drain.worse-off`, which stops the run.
  */
 export async function returnNode(world: World, view: View, on: HostId): Promise<void> {
   const { nodeReady, drain } = view.desired.config.spec.timeouts;
@@ -75,7 +75,7 @@ export async function returnNode(world: World, view: View, on: HostId): Promise<
   await place.ask((call) => annotate(world, call, place.node, AWAITED, null));
 }
 
-/** Returns the line with which a plan announces the user's command `spec.upgrade.onDrainedNode`; empty if the command will not run on this node. */
+/** Returns the plan's entry for the user's shell command in `spec.upgrade.onDrainedNode`. The list is empty if the command will not run on this node. */
 export function usersCommandChanges(view: View, evicts: boolean): readonly Change[] {
   const line = usersLine(view, evicts);
   return line === undefined ? [] : [{ summary: `run on it: ${oneLine(line)}` }];

@@ -114,7 +114,10 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
   );
 }
 
-/** Returns a function that tells whether the node's kubelet will never stop these pods, and writes a note if so. */
+/**
+ * Returns a function that receives the pods that are left on a node during its drain. The function tells whether the node's kubelet will never stop those pods,
+ * and writes a note if so.
+ */
 function kubeletWatch({ clock, kube, note }: World, node: string, ask: AnyServer) {
   let silentSince: number | null = null;
   return async (left: readonly PlacedPod[]): Promise<boolean> => {
@@ -137,8 +140,8 @@ async function evictOnce(
   hooks: readonly PodWebhook[],
 ): Promise<Round> {
   const held = new Map<string, Held>();
-  // A pod without a controller is never evicted, and the drain fails if it does not complete in time. So the other pods are evicted only after all such pods
-  // have completed.
+  // keelson never evicts a pod without a controller, but waits for that pod to complete. The drain fails if this takes too long. No other pod is evicted during
+  // the wait, because the drain may still fail.
   for (const { uid } of left.filter(isAlone))
     held.set(uid, { code: 'drain.alone', why: 'it has no controller, and has not completed' });
   if (held.size > 0) return { left, held };

@@ -35,7 +35,10 @@ function ofServers(hosts: readonly HostId[]): readonly FactRef[] {
   return hosts.flatMap((on) => (['files', 'node'] as const).map((fact) => ({ on, fact })));
 }
 
-/** Records in the vault that the next pass of a change to encryption at rest begins. The step first checks with fresh facts that the pass may begin. */
+/**
+ * Encryption at rest is changed in several passes. This step begins the next pass by recording it in the vault. It first checks with fresh facts that the pass
+ * may begin.
+ */
 export const encryptionMoved = defineStep<Params, Stored>({
   kind: 'encryption-moved',
   risk: 'safe',
@@ -65,7 +68,7 @@ export const encryptionMoved = defineStep<Params, Stored>({
     if (next?.pass !== to || next.state.serial !== serial)
       throw new KeelsonError(
         'plan.stale',
-        'the control planes or etcd have changed, so the planned encryption change cannot begin',
+        'the control planes or etcd have changed since the plan was made, so the planned change to encryption at rest cannot begin',
       );
     const added = await keysFrom(world, noteIn(view), next.state);
     if (next.creates !== undefined)

@@ -44,6 +44,7 @@ export async function changeNote(
     throw new KeelsonError(
       'plan.stale',
       `keelson cannot update its record of how objects are encrypted at rest: the entry ${ENCRYPTION_KEY} no longer exists in etcd`,
+      { action: 'Run the command again, without a saved plan: keelson then plans from the current state of etcd.' },
     );
   return writeNote(world, view, { ...note, ...change(note) });
 }

@@ -29,7 +29,7 @@ interface BroughtData {
   token: string;
   insteadOf: string;
   /**
-   * The restore's unique token. It is part of the name of the directory in which the new data is prepared, next to the member's current data. Empty when no member
+   * The unique id of this restore. The new data is prepared in the directory `.etcd-restored-<id>`, next to the member's current data. Empty when no member
    * exists yet.
    */
   restore: string;
@@ -74,6 +74,6 @@ async function mustBeThere(file: string, content: AsyncIterable<Uint8Array>): Pr
  */
 export function bumpOf(revision: number, now: Date): number {
   const wanted = now.getTime() * 1000;
-  // `revision` can exceed `wanted` only if the clock was set back after an earlier restore.
+  // `revision` can exceed `wanted` only if the clock was set back after an earlier restore. The revision is then raised by a fixed amount instead.
   return wanted > revision ? wanted - revision : 1_000_000_000;
 }

@@ -33,7 +33,8 @@ export const clusterIdentity = defineStep({
       };
     }
     const changed = isToChange(vault, desired);
-    // After the bootstrap, etcd's members trust only their existing CA. A new CA is useless then, even if the vault has lost the old one completely.
+    // After the bootstrap, etcd's members trust only their existing CA. So keelson must not create a new CA, even if the vault has lost both the certificate
+    // and the key of the existing one.
     const isTrusted =
       vault.is === 'open' && (vault.caCertificate !== undefined || isBootstrapped(vault.identity.etcd.phase));
     if (isTrusted && !vault.hasCaKey && !changed) {
@@ -104,8 +105,8 @@ function isToChange(vault: VaultState, { caCertificate }: Desired): boolean {
 }
 
 /**
- * Records in the vault that the bootstrap of etcd begins, so members may be running. After this step, keelson refuses a machine with etcd data, unless the data
- * belongs to this cluster.
+ * Records in the vault that the bootstrap of etcd begins. From then on, keelson must assume that etcd members may be running. It refuses a machine with etcd
+ * data, unless the data belongs to this cluster.
  */
 export const bootstrapBegins = defineStep({
   kind: 'founding-begins',

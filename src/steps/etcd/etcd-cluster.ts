@@ -33,8 +33,9 @@ export const etcdBootstrapped = defineStep({
 });
 
 /**
- * Hands etcd over to its clients: after this step they may use it. Earlier steps have hardened every member. This step verifies each member with a write and a
- * linearizable read. It writes the marker key to etcd first, and then records the new phase in the vault.
+ * Hands etcd over to its clients: after this step they may use it. Earlier steps have ensured that a member with lost data cannot bootstrap a new cluster. This
+ * step verifies each member by writing `MARKER_KEY` through it, and reading the key back with a linearizable read. Only then does the step record the phase
+ * `handed-over` in the vault.
  */
 export const etcdHandover = defineStep({
   kind: 'etcd-handover',

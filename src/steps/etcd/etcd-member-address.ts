@@ -23,8 +23,8 @@ export const etcdMemberAddress = defineStep({
   reads: (_params, on) => [{ on, fact: 'files' }, 'etcd', 'vault'],
   judge: (_params, view, on) => {
     const { member, entry } = movedIn(view, on);
-    // Without a quorum, etcd's member list may be outdated, so the old peer URL is read from the member's manifest. A later apply updates the list when etcd
-    // has a quorum again.
+    // Without a quorum, etcd's member list may be outdated, so the old peer URL is read from the member's manifest. In that case the step only reports the
+    // change. A later `keelson apply` updates the list when etcd has a quorum again.
     const former = entry?.peerUrls.join(', ') ?? (currentLists(view).length === 0 ? formerPeerUrl(view, on) : null);
     if (former === null) return { is: 'satisfied' };
     return needed([{ summary: `peer URL of ${on} ${former} -> ${member.peerUrl}` }]);
@@ -36,7 +36,11 @@ export const etcdMemberAddress = defineStep({
     if (through === undefined)
       throw new KeelsonError(
         'etcd.not-healthy',
-        `no member of etcd is healthy, so none can accept the new address of ${on}`,
+        `no member of etcd is healthy, so keelson cannot write the new address of ${on} into etcd’s member list`,
+        {
+          action:
+            'Run keelson status, and read the log of the kubelet on each etcd machine. Then run the same command again.',
+        },
       );
     const endpoint = clientEndpoint(view.desired, through);
     const told = await world.etcd.memberUpdate(endpoint, entry.id, member.peerUrl, world.signal);

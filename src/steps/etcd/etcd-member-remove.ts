@@ -57,7 +57,8 @@ export const etcdMemberRemove = defineStep<NodeParams, StoredNode>({
     const { member } = leaving;
     const entry = listedAs(view, leaving);
     if (member === null || entry === null || entry === 'unknown') return;
-    // When all members are replaced at once, the only healthy members may be old ones that a later step removes.
+    // The removal request needs a healthy member, so members that leave in a later step are candidates too. When all members are replaced at once, they may be
+    // the only healthy ones.
     const later = desired.leaving.flatMap((other) => (other.member === null || other.replaced ? [] : [other.member]));
     const others = [...desired.members, ...later].filter((other) => other !== member);
     const through = others.find((m) => memberHealth(view, m.host) === null);

@@ -180,11 +180,11 @@ export const etcdMemberRun = defineStep({
 
 /** Waits until a restarted member answers, and the API server on the same machine does too. */
 export async function memberBack(world: World, view: View, on: HostId): Promise<void> {
-  // Returns at once if too few members run for a quorum, because this member cannot answer without one.
+  // Does not wait if the running members are too few to form a quorum, because this member cannot answer without a quorum.
   if (waitsForPeers(view)) return;
   await etcdStarts(world, view, on);
-  // With a stacked etcd, the machine's API server goes down together with the member, and may need minutes to return on a busy machine. A timeout of this wait
-  // is not an error: the safety rules refuse to restart the next member while this API server is down.
+  // With a stacked etcd, the machine's API server goes down together with the member, and may need minutes to return on a busy machine. It is not an error if
+  // the API server does not return in time: the safety rules refuse to restart the next member while this API server is down.
   const served = apiServerOf(view, on) !== undefined && componentProblem(view, on, 'kube-apiserver') === null;
   if (served && (await apiServerBack(world, view, undefined, [{ host: on }]))) await balancerNotices(world, view, on);
 }
@@ -373,7 +373,7 @@ export async function placeMember(world: World, view: View, on: HostId): Promise
   await exchangeMember(world, view, on, { config, text });
 }
 
-/** Writes the etcd part of kubeadm's configuration, from which the stacked member's manifest was generated. */
+/** A stacked etcd member's manifest is generated from the etcd part of kubeadm's configuration. Writes that part to a file on the machine. */
 export async function recordMemberConfig(world: World, view: View, on: HostId): Promise<void> {
   await placeFiles(world, view, on, memberConfig(view, on));
 }

@@ -110,7 +110,7 @@ async function mustHaveSpace(world: World, view: View, member: Member): Promise<
   if (dbSizeBytes * 100 < spaceBounds.fullPercent * quota) return;
   throw new KeelsonError(
     'etcd.full',
-    `the data itself takes ${size(dbSizeBytes)} of ${size(quota)} on ${member.name}, and defragmentation cannot free any more`,
+    `etcd’s data on ${member.name} takes ${size(dbSizeBytes)} of its quota of ${size(quota)}, and defragmentation cannot free any more space`,
     { host: member.host },
   );
 }

@@ -46,7 +46,9 @@ export async function joinMember(world: World, view: View, on: HostId): Promise<
   const leaving = desired.leaving.flatMap(({ member, replaced }) => (member === null || replaced ? [] : [member]));
   const other = [...desired.members, ...leaving].find((m) => m.host !== on && memberHealth(view, m.host) === null);
   if (other === undefined)
-    throw new KeelsonError('etcd.not-healthy', `no member of etcd is healthy, so ${on} cannot join`);
+    throw new KeelsonError('etcd.not-healthy', `no member of etcd is healthy, so ${on} cannot join`, {
+      action: 'Run keelson status, and repair the existing etcd members. Then run the same command again.',
+    });
   const joining = { world, view, on, self, through: clientEndpoint(desired, other) };
   const listed = await membersOf(joining);
   const known = listed.find(({ peerUrls }) => peerUrls.includes(self.peerUrl));
@@ -171,11 +173,14 @@ async function promote(joining: Joining, id: string): Promise<void> {
     const now = (await membersOf(joining)).find((m) => m.id === id);
     return now?.isLearner === false ? null : promoted.message;
   };
-  // The learner now runs under the kubelet. etcd's answer would not show that the kubelet has exited, so the kubelet is checked too.
+  // If the promotion times out, the kubelet is checked too, because it now runs the learner. etcd's error would not reveal that the kubelet has exited.
   await until(joining, 'gets no vote', isPromoted, () => refuseEndedService(world, view, kubeletUnit));
 }
 
-/** Polls `look` until it returns null, and rejects after the timeout `memberHealthy`. Any other result of `look` is the reason why the wait continues. `explain` may reject with a better reason. */
+/**
+ * Polls `look` until it returns null. Until then, `look` returns the reason for waiting. Rejects with the last reason after the timeout `memberHealthy`. Just
+ * before that, it calls `explain`, which may reject with a more precise error.
+ */
 async function until(
   { world, view, on }: Joining,
   fails: string,

@@ -35,8 +35,8 @@ function oldFolders(view: View, on: HostId): readonly string[] {
 
 /**
  * Undoes an interrupted restore on one member: moves the old data back, and starts the member. The old data still has the revision that clients saw last. The
- * apply that follows puts back the rest. But keelson may refuse that apply, for example because a machine is unreachable. Thanks to this step, etcd then at
- * least runs with the old data.
+ * apply that follows undoes the restore's other changes, such as stopped API servers. But keelson may refuse that apply, for example because a machine is
+ * unreachable. Thanks to this step, etcd at least runs with the old data in that case.
  */
 export const oldDataBack = defineStep({
   kind: 'etcd-old-data-back',

@@ -121,9 +121,9 @@ function traceReads(on: HostId) {
 }
 
 /**
- * Returns why the bootstrap must not start again; null when it may. A new start is allowed only if etcd certainly never had a quorum. etcd writes data as soon
- * as it starts, so this is certain when too few machines for a quorum have data. The content of the data is not checked, because a single member's data does
- * not show what a quorum has agreed on.
+ * Returns why the bootstrap must not start again; null when it may. A new start is allowed only if etcd certainly never had a quorum. A member writes data as
+ * soon as it starts. So there was never a quorum if fewer than a majority of the members have data. The content of the data is not checked, because a single
+ * member's data does not show what a quorum has agreed on.
  */
 export function restartProblem(view: View): Finding | null {
   const { desired, facts } = view;

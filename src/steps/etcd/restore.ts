@@ -121,8 +121,8 @@ export const etcdRestored = defineStep<BackupParams, BackupParams>({
     const { dataDir } = view.desired.config.spec.etcd;
     // An earlier attempt may have started the member already.
     await must(world, endStaticPod(paths.manifest, dataDir));
-    // Records the machine of the restore in the vault before the member starts, still with the old cluster id. If the run is interrupted before the new id is
-    // recorded, the vault still shows which member may already serve clients.
+    // Before the member starts, the vault records on which machine etcd is being restored. The new cluster id is not known yet, so this call passes the old one
+    // (`from`). If the run is interrupted before the new id is recorded, the vault still shows which member may already serve clients.
     await world.vault.etcdRestored(from, on);
     await must(world, putAside(dataDir, from, restore));
     await placeMember(world, view, on);

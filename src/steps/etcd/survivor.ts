@@ -69,7 +69,10 @@ export const etcdSurvivor = defineStep<Work, Work>({
       throw new KeelsonError(
         'etcd.not-healthy',
         `a temporary etcd with a copy of the data of ${on} does not start: ${why}`,
-        { host: on },
+        {
+          host: on,
+          action: `Read the log of the temporary etcd, /run/keelson/founding.log on ${on}, and fix the cause. Then run the same command again.`,
+        },
       );
   },
 });

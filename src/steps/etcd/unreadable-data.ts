@@ -69,9 +69,13 @@ export async function othersAgree(world: World, view: View, on: HostId): Promise
     if (found.length < others.length || new Set(found.map((one) => one.compactRevision)).size > 1) continue;
     if (new Set(found.map((one) => one.hash)).size === 1) return;
     const names = others.map(({ name }) => name).join(' and ');
-    throw new KeelsonError('etcd.corrupt', `${names} have different data, so ${on} cannot copy its data from them`, {
-      host: on,
-    });
+    throw new KeelsonError(
+      'etcd.corrupt',
+      `the etcd members ${names} have different data, so the member on ${on} cannot copy its data from them`,
+      {
+        host: on,
+      },
+    );
   }
   throw new KeelsonError(
     'etcd.not-healthy',

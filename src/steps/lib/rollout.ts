@@ -45,8 +45,8 @@ interface StatefulSet {
 }
 
 /**
- * Returns the number of pods that still need the update, plus the number that are not ready. A StatefulSet creates its pods one by one, and does not update
- * ordinals below its `partition`.
+ * Returns the number of pods that still need the update, plus the number that are not ready. Both counts start from `spec.replicas`, because a StatefulSet
+ * creates its pods one by one and some may not exist yet. Pods with an ordinal below `partition` need no update.
  */
 function pendingInSet({ spec: { replicas = 1, updateStrategy } = {}, status = {} }: StatefulSet): number {
   const toUpdate = replicas - (updateStrategy?.rollingUpdate?.partition ?? 0) - (status.updatedReplicas ?? 0);

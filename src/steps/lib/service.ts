@@ -97,7 +97,7 @@ export async function restartService(
   throw new KeelsonError(error.code, `${error.message}. ${AFTER_ROLLBACK[left ?? 'none']}`, error.details);
 }
 
-/** Rejects if the service is known to be down, and does not come back. */
+/** If the service is known to be down, waits for it to recover. Rejects if the service does not recover. */
 export async function refuseEndedService(world: World, view: View, service: Service): Promise<void> {
   const begun = world.clock.monotonicMs();
   const unit = await ifAnswered(unitOf(world, view, service));

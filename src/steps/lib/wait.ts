@@ -3,7 +3,10 @@ import { KeelsonError } from '../../model/errors.ts';
 import { waitFor } from '../../ports/wait.ts';
 import type { World } from '../../ports/world.ts';
 
-/** A timeout. `withinMs` is built in, and is multiplied by `patience` to allow for slow machines. `within` comes from cluster.yaml, and is used unchanged. */
+/**
+ * A timeout, in one of two forms. `withinMs` is a value from keelson's code, and is multiplied by the factor `World.patience` to allow for slow machines.
+ * `within` is a duration from cluster.yaml, and is used unchanged.
+ */
 export type Limit = { withinMs: number } | { within: string };
 
 export type Wait = Limit & {

@@ -76,8 +76,8 @@ export function balancerFiles(
     check: balancer.check,
     peers: balancer.peers,
     authPass: balancer.authPass,
-    // `drains` is false in a cluster from an older keelson until its next upgrade. So `lastAdvert` is turned on during that upgrade, when the load balancer
-    // changes anyway.
+    // `lastAdvert` is tied to `drains` (the API servers' shutdown delay) only for its timing. A cluster from an older keelson gets `drains` with its next
+    // upgrade. That upgrade changes the load balancer anyway, so keepalived.conf changes at the same time.
     lastAdvert: balancer.drains,
     checkScript: paths.checkScript,
     runsAs: balancer.runs.as,

@@ -84,7 +84,7 @@ function list(addresses: readonly { address: string; prefixLength: number }[]): 
 function inSubnet(ip: string, of: string, prefixLength: number): boolean {
   const [a, b] = [parseIp(ip), parseIp(of)];
   if (a === null || b === null || a.length !== b.length) return false;
-  // With a /32 or /128 prefix, as in some clouds, the machine is alone on its link. The prefix then does not show which other addresses the machine can reach.
+  // Some clouds give a machine a /32 or /128 prefix. Such a prefix does not show which other addresses the machine can reach, so every address is accepted.
   if (prefixLength >= 8 * b.length) return true;
   return a.every((byte, index) => {
     const bits = Math.max(0, Math.min(8, prefixLength - 8 * index));

@@ -23,7 +23,7 @@ export function strangers(view: View, on: HostId): Finding | null {
 
 /** Returns a finding when a service that keelson wants to stop is also used by somebody else. */
 export function servesOthers(view: View, on: HostId, programs: readonly Program[]): Finding | null {
-  // The machine may be leaving the cluster, so the advice must not be to choose other machines.
+  // This text replaces the default advice, "choose other machines for the load balancer". That advice makes no sense for a machine that is leaving the cluster.
   const found = programs.map((program) => besides(view, on, program, 'then run the same command again'));
   return found.find((finding) => finding !== null) ?? null;
 }

@@ -42,8 +42,8 @@ export const kubeVip = defineStep<{ config: Kubeconfig }, { config: Kubeconfig }
   title: ({ config }, on) => `run kube-vip on ${on}, with ${config}.conf`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'balancer' }, 'kube'],
   judge: ({ config }, view, on) => {
-    // kube-vip needs `super-admin.conf` only during the first `kubeadm init`, until `admin.conf` has its permissions. A cluster that was once complete is past
-    // that point. So it does not count as new, even if one of kubeadm's objects is missing now or no API server answers.
+    // kube-vip needs `super-admin.conf` only in a new cluster, until the first `kubeadm init` has given `admin.conf` its permissions. A cluster is no longer
+    // new once it has been fully created. This holds even if one of kubeadm's objects is missing now, or no API server answers.
     const isNew = !isMade(view) && !hasOutlivedEtcd(view, on);
     const begins = config === 'super-admin' && isNew && clusterOf(view)?.lacking.length !== 0;
     if (config === 'super-admin' && !begins) return { is: 'satisfied' };

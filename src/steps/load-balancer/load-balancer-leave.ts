@@ -84,7 +84,10 @@ export function balances({ facts }: View, on: HostId): boolean {
 const MOVES = 'another machine takes the virtual IP';
 const CUTS = 'connections through it are closed';
 
-/** Returns the load balancer's static pods to remove. The kubelet still runs, and stops a pod after the pod's manifest was removed. */
+/**
+ * Returns the manifests of the load balancer's static pods on the machine. Removing a manifest is enough to stop its pod, because the kubelet is still running
+ * at this point.
+ */
 function podsOf(view: View, on: HostId): { path: string; means: string }[] {
   const files = factOf(view, on, 'files');
   return [

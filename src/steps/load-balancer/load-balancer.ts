@@ -36,9 +36,12 @@ import { addressIsBack } from './virtual-ip.ts';
 const UNIT = { haproxy: HAPROXY, keepalived: KEEPALIVED } as const;
 
 interface Params {
-  /** Unreachable machines that this step removes as VRRP peers. They must stay down afterwards, or two machines would hold the virtual IP. */
+  /** The VRRP group, highest priority first, including machines that will be removed later. Null means the group in cluster.yaml. */
   among: readonly HostId[] | null;
-  /** Unreachable machines. They must not come back after the remaining machines have removed them as peers. */
+  /**
+   * Unreachable machines that this step removes as VRRP peers. The step first waits two minutes, and fails if one of them answers. If one came back after its
+   * removal, two machines would hold the virtual IP.
+   */
   dead: readonly HostId[] | null;
 }
 
@@ -108,7 +111,7 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
     for (const program of PROGRAMS) {
       const [config, ...others] = balancerFiles(view, on, program, nic, group);
       if (config === undefined) continue;
-      // keepalived rejects a configuration whose script does not exist yet.
+      // The other files are written before the configuration, because keepalived rejects a configuration that names a missing script.
       await placeFiles(world, view, on, others);
       await mustAccept(world, program, config);
       await placeFiles(world, view, on, [config]);

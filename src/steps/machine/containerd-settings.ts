@@ -72,7 +72,7 @@ export const containerdSettings = defineStep({
   apply: (_params, world, view, on) => mergeSettings(world, view, on, dropInSettings(view.desired, on)),
 });
 
-/** Whether a node has drop-ins in cluster.yaml, or still has the settings of former ones. */
+/** Whether cluster.yaml has containerd drop-in files for this node, or the node's containerd configuration still has settings from removed drop-ins. */
 export function concernsDropIns({ desired, facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;
   return (
@@ -97,16 +97,16 @@ export function dropInSettings({ config, files }: Desired, on: HostId): readonly
 }
 
 /**
- * Merges `settings` into containerd's configuration, after undoing the settings that drop-ins have made earlier. Restarts containerd if its configuration
- * changes.
+ * Merges `settings` into containerd's configuration. The settings that keelson merged earlier from drop-in files are first reset to their previous values.
+ * Restarts containerd if its configuration changes.
  */
 export async function mergeSettings(world: World, view: View, on: HostId, settings: readonly TomlSetting[]) {
   const merged = mergedOn(view, on, settings);
   if (merged === null) return;
   const { lines, file, replaced } = merged;
   if (lines.length > 0) {
-    // Until containerd runs with the new file, `paths.containerdReplaced` lists the values that the former drop-ins replaced, and also those that the new
-    // drop-ins replace.
+    // `paths.containerdReplaced` records the original values of the settings that drop-ins override. Until containerd runs with the new configuration file,
+    // this record covers both the former and the new drop-ins.
     const both = recordOf([...replacedSettings(view, on), ...replaced]);
     await placeFiles(world, view, on, [...(both === undefined ? [] : [both]), file]);
   }

@@ -25,8 +25,8 @@ export async function installWithDnf(
   const broken = brokenRepositories(said, own);
   if (result.exitCode === 0) return noteSkipped(world, 'dnf', broken);
   const absent = absentPackages(said);
-  // A broken repository is blamed only if it could have had a missing package. Kubernetes' packages come from keelson's own repository, and all other packages
-  // from the others. Only keelson's repository has `file` set.
+  // If dnf did not find some packages, a broken repository is blamed only if one of them could come from that repository. Kubernetes' packages come from
+  // keelson's own repository, and all other packages from the other repositories. Only keelson's repository has `file` set.
   const mayHave = (isOurs: boolean): boolean => absent.some((name) => isKubernetes(name) === isOurs);
   const guilty = absent.length === 0 ? broken : broken.filter(({ file }) => mayHave(file !== null));
   const message = `dnf on ${world.host.id} ended with exit code ${result.exitCode}: ${errorsIn(said)}`;

@@ -28,7 +28,8 @@ export function foreignSoftware(view: View, on: HostId, manifest: BundleManifest
     // containerd also counts as keelson's if keelson has installed it from packages, and nobody else has configured it.
     ((isMarked(files, paths.aptSource) || isMarked(files, paths.dnfSource)) && !hasSomebodysConfig);
   const strange = manifest.files.find(({ install, sha256 }) => (programs.get(install) ?? sha256) !== sha256);
-  // Without the list of installed files, keelson cannot tell which programs are its own.
+  // containerd is keelson's, but the list of files installed from a bundle (`placed`) is empty. keelson then cannot tell its own programs from foreign ones, so
+  // it reports none.
   if (isOurs && placed.size === 0) return null;
   if (!isOurs && !placed.has(programOf(manifest, 'containerd')?.install ?? '')) {
     const unit = factOf(view, on, 'units').get(CONTAINERD);

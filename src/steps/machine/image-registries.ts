@@ -92,8 +92,8 @@ function recordOf(view: View, registries: readonly Registry[]): FileSpec {
 }
 
 /**
- * Returns the changes for a registry file, whose content keelson never reads back. If the file is newer than keelson's record of it, somebody else has changed
- * the file.
+ * Returns the plan's line if one of containerd's registry files is missing or was written by somebody else. keelson never reads these files back, so it
+ * compares modification times. keelson writes its record file (`paths.registries`) last, so a newer registry file was changed by somebody else.
  */
 function opaqueChanges(view: View, on: HostId, path: string): Change[] {
   const { at } = factOf(view, on, 'files');

@@ -66,7 +66,10 @@ function isOwners(view: View, on: HostId): boolean {
   );
 }
 
-/** Gives sysctls their previous values. The kernel refuses some of these, such as 0 for `vm.dirty_bytes` or `kernel.kexec_load_disabled`. */
+/**
+ * Sets sysctls back to their previous values. The kernel may refuse a value: for example, neither `vm.dirty_bytes` nor `kernel.kexec_load_disabled` can be set
+ * back to 0. Such a sysctl stays as it is until the next boot.
+ */
 export async function restoreSysctls(world: World, sysctls: readonly Sysctl[]): Promise<void> {
   for (const [name, value] of sysctls) {
     const { exitCode } = await world.host.run(applySysctls([], [[name, value]]), world.signal);
@@ -108,7 +111,7 @@ function removedSysctls(view: View, on: HostId): readonly Sysctl[] {
   return previousSysctls(view, on).filter(([name]) => !wanted.has(name));
 }
 
-/** The kernel separates the numbers of one value with tabs. */
+/** Normalises a sysctl value to single spaces, because the kernel prints tabs between its numbers. */
 function words(value: string): string {
   return value.replaceAll(/\s+/g, ' ');
 }

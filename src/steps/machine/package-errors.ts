@@ -5,7 +5,7 @@ import { type PackageManager, repositoryCause } from '../../diagnosis/repository
 import { KeelsonError } from '../../model/errors.ts';
 import type { World } from '../../ports/world.ts';
 
-/** How long to wait for another program's lock. A new machine often installs updates just after its first boot. */
+/** How long to wait while another program holds the lock of apt or dnf. A new machine often installs updates just after its first boot. */
 export const LOCK_MS = 300_000;
 export const LOOK_MS = 2_000;
 

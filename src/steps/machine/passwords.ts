@@ -10,8 +10,9 @@ function passwordDigests({ facts }: View): ReadonlyMap<string, string> {
 }
 
 /**
- * Returns a short fingerprint of a password, so that a file's content changes when the password changes. Such a file must be readable only by root: the
- * fingerprint is part of an HMAC whose key is not secret, so even these few digits would let an attacker rule out most guesses.
+ * Returns a short fingerprint of the password for `host`. Callers write it into a file, such as the systemd drop-in for the proxy, so that the file changes
+ * when the password changes. Such a file must be readable only by root: the fingerprint is part of an HMAC whose key is not secret, so even these few digits
+ * would let an attacker rule out most guesses.
  */
 export function markOf(view: View, host: string): string {
   return `password no. ${passwordDigests(view).get(passwordName(host))?.slice(-4) ?? ''}`;

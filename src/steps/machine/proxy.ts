@@ -53,7 +53,8 @@ export const machineProxy = defineStep({
   },
   apply: async (_params, world, view, on) => {
     const dropIn = dropInOf(view);
-    // Only the mode is changed. Writing the file again would make it newer than the containerd process, which would then have to restart.
+    // If only the drop-in's file mode is wrong, `chmod` corrects it. A rewritten drop-in would be newer than the containerd process, so containerd would have
+    // to restart.
     if (isOnlyOpen(view, on)) {
       await must(world, closeFile(paths.proxyDropIn));
       return;

@@ -42,9 +42,11 @@ import { isLeftAlone, type ResetScope, resetProblem } from './reset-problem.ts';
 type Params = { scope: ResetScope };
 
 /**
- * Removes what keelson has created or adopted on a machine, and nothing else. The machine's record, host.json, is removed last, so that keelson can recognise and
- * continue an interrupted reset. Without that record, nothing on the machine belongs to keelson, unless the vault knows the machine and the machine still has
- * the cluster's CA. `kubeadm reset` is not used, because it also removes what others have created, and leaves the pod network behind.
+ * Removes what keelson has created or adopted on a machine, and nothing else. `kubeadm reset` is not used, because it also removes what others have created,
+ * and leaves the pod network behind.
+ * The file host.json marks the machine as keelson's. It is removed last, so that keelson can recognise and continue an interrupted reset. A machine without
+ * host.json is left untouched. The exception is a machine that has merely lost the file: the vault knows the machine, and the machine still has the cluster's
+ * CA.
  */
 export const resetHost = defineStep<Params, Params>({
   kind: 'reset-host',
@@ -157,7 +159,7 @@ const kubeletFolders = [
 ];
 const containerdState = ['/var/lib/containerd', '/run/containerd', '/run/nri'];
 const kubeletState = ['/var/lib/kubelet'];
-/** The logs of all pods. On a node all pods belong to the cluster. */
+/** The logs of all pods. A reset removes them only on a node, where every pod belongs to the cluster. */
 const podLogs = ['/var/log/pods', '/var/log/containers'];
 const heldPackages = ['kubelet', 'kubeadm', 'containerd'];
 
@@ -188,7 +190,8 @@ async function endNode(
   if (node.manifests.length > 0) await must(world, removePaths(node.manifests));
   await endService(world, KUBELET, kubelet);
   await must(world, endPods(socket));
-  // The pods are removed from containerd only if containerd stays. Otherwise they are removed later, with containerd's state.
+  // `containerd` is null if the reset leaves containerd in place, so the pods must be removed from it here. Otherwise they are deleted later, along with
+  // containerd's state.
   if (containerd === null) await must(world, removePod(socket, 'all'));
   if (member?.data) await clear();
   const flannel = view.desired.podNetwork.isFlannel;

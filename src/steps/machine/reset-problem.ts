@@ -32,7 +32,7 @@ export function resetProblem(view: View, on: HostId, scope: ResetScope): Finding
   );
 }
 
-/** Returns the uid of the vault's cluster. For a sealed vault, the uid comes from the inventory. */
+/** Returns the cluster's uid, as recorded in the vault. If the vault cannot be decrypted (`sealed`), the uid is read from its unencrypted inventory file. */
 function clusterUid(view: View): string | null {
   const { vault } = view.facts;
   if (view.desired.cluster.uid !== null || vault.is === 'unknown' || vault.value.is !== 'sealed')

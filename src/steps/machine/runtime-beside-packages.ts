@@ -134,7 +134,7 @@ async function tryContainerd(world: World, view: View, on: HostId, file: BundleF
   );
   const lost = /Ignoring unknown key.* key="(registry [^"]+)"/.exec(stderr)?.[1];
   if (lost !== undefined) {
-    const message = `containerd ${file.version} on ${on} would ignore "${lost}" in ${paths.containerdConfig}`;
+    const message = `containerd ${file.version} on ${on} would ignore "${lost}" in ${paths.containerdConfig}, because this version does not know that setting`;
     const action = `Move the settings of registries to spec.registries, or to ${paths.registryFolder}. Then run the same command again.`;
     throw new KeelsonError('check.runtime', message, { host: on, action, output: stderr });
   }
@@ -144,7 +144,7 @@ async function tryContainerd(world: World, view: View, on: HostId, file: BundleF
   if (pulled.exitCode === 0) return;
   throw new KeelsonError(
     'check.images',
-    `containerd ${file.version} starts each pod with ${image}, which ${on} cannot pull`,
+    `${on} cannot pull ${image}, the sandbox (pause) image that the new containerd ${file.version} needs to start any pod`,
     {
       host: on,
       action: `Put that image into your registry, or import it on ${on}. Then run the same command again.`,

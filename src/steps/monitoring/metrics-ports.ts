@@ -63,7 +63,7 @@ export const metricsPorts = defineStep({
   },
 });
 
-/** Returns the machine's sockets that cluster.yaml no longer needs. */
+/** Returns the machine's systemd socket units for metrics that cluster.yaml no longer asks to expose. */
 export function endedSockets(view: View, on: HostId): readonly MetricsUnits[] {
   const files = view.facts.hosts.get(on)?.files;
   const present = metricsUnits.filter(({ socketPath }) => files?.is === 'known' && isThere(files.value, socketPath));

@@ -148,8 +148,8 @@ function unreadOf(view: View, { manifests }: Addon): readonly string[] {
 
 function missing(view: View, { manifests }: Addon): readonly KubeManifest[] {
   const fact = clusterOf(view)?.addons;
-  // An object counts as applied if a GitOps tool owns it or keelson cannot read it. If that is the last object, Jobs that have deleted themselves count as
-  // applied too.
+  // An object counts as applied if a GitOps tool owns it or keelson cannot read it. This also affects Jobs that are deleted when they finish: `unapplied`
+  // counts such a missing Job as applied if the add-on's last object counts as applied.
   const applied = new Map(fact?.applied);
   for (const { object } of manifests) {
     const key = keyOf(object);

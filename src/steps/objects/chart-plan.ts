@@ -24,10 +24,7 @@ export type ChartChange = Change & { risk?: Exclude<Risk, 'safe'> };
  */
 export const NOT_SERVED_YET = /^(?!.*current release manifest).*(?:no matches for kind|failed calling webhook)/s;
 
-/**
- * Matches helm's errors for an unknown resource kind and for a failed webhook call. Both may disappear once an earlier add-on has installed the CRD or the
- * webhook.
- */
+/** Deleting an object of one of these kinds also deletes the data in it. The plan marks such a deletion as destructive. */
 const HOLD_DATA = ['PersistentVolumeClaim', 'PersistentVolume', 'Namespace', 'CustomResourceDefinition'];
 
 /** Returns the plan's lines for a release. The list is empty if helm has nothing to do. */
@@ -49,7 +46,7 @@ export function chartChanges(view: View, { id, chart }: Release): readonly Chart
   ];
   return [
     ...summaries.map((summary) => ({ summary })),
-    // The objects of a release that cannot be read are unknown, so any of its pods may restart.
+    // If keelson cannot read the installed release, it cannot tell which objects will change. So any pod of the release may restart.
     ...(isNew || deployed !== undefined ? [] : [{ summary: 'its pods may restart', risk: 'disruptive' as const }]),
     ...(preview?.crds ?? chart.crds.map((sent) => ({ sent, live: null }))).flatMap((crd) => crdChanges(crd, id)),
     ...dropped.map(deletionOf),

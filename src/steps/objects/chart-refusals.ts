@@ -29,7 +29,7 @@ function ofPodNetwork(
     return finding(
       'config.cni',
       'error',
-      `the release ${id} has the chart ${deployed.title}, and cluster.yaml names ${chart.title}`,
+      `the pod network’s Helm release ${id} has the chart ${deployed.title}, but cluster.yaml names a different chart, ${chart.title}`,
       {
         action: 'Name the installed chart in cluster.yaml: keelson does not replace one pod network with another.',
       },
@@ -44,7 +44,7 @@ function ofPodNetwork(
   )
     return null;
   const [problem] = networkMistakes(desired.config, chart.manifests);
-  const action = `Correct ${entry.values ?? 'the chart’s values'}. With ipam: { mode: kubernetes }, Cilium takes the cluster’s pod subnet.`;
+  const action = `Correct ${entry.values ?? 'the chart’s values'}. If Cilium has the wrong pod subnet, set ipam: { mode: kubernetes } there: Cilium then uses the cluster’s pod subnet.`;
   return problem === undefined
     ? null
     : finding('kube.manifest', 'error', `the release ${id} would not work: ${problem}`, { action });

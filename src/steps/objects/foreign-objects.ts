@@ -23,13 +23,14 @@ export function foreignObjects(view: View, manifests: readonly KubeManifest[]): 
   const { kind, metadata } = first.found;
   const target = `${metadata.namespace === undefined ? '' : `-n ${metadata.namespace} `}${kind.toLowerCase()} ${metadata.name}`;
   const message = `keelson does not overwrite objects that it has not created: ${list(foreign.map(({ text }) => text))}`;
-  const action = `Remove the add-on or the manifest, or delete the object. To let keelson overwrite it, hand it over: kubectl annotate ${target} ${APPLIED}=`;
+  const action = `Remove the add-on from cluster.yaml, or remove the object from its manifest, or delete the object from the cluster. To let keelson overwrite the object instead, run: kubectl annotate ${target} ${APPLIED}=`;
   return finding('kube.foreign', 'error', message, { action });
 }
 
 /**
- * Returns warnings about objects that keelson leaves to other managers. These are objects with a changed manifest that a GitOps tool manages, and built-in
- * add-ons that cluster.yaml no longer lists.
+ * Returns warnings about objects that keelson leaves to other managers:
+ * - An object's manifest has changed, but a GitOps tool manages the object.
+ * - cluster.yaml no longer lists a built-in add-on, but somebody else has also applied one of its objects.
  */
 export function leftToOthers(view: View): readonly Finding[] {
   const fact = clusterOf(view)?.addons;
@@ -49,7 +50,7 @@ export function leftToOthers(view: View): readonly Finding[] {
       'warning',
       `cluster.yaml no longer lists the add-on ${name}, but keelson does not delete it: somebody else has also applied its ${titleOf(object)} (field manager ${manager})`,
       {
-        action: `Find the other manifest that defines this object, and apply it again. Then delete the other objects of ${name} with kubectl, its ServiceAccount last.`,
+        action: `Find the other manifest that defines this object, and apply it again, so that the object has that manifest’s settings. Then use kubectl to delete the objects of ${name} that this manifest does not define. Delete the add-on’s ServiceAccount last.`,
       },
     ),
   );

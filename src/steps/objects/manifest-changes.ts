@@ -14,8 +14,10 @@ const ESTABLISH_MS = 30_000;
 export const START_MS = 300_000;
 
 /**
- * Returns the manifests whose current content has not been applied to the cluster. A Job may be missing only because the cluster deleted it when it finished.
- * The digest of the last manifest covers such Jobs, so they count as applied if that manifest was applied.
+ * Returns the manifests whose current content has not been applied to the cluster.
+ *
+ * A Job with `ttlSecondsAfterFinished` is deleted after it has finished, so its absence proves nothing. keelson therefore includes such Jobs in the digest
+ * annotation of the last manifest. If that manifest was applied, the missing Jobs count as applied too.
  */
 export function unapplied(
   manifests: readonly KubeManifest[],
@@ -64,14 +66,17 @@ export async function mustApply(
   throw new KeelsonError('kube.refused', message, { host: call.on, ...(action === undefined ? {} : { action }) });
 }
 
-/** Whether the API's answer may change once a workload has started: an operator may define the kind, or a webhook that is down causes a 500. */
+/**
+ * Whether the API server may accept a rejected object later, once new pods have started. An unknown kind may still be defined by an operator. A 5xx error may
+ * come from a webhook that is not running yet.
+ */
 function awaitsProgram(answer: KubeApplied): boolean {
   return answer.is === 'unknown-kind' || (answer.is === 'refused' && answer.status >= 500);
 }
 
 /**
- * Resends a manifest while the API server does not know its kind or answers with a 5xx error. Both may end once an operator or a webhook has started. Returns
- * the last answer.
+ * Resends a manifest while the API server does not know its kind or answers with a 5xx error. An operator that is still starting may soon define the kind, and
+ * a 5xx error may come from a webhook that is still starting. Returns the last answer.
  */
 async function whenStarted(world: World, first: KubeApplied, again: () => Promise<KubeApplied>): Promise<KubeApplied> {
   let answer = first;

@@ -78,7 +78,7 @@ export async function removeReplacedJobs(
     if (tried.is === 'refused' && !tried.message.includes('exceeded quota'))
       throw new KeelsonError(
         'kube.refused',
-        `${where}: ${titleOf(object)} is kept, because the API server refuses its replacement: ${tried.message}`,
+        `${where}: ${titleOf(object)} must be recreated to change an immutable field, but the API server refuses the new Job, so keelson keeps the old one: ${tried.message}`,
         { host: call.on, action: `Correct ${where}, and run keelson apply again.` },
       );
     await mustRemove(world, call, [fact.live]);
@@ -134,7 +134,10 @@ function effectOnPods(fact: KubeChangeFact): string | null {
   return (after?.replicas ?? 0) < (before?.replicas ?? 0) ? 'some of its pods are deleted' : null;
 }
 
-/** Describes which role a new binding grants to whom. Service accounts are named only if they get `cluster-admin`, because every add-on binds its own. */
+/**
+ * Describes which role a new binding grants to whom. Every add-on grants roles to its own service accounts, so service accounts are left out unless they get
+ * `cluster-admin`.
+ */
 export function grantOf(object: KubeObject): string {
   const { roleRef, subjects } = object as Shape;
   if (!object.kind.endsWith('RoleBinding') || !Array.isArray(subjects)) return '';

@@ -60,7 +60,10 @@ export const rightsGiven = defineStep({
   },
 });
 
-/** A change of a namespace counts as a change of permissions, because its Pod Security level decides whether its editors can access the machines. */
+/**
+ * Marks the change of an object as a change of permissions, unless the object is a LimitRange or a ResourceQuota. A Namespace is marked too, because its Pod
+ * Security level decides whether its editors can access the machines.
+ */
 function markOf({ kind }: KubeObject): Pick<Change, 'rights'> {
   return kind === 'LimitRange' || kind === 'ResourceQuota' ? {} : { rights: true };
 }
@@ -130,7 +133,8 @@ function peopleOf(object: KubeObject | undefined): readonly string[] {
  */
 function amountsText(before: KubeObject | undefined, after: KubeObject, dryRun?: KubeApplied): string {
   const old = before === undefined ? undefined : amountsOf(before);
-  // Server-side apply replaces a LimitRange's list as a whole, but a ResourceQuota keeps the keys that other managers have set.
+  // `would` holds the amounts after the apply. A LimitRange has only keelson's amounts, because server-side apply replaces its whole list. A ResourceQuota
+  // keeps other managers' keys, so the dry run is consulted.
   const kept = dryRun?.is === 'ok' ? amountsOf(dryRun.object) : old;
   const would = after.kind === 'LimitRange' ? amountsOf(after) : kept;
   const gone = Object.keys(old ?? {}).flatMap((name) => (would?.[name] === undefined ? [[name, 'none'] as const] : []));

@@ -29,7 +29,11 @@ export async function leaveMachine(world: World, view: View, on: HostId): Promis
     const now = await lookAgain(world, view, on);
     const why = whyNeeded(now, on);
     if (why !== null)
-      throw new KeelsonError('safety.others-unhealthy', `${on} cannot reboot now: ${why}`, { host: on });
+      throw new KeelsonError('safety.others-unhealthy', `${on} cannot reboot now: ${why}`, {
+        host: on,
+        action:
+          'Repair that etcd member or API server first: keelson status shows its state. Then run the same command again.',
+      });
     await letAnotherLead(world, now, on);
   };
   if (!view.desired.nodes.some(({ host }) => host === on)) return check();
@@ -78,8 +82,8 @@ function whyServerNeeded(view: View, on: HostId): string | null {
 }
 
 /**
- * Returns the entries of `all` for machines other than `on`. Machines that have not joined yet are left out too: they join only after the upgrade, so the
- * cluster does not depend on them.
+ * Returns the entries of `all` for machines other than `on`. Machines that have not joined yet are left out too, because the cluster does not depend on them.
+ * If an apply also upgrades the cluster, they join only after that upgrade.
  */
 function besides<T extends { host: HostId }>(view: View, on: HostId, all: readonly T[]): readonly T[] {
   const ignored = [on, ...notJoined(view)];

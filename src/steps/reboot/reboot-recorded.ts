@@ -64,7 +64,8 @@ export const rebootEnded = defineStep<RebootRequest, StoredRequest>({
   title: () => 'record in the vault that all rebooted machines are back',
   reads: () => ['vault'],
   judge: ({ boots }, view) => {
-    // During planning, the request may not be in the vault yet. The step is still needed if a machine has not rebooted yet.
+    // The vault may have no record of the reboot during planning, because `rebootBegun` has not run yet. So this step is also needed while a machine still has
+    // its old boot id.
     const isToCome = Object.entries(boots).some(([host, boot]) => machineFacts(view, host as HostId)?.bootId === boot);
     return rebootInProgress(view) === null && !isToCome
       ? { is: 'satisfied' }

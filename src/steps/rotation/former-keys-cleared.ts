@@ -37,8 +37,8 @@ export const formerKeysCleared = defineStep({
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {
     const [cluster, last] = [clusterOf(view), lastRotationOf(view)];
-    // `cluster` is null while no API server answers, so the objects cannot be read yet. They are assumed to be old if the cluster is being rebuilt from a
-    // backup (`seed`).
+    // `isOld` means that the cluster's objects date from before the last key rotation. While no API server answers, `cluster` is null and the objects cannot be
+    // read. In that case they count as old only if the cluster is being rebuilt from a backup (`seed`).
     const isOld =
       last !== null && (cluster === null ? view.desired.cluster.seed !== null : (cluster.lastRotation ?? '') < last);
     if (!isOld) return { is: 'satisfied' };

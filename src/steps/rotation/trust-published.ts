@@ -25,7 +25,7 @@ export const trustPublished = defineStep({
   traits: { changesCluster: true, seenByApi: true },
   risk: 'disruptive',
   attempts: 2,
-  // API servers publish their CAs at least once a minute.
+  // API servers publish their CAs at least once a minute, so 90 s is long enough to wait for that.
   settleMs: 90_000,
   parse: noParams,
   stops: () => [],

@@ -154,8 +154,9 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     }
     // The programs are already installed. This call only records that keelson has installed them.
     for (const program of installedPrograms(view, to)) await world.host.putArtefact(program, world.signal);
-    // Waits until the load balancer uses this API server again, which takes two health checks, a second apart. If there are only two API servers, the other one
-    // must not stop any earlier. A long shutdown delay indicates a slow load balancer, which needs the same time to notice that a server is back.
+    // Waits until the load balancer uses this API server again, which normally takes two health checks, a second apart. With only two API servers, the other
+    // one must keep running until then. A long `--shutdown-delay-duration` (`delayMs`) indicates a slow load balancer. In that case keelson waits for that
+    // duration, even with more than two servers.
     const servers = view.desired.controlPlanes.size;
     if (servers === 2 || (servers > 2 && delayMs !== null))
       await world.clock.sleep(Math.max(0, inUseAt - world.clock.monotonicMs()), world.signal);

@@ -7,9 +7,15 @@ import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 import { waitUntil } from '../lib/wait.ts';
 
-/** How long to wait for the rollout of CoreDNS. A slow machine may have to pull a new image. */
+/**
+ * How long to wait after the rollout, so that each kube-proxy learns about the new CoreDNS pods. DNS works in the meantime, because an old pod still answers
+ * for 5 s after it was told to stop.
+ */
 const ROLLED_MS = 180_000;
-/** How long each kube-proxy needs to learn about the new CoreDNS pods. An old pod still answers for 5 s after it was told to stop. */
+/**
+ * The pause after the rollout, in which each kube-proxy learns about the new CoreDNS pods. DNS keeps working during the pause, because an old pod still answers
+ * for 5 s after it was told to stop.
+ */
 const LEARNED_MS = 2_000;
 
 interface Rollout {
@@ -36,8 +42,8 @@ export async function dnsRolledOut(world: World, view: View, call: KubeCall, bef
   });
   if (late !== null) {
     const { wanted, available, ready } = countsOf(last);
-    // If the user repeats a failed upgrade, `before` already shows the stalled rollout, so the number of available pods does not drop. `ready === 0` (no new
-    // pod is ready) still fails the upgrade in that case.
+    // The test `ready === 0` (no new pod is ready) is needed when the user repeats a failed upgrade. The rollout had already stalled when this run read the
+    // Deployment (`before`), so comparing the numbers of available pods would show no drop.
     if (available < wanted && (ready === 0 || available < countsOf(before).available))
       throw await stalled(world, view, call, late);
     world.note(`CoreDNS is not complete yet: ${late}`);

@@ -23,7 +23,9 @@ export const dnsChanges: readonly Change[] = [
   },
 ];
 
-/** Whether an upgrade leaves DNS alone: the user manages it, or the cluster has no CoreDNS, which kubeadm would install. */
+/**
+ * Whether an upgrade skips CoreDNS. It does if the user manages DNS. It also does if the cluster has no CoreDNS, because kubeadm would otherwise install it.
+ */
 export function skipsDns(view: View): boolean {
   const cluster = clusterOf(view);
   const isDisabled = settingIn(cluster?.kubeadmConfig ?? '', ['dns', 'disabled']) === true;

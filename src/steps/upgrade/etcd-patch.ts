@@ -21,8 +21,8 @@ import { bundleWith } from './present-images.ts';
 type Params = Readonly<Record<'version', string>>;
 
 /**
- * Upgrades a member to the patch version that etcd requires before its next minor version. Only the image changes. cluster.yaml
- * never names this version, so the member keeps it only until the upgrade gives it the next one.
+ * Upgrades a member to the patch version that etcd requires before its next minor version. Only the image changes. This patch version is temporary, and
+ * cluster.yaml never names it. The upgrade later moves the member on to etcd's next minor version.
  */
 export const etcdPatched = defineStep<Params, Params>({
   kind: 'etcd-patched',
@@ -99,8 +99,8 @@ function imageChanges(view: View, on: HostId, version: string): readonly Change[
 
 function isPatched(view: View, on: HostId, version: string): boolean {
   const present = presentEtcd(view, on);
-  // A member that has lost its data never counts as patched. An earlier step recreates that member with the etcd version of the machine's kubeadm, whichever
-  // version it has now.
+  // A member that has lost its data never counts as patched, even if its manifest names the patched version. An earlier step recreates that member with the
+  // etcd version of the machine's kubeadm.
   if (present === null || compareVersions(present, version) < 0 || lossOf(view, on) !== null) return false;
   if (manifestVersion(manifestOn(view, on) ?? '') !== version) return true;
   return memberHealth(view, on) === null && !isThere(factOf(view, on, 'files'), paths.heldApiServer);

@@ -13,11 +13,11 @@ import { skipsDns } from './dns-settings-kept.ts';
 import { runKubeadm } from './run-kubeadm.ts';
 
 // The `kubeadm upgrade` commands run after the last control plane is upgraded, when a rollback is no longer possible. So keelson runs their preflight checks
-// earlier. These checks never block a rollback or the repair of a control plane.
+// earlier. It skips these early checks during a rollback or while a control plane is broken, so that they cannot block the rollback or the repair.
 
 const JOB_IS_LATE = /\[ERROR CreateJob\].* did not complete in /;
 
-/** Runs the preflight checks of `kubeadm upgrade node`. On a control plane they also pull the images of CoreDNS and pause. */
+/** Runs the preflight checks of `kubeadm upgrade node`. On a control plane, these checks also pull the CoreDNS image and the `pause` image. */
 export async function tryKubeadmOnNode(world: World, view: View, on: HostId, hop: VersionChange): Promise<void> {
   const node = view.desired.nodes.find(({ host }) => host === on);
   // A node that is not Ready is skipped here, so that it does not stop the upgrade of the other nodes. The step that upgrades this node runs the checks later,

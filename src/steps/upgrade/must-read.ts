@@ -23,7 +23,7 @@ export async function mustRead(
   const { exitCode, stdout, stderr } = await world.host.run(command, world.signal);
   if (exitCode === 0) return;
   const output = `${stdout}\n${stderr}`.trim();
-  const message = `${what} on ${on} rejects its current settings: ${lastWords(output.split('\n'))}`;
+  const message = `${what} on ${on} was tested before the upgrade, and rejects its current settings: ${lastWords(output.split('\n'))}`;
   throw new KeelsonError('upgrade.refused', message, {
     host: on,
     output,

@@ -87,8 +87,8 @@ function refuses(on: HostId, version: string, exitCode: number, output: string):
 
 /** Returns the line in the file {@link paths.upgradePrepared} that marks the machine as prepared for this version with the current settings. */
 export function preparedText(view: View, on: HostId, version: string): string {
-  // With preinstalled software, the user installs the new kubeadm first and the new kubelet later. The suffix disappears once the new kubelet is installed. The
-  // line then differs, so the preparation runs again and tests that kubelet.
+  // With preinstalled software, the user installs the new kubeadm first and the new kubelet later. Until the new kubelet is installed, the line ends in
+  // "without kubelet". Afterwards the line changes, so the preparation runs again and tests the new kubelet.
   const tried = isAwaited(view, on, 'kubelet') ? ' without kubelet' : '';
   return `${version} ${digestOf(manifestConfigsFor(view.desired, on, version))}${tried}\n`;
 }

@@ -28,7 +28,8 @@ export async function configureRuntime(world: World, view: View, on: HostId, to:
   const files = nextConfig(view, on, to);
   const { software } = view.desired;
   if (files.length === 0 || software.source !== 'bundle') return;
-  // No pod starts without the sandbox image. It was unused until now, so the kubelet may have removed it from a nearly full disk.
+  // The new sandbox image is imported again if it is missing, because no pod starts without it. No pod has used this image yet, so the kubelet may have removed
+  // it from a nearly full disk.
   const now = await lookAgain(world, view, on);
   if (missingImages(now, on, software.bundle).length > 0) await importImages(world, now, on, software.bundle);
   await placeFiles(world, view, on, files);

@@ -25,13 +25,13 @@ import { waitUntil } from '../lib/wait.ts';
 /** How long to wait for each new kube-proxy pod. Its node already has the image. */
 const STARTS_MS = 180_000;
 /**
- * The minimum wait for the next new kube-proxy pod. After this time, the rollout counts as paused if kube-proxy runs well on all Ready nodes. A node that is
- * down, or the strategy `OnDelete`, can pause a rollout.
+ * If no further kube-proxy pod has been updated for this long, and kube-proxy runs well on all Ready nodes, the rollout counts as paused. keelson then stops
+ * waiting. A node that is down, or the strategy `OnDelete`, can pause a rollout.
  */
 const WAITS_MS = 15_000;
 const LOOK_MS = 10_000;
 const POD = { apiVersion: 'v1', kind: 'Pod' };
-/** How long a Service may fail on a node whose kube-proxy has just started. */
+/** How long to wait for Services to become reachable from a node after its kube-proxy has started. */
 const SERVICES_MS = 60_000;
 
 /**
@@ -206,8 +206,8 @@ async function servicesRecover(
 }
 
 /**
- * Waits until the number of updated, available kube-proxy pods exceeds `before`, and returns that number. Returns null if the rollout is complete, or only
- * waits for nodes that are not Ready.
+ * Waits until the number of updated, available kube-proxy pods exceeds `before`, and returns that number. Returns null if the rollout is complete, or if only
+ * nodes that are not Ready hold it up.
  */
 async function morePodsStay(world: World, view: View, call: KubeCall, before: number): Promise<number | null> {
   let running: number | null = null;

@@ -90,8 +90,9 @@ export const upgradeStaged = defineStep<{ from: string; to: string }, StoredHop>
 });
 
 /**
- * Returns the changes that prepare a machine for the upgrade to `hop.to`. There are none if the machine already runs that version. There are also none if the
- * file `paths.upgradePrepared` contains `line`, and no image of an intermediate version is missing.
+ * Returns the changes that prepare a machine for the upgrade to `hop.to`. There are none if the machine already runs that version.
+ * A finished preparation writes `line` to the marker file `paths.upgradePrepared`. So there are also no changes if that file contains `line`, and no image of
+ * an intermediate version is missing.
  */
 function changesUntil(line: string, view: View, on: HostId, hop: VersionChange): readonly Change[] {
   const isServer = view.desired.controlPlanes.has(on);
@@ -134,9 +135,10 @@ function linesIn(view: View, on: HostId): readonly string[] {
 }
 
 /**
- * Returns the bundles from which this step imports images, in an upgrade across several minor versions. A control plane needs only the bundle of `to`. A worker
- * is prepared only once, but runs the kube-proxy and CoreDNS of every intermediate version, so it needs all their bundles. The final version is left out,
- * because a separate step imports its images.
+ * Returns the bundles from which this step imports images, in an upgrade across several minor versions. The final version's bundle is never returned, because a
+ * separate step imports its images.
+ * - A control plane is prepared for one version at a time, so it needs only the bundle of `to`.
+ * - A worker is prepared only once, but runs the kube-proxy and CoreDNS of every intermediate version. So it needs the bundles of all these versions.
  */
 function intermediateBundles(view: View, on: HostId, to: string): readonly Bundle[] {
   const versions = view.desired.controlPlanes.has(on)

@@ -110,8 +110,8 @@ export function endedTimers(view: View, on: HostId): readonly OwnTimer[] {
 }
 
 /**
- * Whether a certificate from the external etcd's CA has to be reissued on a machine with automatic renewal. The machine keeps a spare certificate for that
- * renewal, and the spare must then be reissued too.
+ * Whether a machine with automatic renewal needs a new certificate from the external etcd's CA. The machine cannot renew such a certificate itself, so keelson
+ * stores its successor there in advance. When the certificate is reissued, its successor must be reissued too.
  */
 export function awaitsCertificates(view: View, on: HostId): boolean {
   return certificatesOfVault(view.desired, on).some((spec) => leafProblems(view, on, spec).length > 0);

@@ -17,7 +17,8 @@ export const adoptionFinished = defineStep({
   judge: (_params, view) => needed(unfinishedAdoption(view) === undefined ? [] : [{ summary: 'allow keelson apply' }]),
   apply: async (_params, { vault }, view) => {
     const [inventory, { config }] = [inventoryIn(view), view.desired];
-    // `config` is saved as the last applied configuration. Later runs may remove the security flags in it, because those count as keelson's own.
+    // `config` is saved as the last applied configuration. Its security flags (for encryption, authentication, authorisation and audit) then count as set by
+    // keelson. So a later run may remove these flags from the control plane.
     if (inventory !== undefined)
       await vault.saveInventory({ ...inventory, configDigest: configDigest(config) }, config);
     await vault.finishAdoption();

@@ -34,7 +34,8 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
   settleMs: 0,
   /**
    * `forget` lists the machines to remove from the inventory. A listed machine is kept if it has not left the cluster yet.
-   * `settings: keep` means that the cluster's state could not be read, so no node got new settings, and no machine was added.
+   * `settings: keep` leaves the recorded node settings unchanged, and records no new machines. The planner sets it when the cluster's state could not be read,
+   * because such a plan changes no node's settings and adds no machine.
    */
   parse: (params) => {
     const { settings, ...rest } = Object(params) as Record<string, unknown>;

@@ -25,7 +25,10 @@ export async function recordLastApplied(world: World, view: View): Promise<void>
   });
 }
 
-/** Records the security flags that a run adds or removes, so that the next run knows them as keelson's own. Returns the view with the updated vault. */
+/**
+ * Records in the vault which security flags of the static pods this run adds or removes, for example `--audit-log-path`. The next run can then tell keelson's
+ * flags from those that somebody else has added. Returns the view with the updated vault.
+ */
 export async function recordSecurityFlags(vault: Pick<Vault, 'saveTold'>, view: View): Promise<View> {
   const { facts } = view;
   const flags = unrecordedFlags(view);

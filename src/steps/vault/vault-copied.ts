@@ -72,8 +72,8 @@ export function keepersOfCopies(view: View): readonly HostId[] {
 }
 
 /**
- * Returns the pass (stage) that each rotation reaches in this plan. The copied files contain a digest of this value. So when a plan advances a rotation, the
- * digest changes, and the files are copied again.
+ * Returns the pass (stage) that each rotation reaches in this plan. The step `vaultCopied` includes a digest of this value in the files that it writes to a
+ * machine. So when a plan advances a rotation, these files become outdated, and the step writes them again.
  */
 function passesOf({ desired: { rotation, keyRotation, encryption } }: View): unknown {
   return [rotation && wordOf(rotation), keyRotation && wordOf(keyRotation), encryption?.serial].map(
@@ -91,7 +91,10 @@ function historyFile(view: View): readonly Marker[] {
   ];
 }
 
-/** Returns the file that records which keys are in use. It describes the machine's encrypted copy of the vault, and is written after that copy. */
+/**
+ * Returns keys.json, which records which of the cluster's keys are in use. This file describes vault.age, the machine's encrypted copy of the vault. It is
+ * written after vault.age.
+ */
 function keysFile(view: View, on: HostId): readonly Marker[] {
   const { desired, facts } = view;
   if (desired.config.spec.backup === undefined || !desired.members.some(({ host }) => host === on)) return [];

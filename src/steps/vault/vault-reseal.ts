@@ -42,7 +42,7 @@ export const vaultReseal = defineStep({
  */
 export function unclearRecipients({ remove, own, listed }: Reseal): Finding | null {
   if (remove.length === 0 || listed) return null;
-  const message = `${remove.join(', ')} would lose access to the vault, but spec.vault.recipients does not list your own public key either, so keelson cannot tell whether the list is complete`;
+  const message = `${remove.join(', ')} would lose access to the vault, because spec.vault.recipients does not list them. This may be a mistake, since the list also lacks your own public key`;
   const action = `To confirm that they lose access, add your own public key to spec.vault.recipients: ${own[0] ?? ''}. Otherwise put ${remove.join(', ')} back into the list.`;
   return finding('vault.recipients-unclear', 'error', message, { action });
 }

@@ -5,7 +5,10 @@ import { factOf } from '../../state/fact.ts';
 import { hostsParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
-/** How the step's note begins. The rest is the path of the archive. */
+/**
+ * Archives the cluster's files in the vault, and deletes nothing. All machines must have been reset or released first, so that none of them still has the
+ * cluster's record.
+ */
 export const KEPT_IN = 'kept in ';
 
 /** Archives the cluster's files in the vault, after all machines have been reset or released, and no longer have the cluster's record. Nothing is deleted. */

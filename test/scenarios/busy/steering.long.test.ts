@@ -44,7 +44,7 @@ describe('--only and --except', () => {
     const { run } = await oldCluster('stacked-1+2');
     expect(await run({ version: OLD, request: { only: ['worker-0'] } })).toBe('nothing-to-do');
     expect(await run({ version: OLD, kubelet: { maxPods: 200 }, request: { only: ['worker-0'] } })).toBe(
-      'usage: --only and --except limit only upgrades. This plan upgrades no node, and would still disrupt cp-0 and worker-1',
+      'usage: --only and --except choose which nodes are upgraded, and do not limit other changes. This plan upgrades no node, and its other changes would disrupt cp-0 and worker-1',
     );
   });
 

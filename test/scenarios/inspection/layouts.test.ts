@@ -457,7 +457,7 @@ describe('The topic upgrade', () => {
       'half an upgrade',
       (c) => replaceInManifests({ ...c, machines: on(c, 'cp-2') }, ':v1.36.3', ':v1.35.2'),
       'for 1.36',
-      'the control planes run v1.35.2 and v1.36.3',
+      'the control planes run different versions of Kubernetes: v1.35.2 and v1.36.3',
     ],
     [
       'what it cannot know of an old version',

@@ -62,7 +62,7 @@ it('the plan warns about nodes that lack the values of their patches', async () 
   editKubelet(sim, 'cp-0', TUNED);
   const { findings } = await planFile(sim, clusterFile(NEW, { files }));
   expect(findings.map(({ severity, message }) => `${severity}: ${message}`)).toEqual([
-    'warning: the kubelet on worker-0 differs from its patches in maxPods, cpuManagerPolicy, and the upgrade keeps its current settings',
+    'warning: the kubelet on worker-0 does not have the values that your kubeadm patches set for maxPods, cpuManagerPolicy, and the upgrade will not apply them',
   ]);
 });
 

@@ -16,7 +16,7 @@ class Markup {
 
 export type Html = Markup;
 
-/** What a template may contain. `false`, `null` and `undefined` leave nothing, and lists are joined. */
+/** A value that a template may interpolate. `false`, `null` and `undefined` become empty text. The items of a list are concatenated. */
 export type Content = Html | string | number | false | null | undefined | readonly Content[];
 
 /**

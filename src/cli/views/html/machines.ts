@@ -32,7 +32,7 @@ export function tileOf({ name, address, zone, roles, isMember }: PlacedMachine):
   };
 }
 
-/** If a zone has more similar workers than this, they are drawn as small squares. */
+/** The maximum number of cards for a zone's workers with the same state and versions. A larger group is drawn as small squares on one card. */
 const MOST_CARDS = 4;
 
 /** Draws machines by zone. `needed` is the size of etcd's quorum. */

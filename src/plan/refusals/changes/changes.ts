@@ -83,8 +83,8 @@ export const changes: PlanRefusal = (view) => {
 };
 
 /**
- * Whether the machine may already have an API server. The test is whether etcd runs there as a static pod: by that time kubeadm has created the API server, or
- * is about to create it.
+ * Whether the machine may already have an API server. This is assumed once a stacked etcd member has its static pod manifest, because kubeadm creates the API
+ * server at about the same time.
  */
 function isBehindApiServer(view: View, host: HostId): boolean {
   return view.facts.hosts.get(host)?.files.is === 'known' && isStaticPod(view, host);

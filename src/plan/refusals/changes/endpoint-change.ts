@@ -42,7 +42,10 @@ export const endpointChanges: PlanRefusal = (view) => {
   return [refused(`a cluster cannot get an endpoint during ${other}`, action)];
 };
 
-/** Refuses a rotation while nodes are moving to a new control plane endpoint, because its passes would repeat the steps of that move. */
+/**
+ * Refuses a CA or key rotation while nodes are moving to a new control plane endpoint. Each pass of a rotation runs the steps of `apply`, and so would repeat
+ * the steps of that move.
+ */
 export const rotationInEndpointChange: PlanRefusal = (view) =>
   endpointChange(view) === null
     ? []

@@ -62,7 +62,7 @@ const SAYS = (where: string, was: string, is: string): string[] => [
 ];
 
 const KEEPS_DNS =
-  'change.setting: cluster.yaml no longer sets spec.kubelet.clusterDNS, but the kubelets would keep ["10.96.0.11"]';
+  'change.setting: cluster.yaml no longer sets spec.kubelet.clusterDNS, but the kubelets would keep ["10.96.0.11"], because keelson cannot restore kubeadm’s default';
 
 describe('a setting that nothing applies', () => {
   it.each<[string, Seen, string[]]>([

@@ -134,7 +134,7 @@ function ofKubeadmsOwn(view: View): Finding[] {
     const isTold = before[name] !== undefined || sameValue(settingIn(text, [name]), value);
     const computed = name === 'clusterDNS' ? [serviceAddresses(view.desired.config).dns] : undefined;
     if (!isTold || (sameValue(value, computed) && sameValue(before[name] ?? value, computed))) return [];
-    const message = `cluster.yaml no longer sets spec.kubelet.${name}, but the kubelets would keep ${worded(before[name] ?? value)}`;
+    const message = `cluster.yaml no longer sets spec.kubelet.${name}, but the kubelets would keep ${worded(before[name] ?? value)}, because keelson cannot restore kubeadm’s default`;
     const action =
       computed === undefined
         ? 'Put the field back into cluster.yaml, and set it to the resolv.conf file that the kubelets should read.'

@@ -42,8 +42,8 @@ export const founding: PlanRefusal = (view) => {
 };
 
 /**
- * Refuses a machine whose host record names an etcd cluster that the vault does not know. In a restore, either the vault is outdated, or the machine has
- * missed an earlier restore.
+ * Refuses a machine whose host record names an etcd cluster that the vault does not know. Usually the vault is outdated. But if keelson is restoring a lost
+ * cluster, the machine may instead have missed an earlier restore, so the advice names both causes.
  */
 function unknownCluster(view: View, host: HostId, id: string): Finding {
   const found = refusal(
@@ -72,8 +72,8 @@ function dataFindings(view: View, host: HostId, recorded: boolean): Finding[] {
   const files = view.facts.hosts.get(host)?.files;
   const config = files?.is === 'known' ? files.value.text.get(paths.kubeadmConfig) : undefined;
   const { token, phase } = view.desired.cluster;
-  // The cluster token in a member's configuration shows that the data is ours. A stacked member is not checked for the token, because the token is gone once
-  // kubeadm has taken the member over.
+  // The data is ours if the machine's kubeadm configuration has the vault's `initial-cluster-token`. A stacked etcd skips this test, because the configuration
+  // no longer has the token once kubeadm manages the member.
   const stacked = view.desired.config.spec.etcd.topology === 'stacked';
   if (phase === 'founding' && recorded && (stacked || (token !== null && config?.includes(token)))) return [];
   return [

@@ -64,8 +64,8 @@ function beganWith({ facts, desired }: View, host: HostId): readonly Initial[] |
   const text = files?.is === 'known' ? files.value.text.get(paths.kubeadmConfig) : undefined;
   if (text === undefined || !holdsData({ facts, desired }, host)) return null;
   const { initialCluster, initialClusterState } = kubeadmConfigOn(text);
-  // kubeadm's configuration shows the initial members only if it has `initial-cluster` and the state `new`. For example, a member that runs with kubeadm's
-  // manifest lists only itself.
+  // kubeadm's configuration tells the initial members only if it sets `initial-cluster`, and `initial-cluster-state` is `new`. Otherwise they are unknown: for
+  // example, a member that runs with kubeadm's own manifest lists only itself.
   if (initialCluster === null || initialClusterState !== 'new') return null;
   return initialCluster.split(',').map((entry) => {
     const [name = '', ...url] = entry.split('=');

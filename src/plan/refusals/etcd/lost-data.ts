@@ -19,8 +19,8 @@ import type { PlanRefusal } from '../types.ts';
 import { initialMembers, isBeginning } from './initial-members.ts';
 
 /**
- * Refuses when members of a bootstrapped cluster have lost their data and cannot be replaced. keelson never starts or bootstraps such a member again. `apply`
- * replaces it only while the other members have a quorum.
+ * Refuses the plan when etcd members of a bootstrapped cluster have lost their data and cannot be replaced. keelson never starts or bootstraps a member again
+ * after its data is lost. `apply` replaces the member instead, but this is possible only while the other members have a quorum.
  */
 export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   if (!isBootstrapped(view.desired.cluster.phase)) return intent.restartFounding === true ? [] : lostFounders(view);
@@ -34,8 +34,8 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   const losses = { members, gone, aside: gone.filter(({ host }) => isBetween(view, host)), former };
   const total = totalLoss(view, losses);
   if (total !== null) return [total];
-  // The quorum is not checked if the plan only replaces etcd's certificates: the working API servers prove that there is one. etcd's member list can be read
-  // only after this plan has run.
+  // The quorum check is skipped if the plan only replaces etcd's damaged or expired certificates. keelson cannot read etcd's member list until they are
+  // replaced. The working API servers prove that etcd has a quorum.
   return situationOf(view).etcd === 'needs-certificates' ? [] : withoutQuorum(view, losses);
 };
 
@@ -56,7 +56,8 @@ function totalLoss(view: View, { members, gone, aside, former }: Losses): Findin
   if (former.some(({ host }) => holdsData(view, host)) || gone.length < members.length) return null;
   const moved = members.length > 0 ? aside : former.filter(({ host }) => isBetween(view, host));
   if (moved.length > 0) return unfinished('safety.all-data-gone', moved);
-  // cluster.yaml may list none of etcd's existing members. The data then counts as lost only if the machines of all `former` members answer and have no data.
+  // `members` is empty when cluster.yaml lists none of etcd's existing members. In that case the data counts as lost only if every machine in `former` answers
+  // and has no data.
   if (members.length === 0 && former.some(({ host }) => !isEmpty(view, host) || isSilent(view, host))) return null;
   const { cluster, config } = view.desired;
   const message = `no machine of ${cluster.name} has data in ${config.spec.etcd.dataDir} any more: only a backup can bring it back`;
@@ -75,7 +76,8 @@ function withoutQuorum(view: View, losses: Losses): Finding[] {
   if (able.length >= quorumOf(all.length) && !isBeginning(view)) return [];
   if (aside.length > 0) return [unfinished('safety.data-gone', aside)];
   if (isBeginning(view)) return gone.map(lostTooEarly);
-  // A member that is leaving the cluster can also cost etcd its quorum, if it has lost its data.
+  // If no member in cluster.yaml has lost its data (`gone` is empty), the refusals name the leaving members that have lost theirs. Those members still count
+  // towards the quorum.
   const lost = gone.length > 0 ? gone : all.filter(({ host }) => emptied.includes(host) && !isSilent(view, host));
   return lost.map(({ host }) => {
     const message = `${host} has lost etcd’s data in ${view.desired.config.spec.etcd.dataDir}: keelson does not start this member again, and can replace it only when the others have a quorum`;
@@ -102,13 +104,15 @@ function isEmpty({ facts }: View, host: HostId): boolean {
 }
 
 /**
- * A member has started if a member list shows client URLs for it. A name proves nothing, because initial members are listed by name before they start. The list
- * of a member without a quorum counts too: a starting etcd asks any member whether it has run before.
+ * Refuses to continue etcd's bootstrap if a member has already started once, and has lost its data since. A member has started if a member list shows client
+ * URLs for it. A name proves nothing, because initial members are listed by name before they start. Lists from members without a quorum count too, because a
+ * starting etcd also asks any member whether it has run before.
  */
 function lostFounders(view: View): Finding[] {
   if (view.desired.cluster.phase !== 'founding') return [];
-  // Only client URLs prove that a member has started, because initial members have names even before they start. Member lists from members without a quorum
-  // count too, because etcd itself asks any member at startup whether it has started before.
+  // A member has started if a member list shows client URLs for it. A name proves nothing, because initial members have names even before they start. A list
+  // counts even if it was read without a quorum. etcd does the same: a starting member looks itself up in the list of any other member, to learn whether it has
+  // run before.
   const started = memberLists(view).flatMap((list) => list.filter(({ clientUrls }) => clientUrls.length > 0));
   const lost = view.desired.members.filter((member) => {
     const etcdProcess = view.facts.hosts.get(member.host)?.etcdProcess;

@@ -65,8 +65,8 @@ const newerVersion: RestoreRefusal = (view) => {
 };
 
 /**
- * The refusals for a new bootstrap from a backup, when no machine in cluster.yaml has any data of the cluster. The refusals of the following `apply` are
- * checked when that apply is planned.
+ * The checks that can refuse to rebuild a cluster from a backup. A rebuild is needed when no machine in cluster.yaml has any data of the cluster. The rebuild
+ * then creates the cluster with an `apply`, whose own checks run when that `apply` is planned.
  */
 export const rebuildRefusals: readonly RestoreRefusal[] = [
   heldElsewhere,

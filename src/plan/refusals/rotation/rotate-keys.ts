@@ -25,7 +25,7 @@ export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, keys =
   if (wrong.length > 0) return wrong;
   const pending = [...unready(view, what), ...(keyRotation === undefined ? unprovable(view, keys) : [])];
   if (pending.length > 0) return pending;
-  // A rotation that is in progress may continue without a ready API server, because an interrupted pass may have left the API servers down.
+  // An interrupted rotation may have left the API servers down. So no API server has to be ready to undo the rotation, or to finish its current phase.
   const isRepair = keyRotation !== undefined && (undo === true || keysLacking(view).length > 0);
   return clusterOf(view) === null && !isRepair ? [notNow('no API server is ready', 'Run keelson status.')] : [];
 };

@@ -6,7 +6,7 @@ import { list } from '../../../model/text.ts';
 import type { KeyRotation } from '../../../ports/key-rotation.ts';
 import { versionChangeOf } from '../../../state/upgrade.ts';
 
-/** Refuses a rotation while other changes to the cluster are pending. `what` names the keys. */
+/** Refuses a rotation while other changes to the cluster are pending. `what` tells the user what the rotation would replace, such as "the encryption key". */
 export function unready(view: View, what: string): Finding[] {
   const { desired } = view;
   const known = inventoryIn(view)?.hosts.map(({ name }) => name) ?? [];

@@ -14,7 +14,8 @@ import { isSettled } from '../../../steps/upgrade/settings-upgraded.ts';
  */
 export function awaitedPrograms(view: View, change: VersionChange): readonly Finding[] {
   const kubelets = awaitedOn(view, 'kubelet');
-  // An upgrade is not refused if only workers still have old kubelets. keelson records the cluster's new version anyway, and upgrades these workers later.
+  // During an upgrade, old kubelets do not cause this refusal if they are only on workers. keelson records the cluster's new version anyway, and upgrades these
+  // workers later.
   const isDue = isWayBack(change) || (!isWorkLeft(view, change) && kubelets.some((on) => !isWorker(view, on)));
   return nextToInstall(view, change, awaitedOn(view, 'kubeadm'), isDue ? kubelets : []);
 }

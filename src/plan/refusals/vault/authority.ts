@@ -18,7 +18,8 @@ export const authority: PlanRefusal = (view) => {
   if (facts.vault.is === 'unknown') return [];
   const { ca: files } = desired.config.spec.pki;
   const founded = isBootstrapped(desired.cluster.phase);
-  // During a CA rotation `caCertificate` holds two CAs, the signing CA first. This is true even in a copy of the vault that has no record of the rotation.
+  // Takes the first certificate, because during a CA rotation `caCertificate` holds two CAs, with the signing CA first. The code does not look for a record of
+  // the rotation: a copy of the vault may hold both CAs without that record.
   const [held = null] = certificatesIn(founded ? (desired.caCertificate ?? '') : '');
   const signing = held ?? desired.caCertificate ?? desired.configuredCa;
   const leaves = [...desired.hosts.values()].flatMap((host) => (founded ? toIssue(view, host) : host.certificates));

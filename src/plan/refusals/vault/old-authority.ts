@@ -18,8 +18,8 @@ export function oldAuthority(view: View): Finding[] {
   if (caCertificate === null) return [];
   const trusted = certificatesIn(caCertificate);
   const known = [...trusted, ...certificatesIn(rotation?.other ?? '')];
-  // A machine may trust a CA that the vault does not know. That CA counts as newer than the vault only if it was created after the last apply. Otherwise a
-  // recovered vault would look outdated, because such a vault knows only the CA that was signing at the time of the recovery.
+  // A machine may trust a CA that the vault does not know. This alone does not prove that the vault is outdated: a recovered vault knows only the CA that was
+  // signing at the time of the recovery. So an unknown CA counts as newer than the vault only if it was created after the last apply.
   const applied = stampOf(inventoryIn(view)?.appliedAt ?? '');
   const newest = [applied, ...known.map(madeAt)].toSorted().at(-1) ?? '';
   for (const host of appliedMachines(view)) {
@@ -64,9 +64,11 @@ function stampOf(time: string): string {
 }
 
 /**
- * Whether a machine's CA file (`present`) is further along in a CA rotation than the vault. A rotation has three passes: `trust`, `issue` and `drop`.
- * - If the vault is at `issue`, the file is further along when it holds only one CA.
- * - At any other pass, the file is further along when its first CA is `other`. According to the vault, that CA does not sign yet.
+ * Whether a machine is further along in a CA rotation than the vault. A rotation has three passes: `trust` (the new CA is trusted too), `issue` (the new CA
+ * signs) and `drop` (the old CA is removed).
+ * `present` lists the CAs in the machine's CA file, with the signing CA first. `other` is the CA that does not sign, according to the vault.
+ * - If the vault is at `issue`, the machine is further along when its file holds only one CA.
+ * - At any other pass, the machine is further along when `other` is its signing CA.
  */
 export function isOfLaterPass(
   present: readonly string[],

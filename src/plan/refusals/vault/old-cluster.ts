@@ -21,7 +21,7 @@ import type { PlanRefusal } from '../types.ts';
  */
 export const oldCluster: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }) => {
   const known = knownMembers(view);
-  // When a machine was replaced, the old machine is permanently lost.
+  // Replaced machines are left out of `silent`: they are permanently gone, so they cannot still run etcd.
   const replaced = view.desired.leaving.filter((machine) => machine.replaced).map(({ host }) => host);
   const silent = known.filter((host) => !replaced.includes(host) && isSilent(view, host));
   if (silent.length === known.length)
@@ -49,8 +49,9 @@ export const oldCluster: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }
 };
 
 /**
- * Whether an earlier restore has stopped members, but its restored data is on no reachable machine. This vault does not record that restore, because the
- * restore was interrupted or used another copy of the vault. Any unreachable machine may then run the restored member, which is a quorum by itself.
+ * Whether an earlier restore has stopped etcd members, but its restored data is on no reachable machine. That restore was interrupted or used another copy of
+ * the vault, so this vault has no record of it. Any unreachable machine may be running etcd with the restored data, as a single-member cluster with its own
+ * quorum.
  */
 function hasLostTrack(view: View, known: readonly HostId[]): boolean {
   return (
@@ -72,7 +73,8 @@ function knownMembers({ desired, facts }: View): readonly HostId[] {
 }
 
 /**
- * The unreachable machines in `alive` may still run etcd. Returns the voters of their etcd cluster, assuming that it is as small as possible.
+ * Returns the voters of the etcd cluster that the unreachable machines in `alive` may still run. The result is the smallest possible cluster, because those
+ * machines would most easily have a quorum there.
  * A reachable machine counts only if it was a member after the last finished apply, because a new machine has no vote yet.
  * After a restore, members rejoin one by one, and keelson cannot tell which have rejoined. So the result is then all machines in `alive`, and the restored
  * member.

@@ -20,8 +20,8 @@ import { oldAuthority } from './old-authority.ts';
 import { oldKeys } from './old-keys.ts';
 
 /**
- * Refuses a vault that is older than the last restore, a rotation or a release. After a restore, the machines have a newer etcd cluster id than
- * such a vault. keelson would then compare their data with a cluster that no longer exists.
+ * Refuses an outdated copy of the vault: one that was made before the last restore, a key rotation or `keelson release`. For example, a restore gives the
+ * machines a new etcd cluster id. With the outdated vault, keelson would compare their data with a cluster that no longer exists.
  */
 export const oldVault: PlanRefusal = (view) => {
   const { cluster, machines, leaving } = view.desired;
@@ -41,9 +41,10 @@ export const oldVault: PlanRefusal = (view) => {
     ...listed,
     ...leaving.map(({ host }) => host).filter((host) => isEnded(host) || hasOurRecord(view, host)),
   ];
-  // After a restore, the old data and the restored data may be on two different machines, both missing from cluster.yaml. So leaving machines are checked too,
-  // but only if some machine has set aside the data of the vault's cluster. Without that evidence, another cluster id on a leaving machine may only mean that
-  // the machine missed an earlier restore.
+  // Chooses the machines to search for signs of a restore that this vault has missed. A restore leaves two signs: the old data is moved aside, and the restored
+  // data has a new etcd cluster id. These signs may be on two different machines that cluster.yaml no longer lists. Such leaving machines are searched only if
+  // some machine has moved aside data with the cluster id that the vault knows. Otherwise a different id on a leaving machine may only mean that the machine
+  // missed an earlier restore.
   const hosts = all.some(isEnded) ? all : listed;
   const recorded = hosts.flatMap((host) => {
     const fact = view.facts.hosts.get(host)?.record;
@@ -119,8 +120,8 @@ function oldHistory(view: View): Finding[] {
 }
 
 /**
- * Refuses a copy of the vault that was made before `keelson release` ended keelson's management of the cluster. Released machines still have the cluster's CA.
- * But none has keelson's record (host.json), or files with keelson's marker line.
+ * Refuses a copy of the vault that was made before `keelson release` ended keelson's management of the cluster. A released cluster is recognised by two signs.
+ * Its machines still have the cluster's CA. And no machine has keelson's record (host.json), or files with keelson's marker line.
  */
 function beforeRelease(view: View): Finding[] {
   const { machines, members, caCertificate, cluster } = view.desired;

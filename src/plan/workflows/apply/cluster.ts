@@ -54,7 +54,8 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
   const moved = willMove(view) ? moveBalancer(site, seen.reached) : [];
   const left = leaveMachines(view, [...publishKeys(view, seen.reached, add), ...moved, ...away], add);
   const last = control.hardensLast ? hardenMembers(site, view.desired.members, left) : left;
-  // No other step waits for this step, because it can fail for hours: a namespace that is being deleted refuses new objects.
+  // No step waits for `rightsGiven`, because it can fail for hours. It creates role bindings and resource quotas, and a namespace refuses them while it is
+  // being deleted.
   add(rightsGiven, OPERATOR, seen.reached, 'users need their permissions to work with the cluster');
   if (!site.stacked || view.desired.cluster.phase === 'handed-over') return [...last, ...spreadDns(site, left)];
   const handed = add(etcdHandover, OPERATOR, seen.reached, 'from now on an empty data directory means lost data');
@@ -62,8 +63,8 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
 }
 
 /**
- * Returns the machines on which `kubeadm init` may have run. These are the plan's first control plane (`first`), and the first one in cluster.yaml. The two
- * differ if the latter is damaged.
+ * Returns the machines on which `kubeadm init` may have run. One is `first`, the control plane that this plan handles first. The other is the control plane at
+ * the top of cluster.yaml's list. They are the same machine, unless the control plane at the top is damaged.
  */
 function initHosts({ desired, facts }: View, first: Node): readonly HostId[] {
   // The caller removes super-admin.conf from these machines, but an adopted cluster keeps that file.
@@ -82,8 +83,8 @@ function inOrder({ view, made, standing }: Site): readonly Node[] {
   const controlPlanes = view.desired.nodes.filter((node) => node.role === 'control-plane');
   if (!made) return controlPlanes;
   const stands = ({ host }: Node): boolean => isKnown(view, host) && standing.some((node) => node.host === host);
-  // Control planes from the last apply normally come before new ones. While no API server answers, both rank the same, because the first control plane then
-  // only has to be able to start an API server.
+  // Control planes from the last apply normally come before new ones. While no API server answers, old and new ones rank the same. In that case the plan only
+  // tries to get an API server running, and no machine joins through the first control plane.
   const others = situationOf(view).api === 'silent' ? () => 1 : ({ host }: Node) => (isKnown(view, host) ? 1 : 2);
   const rank = (node: Node): number => (stands(node) ? 0 : others(node));
   return controlPlanes.toSorted((a, b) => rank(a) - rank(b));

@@ -39,7 +39,8 @@ export function joinControlPlanes(
   const { members } = view.desired;
   const [first] = controlPlanes;
   const hardensLast = stacked && controlPlanes.length === 1 && goingMachines(view).some(isControlPlane);
-  // If etcd has only two voters, neither may restart, so a third member joins first. A member that counts for the quorum but has no data also joins first.
+  // Whether control planes must join before any existing etcd member restarts. With only two voters, a restart would lose the quorum, so a third member is
+  // needed first. A voter that has lost its data must also rejoin before any restart.
   const joinsFirst = stacked && (votersLeft(view) === 2 || rejoining.length > 0);
   // Whether the repair of the existing control planes is postponed until the new ones have joined. That is allowed only if all components work. Otherwise a
   // join might need a component that is still broken.

@@ -19,8 +19,8 @@ import { formerValuesCleared, objectsRewritten } from '../../../steps/encryption
 import type { Add } from '../../candidate.ts';
 
 /**
- * Returns a copy of `view` with the desired encryption at rest of the next pass. A pass is one stage of a change to the encryption. Returns `view` itself if no
- * pass can begin. If `rotation` is set, the pass introduces a new key.
+ * Encryption at rest is changed in stages, called passes. Returns a copy of `view` in which `desired.encryption` is the goal of the next pass. Returns `view`
+ * itself if no pass can begin. If `rotation` is set, the pass introduces a new key.
  */
 export function atNextPass(view: View, rotation?: EncryptionState['rotation']): View {
   const next = view.desired.controlPlanes.size === 0 ? null : nextPass(view, rotation);
@@ -29,7 +29,7 @@ export function atNextPass(view: View, rotation?: EncryptionState['rotation']): 
 
 /**
  * An API server must get the vault's encryption keys before it starts. These functions add the steps for that to the plan, each step only once. They return the
- * keys of the steps to wait for.
+ * identifiers of the steps that must finish first.
  */
 export interface EncryptionKeys {
   /**
@@ -52,7 +52,8 @@ export function encryptionKeys(view: View, ready: (on: HostId) => readonly strin
   };
   const begin: EncryptionKeys['begin'] = (after) => {
     const moved = movePass(view, state, after, add);
-    // If etcd does not answer, no encryption pass begins and the keys are not stored in etcd, because repairs must not wait for etcd.
+    // `noteIn` returns undefined if etcd does not answer. In that case no encryption pass begins, and the step that stores the keys in etcd is left out,
+    // because repairs must not wait for etcd.
     const kept =
       noteIn(view) === undefined
         ? moved

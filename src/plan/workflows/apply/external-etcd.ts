@@ -21,7 +21,8 @@ import { forgetDeadMembers } from './leaving.ts';
 import { bringSoftware, claims, repairCertificates } from './machines.ts';
 
 /**
- * Lists the steps for an etcd on dedicated machines, as in the page "Set up a High Availability etcd Cluster with kubeadm". Returns the keys of the last steps.
+ * Lists the steps for an etcd on dedicated machines, as in the page "Set up a High Availability etcd Cluster with kubeadm". Returns the `key` of each final
+ * step, so that later steps can wait for these steps.
  */
 export function makeEtcd(view: View, identity: string, add: Add): readonly string[] {
   const claimOf = claims([identity], add);

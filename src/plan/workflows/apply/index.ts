@@ -68,7 +68,8 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
     if (isUpgradeLeft(view, host) && !workersBehind(view).has(host))
       add(upgradeRemoved, host, last, 'no pending upgrade needs these files');
   const unseen = situationOf(view).api === 'silent';
-  // No step may depend on the step that scales CoreDNS. A plan that was saved earlier may lack this step, and must still be able to run.
+  // No step may depend on `dnsSized`, the step that scales CoreDNS. An older keelson may have saved a plan without this step. To run such a plan, keelson must
+  // leave the step out, which it can do only if no other step depends on it.
   if (nodes.length > 0 && !unseen)
     add(dnsSized, OPERATOR, last, 'DNS must scale with the cluster, and stay up during drains');
   const recorded = add(inventory, OPERATOR, [...last, ...access, ...kept], 'later changes are measured against it', {
@@ -81,7 +82,7 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
     add(vaultCopied, on, [recorded], 'the vault may be lost, or an old copy of it used', { after: 'inventory' }),
   );
   scheduleBackups(view, [recorded, ...copied], add);
-  // The cluster is complete without these steps, so they run after it is recorded in the inventory.
+  // The cluster is complete without the extra steps (such as opening the metrics ports), so they run after the inventory has been saved.
   if (!unseen) addExtras(view, [recorded], add);
   // Add-ons wait for the step that creates `spec.namespaces`, because an add-on may use such a namespace and its default resource requests.
   const spaces = found.filter(({ kind }) => kind === rightsGiven.kind).map(({ key }) => key);

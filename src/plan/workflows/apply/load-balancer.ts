@@ -130,8 +130,8 @@ export function willMove(view: View): boolean {
 }
 
 /**
- * Lists the steps that take leaving machines out of the load balancer. They release the virtual IP first. Then the remaining machines get their new peers and
- * backends.
+ * Lists the steps that take leaving machines out of the load balancer. First the leaving machines give up the virtual IP. Then the remaining machines get their
+ * new lists of peers and backends.
  */
 export function moveBalancer({ view, begin, add }: Site, after: readonly string[]): readonly string[] {
   const out = outOfBalancer(view, begin, after, add);
@@ -163,8 +163,8 @@ function outOfBalancer(
 }
 
 /**
- * Lists the steps that must run before the `leaving` machines are removed. These are dedicated load balancer machines that still work. The steps repair the
- * remaining machines and add the new ones, so that the number of working load balancers never drops. Meanwhile the leaving machines stay in the list of peers.
+ * Lists the steps that must run before working, dedicated load balancer machines (`leaving`) are removed. The steps repair the remaining machines and add the
+ * new ones, so that the number of working load balancers never drops. Meanwhile the leaving machines stay in the list of peers.
  */
 function besideLeaving(
   view: View,
@@ -176,10 +176,11 @@ function besideLeaving(
 ): readonly string[] {
   const hosts = knownFirst(view, balancer);
   const added = hosts.filter((host) => !isKnown(view, host));
-  // Lists the existing load balancer machines in the same order as the last apply did. Their configuration depends on that order, and should change only if a
-  // machine is added.
+  // Lists the existing load balancer machines in the order of the last apply, because the order determines their VRRP priorities. This way their configuration
+  // changes only if a machine is added.
   const there = (appliedLast(view) ?? []).filter((host) => leaving.includes(host) || hosts.includes(host));
-  // `leaving` is added as well, because `there` may lack some of its machines. An interrupted run may have added a machine that no finished apply has recorded.
+  // `among` includes `leaving` explicitly, because `there` has only machines that a finished apply has recorded. A leaving machine may have been set up by an
+  // interrupted run.
   const among = [...new Set([...there, ...added, ...leaving])].join(',');
   let last = after;
   let dead = deadOnes(view);
@@ -200,8 +201,8 @@ function besideLeaving(
 export function endpointAnswers(view: View, first: HostId, after: readonly string[], add: Add): readonly string[] {
   if (view.desired.endpoint === null) return after;
   const moved = carryEndpoint(view, [first], after, add);
-  // Only the control planes in `endpointWatchers` test the endpoint, and `first` may not be one of them. A control plane in that list may not have joined yet.
-  // It then tests the endpoint after it has joined.
+  // Only the control planes in `endpointWatchers` test the endpoint. If `first` is not one of them, no test is added here, because they may not have joined the
+  // cluster yet. `endpointFromOthers` adds their tests after the joins.
   if (!endpointWatchers(view.desired).includes(first)) return [...after, ...moved];
   const why = 'the others join through it';
   return [add(controlPlaneEndpoint, first, [...after, ...moved], why, { state: 'answers' })];

@@ -162,7 +162,8 @@ export function prepareNode(view: View, on: HostId, begin: readonly string[], cl
 
 /**
  * Adds a step to the plan that pins the node's name in the kubelet's flags. Returns the step's key only if later steps must wait for it. They need not wait if
- * the host name equals the node's name and no other step writes the kubelet's flags. Avoiding this dependency lets a saved plan without the step still run.
+ * the host name equals the node's name and no other step writes the kubelet's flags.
+ * A plan that an older keelson has saved may lack this step. Such a plan can still run if no other step waits for this one.
  */
 function keepNodeName(view: View, on: HostId, after: string, add: Add): readonly string[] {
   if (flagsWithNodeName(view, on) === null && wrongNodeName(view, on) === null) return [];

@@ -5,8 +5,8 @@ import { rightsRevoked } from '../../../steps/access/rights-revoked.ts';
 import { type Add, type Candidate, candidateList } from '../../candidate.ts';
 
 /**
- * Lists the step that revokes permissions. No other step may depend on this one. A plan that was saved earlier may lack the step, and that plan must still be
- * able to run.
+ * Lists the step that revokes permissions. No other step may depend on this one, because a saved plan must still be able to run even if it was saved without
+ * this step.
  */
 export function revokeRights(view: View, after: readonly string[], add: Add): void {
   if (situationOf(view).api === 'answers')

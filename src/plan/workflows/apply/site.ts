@@ -98,8 +98,8 @@ export function placing(view: View, keys: readonly string[], ready: JoinSite['re
   const placed = new Map<HostId, readonly string[]>();
   return (on) => {
     const before = [...keys, ...ready(on)];
-    // If the machine still lacks etcd's new CA, the step that brings the CA does not wait for `ready`. Those steps may restart the kubelet, which then starts
-    // the API server.
+    // If the machine still lacks etcd's new CA, `etcdClientCertificate` writes that CA without waiting for the steps in `ready`. The steps in `ready` may
+    // restart the kubelet, which then starts the API server. The API server needs the new CA to reach etcd.
     const client = isKnown(view, on) && isCutOff(view, on) ? keys : before;
     const steps = placed.get(on) ?? [
       add(controlPlaneKeys, on, before, 'kubeadm uses the keys that are already there'),

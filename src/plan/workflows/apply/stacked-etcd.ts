@@ -59,7 +59,8 @@ export function hardenMembers(
   for (const { host } of there.toSorted((a, b) => rank(a.host) - rank(b.host))) {
     // Broken components are repaired before a healthy etcd member restarts. That restart interrupts its API server, which may be the only working one.
     if (rank(host) === 1) previous = upkeep.restore(previous);
-    // If kubeadm has not finished on a machine yet, kubeadm itself issues the missing certificates.
+    // `stands` holds the machines on which kubeadm has finished. The other machines need no certificate step, because kubeadm itself issues their missing
+    // certificates.
     if (stands.has(host) && !repaired.has(host))
       previous = [add(etcdCertificates, host, previous, 'mutual TLS between members and clients')];
     previous = [add(etcdMemberRun, host, previous, 'a member that lost its data can then not start')];

@@ -76,8 +76,9 @@ export function prepare(on: HostId, hops: readonly VersionChange[], after: reado
 }
 
 /**
- * Lists the step that installs a node's new packages. It waits for the step with the key `upgraded`, so the node already runs the new binaries by then. Returns
- * the new step's key, or `upgraded` if the cluster does not use packages.
+ * Lists the step that installs a node's new packages, so that the package manager knows the new version. The step waits for the step with the key `upgraded`.
+ * That earlier step switches the node to the new binaries without installing packages. Returns the new step's key, or `upgraded` if the cluster does not use
+ * packages.
  */
 export function installPackages(view: View, on: HostId, hop: VersionChange, upgraded: string, add: Add): string {
   if (view.desired.software.source !== 'packages') return upgraded;

@@ -69,12 +69,13 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
     .map(({ host }) => host)
     .filter((on) => !waits || !held.has(on));
   const imported = importInTurn(view, [...servers, ...workers], care.cleared, add);
-  // The control planes get the encryption keys before the upgrade, because etcd's data may need keys that they no longer have after a restore.
+  // The control planes get the encryption keys before the upgrade. If etcd was restored from a backup, its data may be encrypted with older keys that the
+  // control planes no longer have.
   const keyed = encryptionKeys(view, () => [], add).begin(care.cleared);
   const filesOf = (on: HostId) => giveFiles(view, on, [...imported(on), ...keyed], add);
   const ready = servers.map((on) => prepare(on, hops, filesOf(on), add));
-  // `held` has the machines that are held back from this upgrade. Such a worker is still prepared if the upgrade has intermediate versions, because it needs
-  // their kube-proxy and CoreDNS images.
+  // `held` has the machines that this upgrade leaves at their old version. A held worker is still prepared if the upgrade passes through intermediate versions.
+  // The worker needs the kube-proxy and CoreDNS images of those versions.
   const toPrepare = workers.filter((on) => !held.has(on) || way.length > 1);
   const prepared = toPrepare.map((on) => [on, prepare(on, [hop], imported(on), add)] as const);
   const unheld = new Map(prepared.filter(([on]) => !held.has(on)));
@@ -84,7 +85,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   let last = joinReplacements(view, hop, care.completeEtcd([...keyed, ...ready, ...signed]), add);
   last = restartComponents(view, hop, last, add);
   if (!waits || servers.length > 0) last = patchEtcd(view, last, add);
-  // No worker can be drained while no API server answers, as after a restore.
+  // In a downgrade the workers go first, unless no API server answers (as after a restore). Draining a worker needs an API server.
   const workersFirst = isWayBack(hop) && situationOf(view).api !== 'silent';
   const back = workersFirst ? upgradeWorkers(view, hop, unheld, last, add) : null;
   last = [...last, ...(back?.values() ?? [])];

@@ -17,8 +17,8 @@ export function scheduleUpkeep(
   const issuedOn = new Set(earlier.filter(({ kind }) => issuing.includes(kind)).map(({ on }) => on));
   const concerned = hosts.filter((on) => {
     const known = view.facts.hosts.get(on)?.files.is === 'known';
-    // Skips a machine that needs new certificates but gets them only in a later plan. `upkeepSchedule` issues their successors in advance, for automatic
-    // renewal, so it belongs in that later plan too.
+    // Skips a machine that needs new certificates but gets them only in a later plan. For each certificate, `upkeepSchedule` stores a spare that automatic
+    // renewal will install. So that step belongs in the later plan too.
     if (known && !issuedOn.has(on) && awaitsCertificates(view, on)) return false;
     return dutiesOf(view.desired, on).length > 0 || (known && endedTimers(view, on).length > 0);
   });

@@ -3,14 +3,14 @@ import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand 
 import { NOT_INSTALLED } from '../machine.ts';
 
 /**
- * The exit code of {@link etcdManifest} when it generates no manifest. The kubeadm binary is still the one that generated the current manifest, so a new run is
- * not needed.
+ * {@link etcdManifest} exits with this code when the kubeadm binary has not changed since it last generated the manifest. The command then skips kubeadm, and
+ * the caller reuses the earlier manifest.
  */
 export const SAME_KUBEADM = 77;
 
 /**
- * The exit codes with which keelson trusts the output of a kubeadm dry run. They include kubeadm's ordinary failures: 1, and 3 for an invalid configuration. 2
- * is left out, because kubeadm exits with 2 when it cannot get memory or a thread.
+ * The expected exit codes of a kubeadm dry run. keelson trusts the output only after one of these codes. They include kubeadm's ordinary failures: code 1, and
+ * code 3 for an invalid configuration. Code 2 is left out, because kubeadm exits with it when it cannot get memory or a thread.
  */
 export const KUBEADM_ANSWERS = [0, 1, 3, SAME_KUBEADM, NOT_INSTALLED];
 
@@ -35,22 +35,23 @@ export function etcdManifest(kubeadmConfig: string, known = ''): ReadCommand {
 }
 
 /**
- * Returns the shell script's argument: `patched` if the kubeadm configuration has patches appended as `#patch` lines, otherwise an empty string. Without
- * patches, the script starts fewer programs.
+ * Returns `patched` if the kubeadm configuration has patches appended as `#patch` lines, otherwise an empty string. The result is an argument for the shell
+ * scripts that generate manifests. With an empty string, they skip the commands that unpack patches.
  */
 export function isPatched(config: string): string {
   return config.includes('\n#patch ') ? 'patched' : '';
 }
 
 /**
- * Prints `PID|ARGUMENTS|CGROUPS|INIT_CGROUPS|MOVED` for each etcd process that sees the same directory at `dataDir` as the machine does (`has_folder`). This
- * includes processes in containers.
+ * Prints `PID|ARGUMENTS|CGROUPS|INIT_CGROUPS|MOVED` for each etcd process that shares the directory `dataDir` with the machine, even from inside a container.
+ * The shell function `has_folder` tests this.
  * - ARGUMENTS: the null-separated arguments of the process, in base64
  * - CGROUPS: the cgroups of the process, in base64
  * - INIT_CGROUPS: the cgroups of PID 1, in base64
  * - MOVED: `moved` when the machine no longer has the address at which the process listens for peers
  *
- * The line ends with `|inherits` if the process has `dataDir` from its environment, as an installer's service does.
+ * The line ends with `|inherits` if the process's environment sets `ETCD_DATA_DIR` to `dataDir`. Other installers, such as Kubespray, configure their etcd
+ * service in this way.
  */
 export function etcdProcess(dataDir: string): ReadCommand {
   const text = shellFile(import.meta.url, './etcd-process.sh');
@@ -91,9 +92,9 @@ export function readInitialCluster(): ReadCommand {
 }
 
 /**
- * Bootstraps a member with an empty data directory in a separate container, without the kubelet. So no machine ever has a manifest with `initial-cluster-state:
- * new`, and nothing restarts such a member after it was stopped. The member keeps running after the command has exited. If an earlier attempt has left a
- * container, the command first stops it, and keeps its data.
+ * Bootstraps an etcd member that has no data yet. The member runs in a separate container, without the kubelet. So no machine ever has a manifest with
+ * `initial-cluster-state: new`, and nothing restarts such a member after it was stopped. The member keeps running after the command has exited. If an earlier
+ * attempt has left a container, the command first stops it, and keeps its data.
  */
 export function foundMember(
   place: { socket: string; image: string; dataDir: string; pkiDir: string },

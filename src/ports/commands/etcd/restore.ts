@@ -21,8 +21,9 @@ export const INSTEAD_OF = '.restored-instead-of-';
 
 /**
  * Moves etcd's `member` directory into a sibling directory, whose name contains `clusterId`. Nothing is deleted.
- * `restored` is empty, or the unique token of a restore. With a token, the data of that restore becomes the new `member` directory.
- * If the old data came from an interrupted restore, it is kept under a separate name, because etcd may have served clients from it.
+ * If `restored` is given, it is the unique token of a restore. The data of that restore then becomes the new `member` directory.
+ * The old `member` directory may itself come from an earlier, interrupted restore. It is still kept, under a separate name, because etcd may have served
+ * clients from it.
  */
 export function putAside(dataDir: string, clusterId: string, restored = ''): WriteCommand {
   const text = shellFile(import.meta.url, './put-aside.sh');

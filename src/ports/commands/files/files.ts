@@ -10,8 +10,9 @@ export function inspectFiles(paths: readonly string[]): ReadCommand {
 }
 
 /**
- * Prints `stamp|PATH|SHA256|SIZE|INODE|MTIME|CTIME` for each large file, as keelson recorded it when it placed the file. Then prints
- * `now|PATH|SIZE|INODE|MTIME|CTIME` for each of these files, and each of `paths`, that exists now.
+ * The file `stamps` lists the large files that keelson has placed on the machine. The command prints two kinds of line:
+ * - First `stamp|PATH|SHA256|SIZE|INODE|MTIME|CTIME` for each listed file, with the values from when keelson placed it.
+ * - Then `now|PATH|SIZE|INODE|MTIME|CTIME` with the current values, for the listed files and for `paths`. Missing files are skipped.
  *
  * If both lines of a file have the same numbers, the file is unchanged and need not be read, because no program can set a ctime.
  */

@@ -15,8 +15,9 @@ const AUTHORITIES = [
  * Prints `NAME|BASE64` for the manifests of the API server, controller manager and scheduler. The machine's own kubeadm generates them from a configuration on
  * stdin. Like `etcdManifest`, the command writes only into a temporary directory, which it removes.
  *
- * The command prints a stamp to stderr, which identifies kubeadm's binary and the `AUTHORITIES` that exist. If the stamp equals `known`, the command generates
- * no manifests, and exits with {@link SAME_KUBEADM}.
+ * The command also prints a stamp to stderr, for caching the manifests. The stamp changes when kubeadm's binary changes, or when a directory in `AUTHORITIES`
+ * appears or disappears. `known` is the stamp of the cached manifests. If the stamp still equals `known`, the command generates no manifests, and exits with
+ * {@link SAME_KUBEADM}.
  *
  * Source: `kubeadm init phase control-plane all --dry-run`; caCertsExtraVolumePaths in cmd/kubeadm/app/phases/controlplane/volumes.go.
  */

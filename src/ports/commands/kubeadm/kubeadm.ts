@@ -50,9 +50,11 @@ export function kubeadmBeginJoin(config: Secret | string): WriteCommand {
 }
 
 /**
- * Runs the second part of the join. The kubelet requests its certificate from the machine's API server. While that server starts, the kubelet waits 2, 4, 8 and
- * 16 s between its attempts. So the command restarts the kubelet when the server is ready. This resets all back-offs, and the kubelet requests the certificate
- * at once. Containers keep running in the meantime. `skipped` has further phases to skip.
+ * Runs the phases of a control plane's `kubeadm join` that follow {@link kubeadmBeginJoin}, except those in `skipped`.
+ *
+ * The kubelet requests its certificate from the machine's API server. While that server starts, the kubelet waits 2, 4, 8 and 16 s between its attempts. So the
+ * command restarts the kubelet when the server is ready. This resets all back-offs, and the kubelet requests the certificate at once. Containers keep running
+ * in the meantime.
  */
 export function kubeadmEndJoin(
   config: Secret | string,
@@ -135,7 +137,8 @@ export function nodeState(sysctls: readonly string[], modules: readonly string[]
 
 /**
  * Prints `PATH|BASE64` with the first certificate of each file, in PEM. A file may be a certificate, a certificate with its key, or a kubeconfig. Only the
- * certificate's own PEM block leaves the machine. A block is skipped if another block begins inside it.
+ * certificate's own PEM block leaves the machine. A damaged certificate is skipped if another PEM block begins before its END line, because that other block
+ * could be a private key.
  */
 export function certificatesIn(paths: readonly string[]): ReadCommand {
   const text = shellFile(import.meta.url, './certificates-in.sh');

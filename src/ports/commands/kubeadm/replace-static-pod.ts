@@ -10,8 +10,8 @@ import { script, type WriteCommand, writeCommand } from '../../command.ts';
 export const UNITS = '/etc/systemd/system';
 
 /**
- * Returns a shell script that moves static pod manifests back into place. Its arguments are built in. A command that removes manifests stores this script on
- * the machine, so that they can be put back if the command is interrupted.
+ * Returns a shell script that moves static pod manifests back into place. The script needs no arguments, because the paths are written into its first line. A
+ * command that removes manifests stores this script on the machine, so that they can be put back if the command is interrupted.
  */
 function puttingBack(
   units: string,
@@ -39,18 +39,19 @@ export function killRound(delayMs: number): string {
 export interface HeldManifest {
   manifest: string;
   held: string;
-  /** The API server's shutdown delay, if it is longer than 3 s. The pod gets this long to stop. */
+  /** The API server's `--shutdown-delay-duration`, set only if it exceeds keelson's default of 5 s. The pod gets this long to stop. */
   delayMs?: number | null;
 }
 
 /**
- * Replaces etcd's manifest with a prepared file on the machine. A member that still runs in its bootstrap container is stopped first.
+ * Replaces etcd's manifest with a prepared file on the machine. During the cluster's bootstrap, etcd runs in a standalone container. If that container still
+ * runs, it is stopped before the new pod starts.
  *
- * `beside` is the API server that uses only this etcd. It is stopped first, because the kubelet deletes the old mirror pod through an API server before it
- * starts the new pod. An API server without its etcd would hang for 40 s, while a stopped one refuses the connection at once.
+ * `beside` is an API server that uses no other etcd member. It is stopped before etcd, because the kubelet deletes the old mirror pod through an API server
+ * before it starts the new pod. An API server without its etcd would hang for 40 s, while a stopped one refuses the connection at once.
  *
- * `kubelet` is the kubelet's unit, if a newer kubelet binary is waiting for a restart. The unit is restarted while etcd is down, because a kubelet of another
- * minor version recreates all static pods when it starts.
+ * `kubelet` is the kubelet's systemd unit, if a newer kubelet binary is installed but not running yet. A kubelet of another minor version recreates all static
+ * pods when it starts. The unit is therefore restarted while etcd is down anyway.
  */
 export function swapManifest(
   prepared: string,

@@ -12,8 +12,8 @@ export function loadBalancerState(unused: string | null): ReadCommand {
 }
 
 /**
- * Prints `router=ID|ADDRESS` for each IPv4 virtual router whose VRRP advertisement arrives within `seconds`, by multicast or unicast. Prints nothing for IPv6,
- * or if perl is missing. perl is the only program on every Debian that can listen to VRRP.
+ * Listens for VRRP advertisements, multicast or unicast, for `seconds`. Prints `router=ID|ADDRESS` for each IPv4 virtual router that it hears. Prints nothing
+ * for IPv6, or if perl is missing. The listener uses perl, because no other program that can listen to VRRP is installed on every Debian system.
  */
 export function heardRouters(address: string, seconds: number): ReadCommand {
   return readCommand('heard-routers', listener(address, seconds));

@@ -28,8 +28,9 @@ export function parseLockMark(output: string): LockMark | null {
 }
 
 /**
- * Takes the lock when it is free or held by run `insteadOf`, and the new fencing number is above the machine's. Exit codes: 0 taken, 10 held by another run, 11
- * number too low. The command always prints the lock's state.
+ * Takes the lock if it is free, or held by the run `insteadOf`. `holder.fence` must also be higher than the fencing number stored on the machine. Always prints
+ * the lock's state.
+ * Exit codes: 0 if the lock was taken, 10 if another run holds it, 11 if `holder.fence` is too low.
  */
 export function lockTake(holder: LockHolder, insteadOf: RunId | null, directory = STATE_DIRECTORY): WriteCommand {
   const text = shellFile(import.meta.url, './lock-take.sh');

@@ -1,7 +1,10 @@
 import { shellFile } from '../../../model/shell-file.ts';
 import { type ReadCommand, readCommand } from '../../command.ts';
 
-/** How many seconds machines send datagrams to each other. A slow machine begins later than the others, so `patience` multiplies this time. */
+/**
+ * For how many seconds machines send datagrams to each other. A slow machine begins later than the others, so this time is multiplied by `patience`, keelson's
+ * timeout factor for slow machines.
+ */
 const SECONDS = 6;
 
 /**

@@ -8,6 +8,7 @@ import { type ReadCommand, readCommand, script } from '../../command.ts';
  */
 export function foundSoftware(stamps: string, state: string, programs: readonly string[]): ReadCommand {
   const text = shellFile(import.meta.url, './found-software.sh');
-  // The timeout allows for a slow disk that reads 10 MB per second. The command reads only files that keelson has not placed.
+  // The timeout is long enough to compute the checksums on a slow disk that reads 10 MB per second. Programs that keelson has placed take no time, because they
+  // are skipped.
   return readCommand('found-software', script(text, [stamps, state, ...programs]), { timeoutMs: 120_000 });
 }

@@ -27,7 +27,10 @@ export function fsyncLatency(path: string): ReadCommand {
 
 const SEARCH = shellFile(import.meta.url, './reach-peers.sh');
 
-/** How many seconds machines try to reach each other. A slow machine begins later than the others, so `patience` multiplies this time. */
+/**
+ * How many seconds machines try to reach each other. If the user has raised `spec.timeouts.connect`, this time grows by the same factor (`patience`), because
+ * slow machines begin the test later than the others.
+ */
 const REACH_SECONDS = 6;
 
 /**

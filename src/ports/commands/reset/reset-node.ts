@@ -5,8 +5,9 @@ import { script, type WriteCommand, writeCommand } from '../../command.ts';
 // interrupted at any point and run again.
 
 /**
- * Kills all processes in the kubelet's pods, and an etcd member in its bootstrap container. Pods get no grace period, because the whole cluster is being
- * removed. Call it only when no kubelet can restart the pods. Fails when a process still runs after 10 s.
+ * Kills all processes in the kubelet's pods. Also kills an etcd member that still runs in the bootstrap container, which keelson starts without the kubelet.
+ * Pods get no grace period, because the whole cluster is being removed. Call it only when no kubelet can restart the pods. Fails when a process still runs
+ * after 10 s.
  */
 export function endPods(socket: string): WriteCommand {
   const text = shellFile(import.meta.url, './end-pods.sh');

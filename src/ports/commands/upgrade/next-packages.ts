@@ -1,8 +1,8 @@
 import { shellFile } from '../../../model/shell-file.ts';
 import { script, type WriteCommand, writeCommand } from '../../command.ts';
 
-// These commands download the packages of a new Kubernetes version to a machine. The packages are installed only after the services already run the new
-// programs.
+// These commands download the packages of a new Kubernetes version to a machine, and extract the programs from them. The upgrade first switches the services to
+// the extracted programs. The packages themselves are installed afterwards.
 
 const LONG = { mayBeLong: true, timeoutMs: 900_000 } as const;
 

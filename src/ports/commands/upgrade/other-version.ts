@@ -60,7 +60,7 @@ export function tryServer(
  */
 function readingAdmission(argv: readonly string[]): readonly string[] {
   if (!argv.some((word) => word.startsWith('--admission-control-config-file='))) return argv;
-  // The prefix `kube:` must be on all feature gates or on none, so the new gate follows the others.
+  // Either all feature gates must have the prefix `kube:`, or none. So the added gate gets the prefix only if the existing gates have it.
   const component = argv.some((word) => /^--feature-gates=(?:.*,)?kube:/.test(word)) ? 'kube:' : '';
   const gate = `--feature-gates=${component}UnknownVersionInteroperabilityProxy=false`;
   return [...argv.filter((word) => !word.startsWith('--peer-')), gate];

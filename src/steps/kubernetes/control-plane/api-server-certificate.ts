@@ -45,7 +45,7 @@ export const apiServerCertificate = defineStep({
     ),
 });
 
-/** Lets kubeadm issue the certificates with these names. */
+/** Runs kubeadm to issue certificates. `names` has kubeadm's name for each certificate, such as `apiserver`. */
 export async function issueCertificates(
   world: World,
   { desired }: View,

@@ -21,7 +21,8 @@ export const apiServerResumed = defineStep<{ from: string }, { from: string }>({
       view.desired.cluster.etcdClusterId !== from && factOf(view, on, 'files').text.has(paths.apiServerManifest);
     return needed(isBack ? [] : [{ summary: `create ${paths.apiServerManifest} again` }]);
   },
-  // The step does not wait for the API server, which may need encryption keys for the restored data that only `keelson apply` provides.
+  // The step does not wait for the API server to become ready. The API server may lack the encryption keys for the restored data, and only `keelson apply`
+  // provides those keys.
   apply: async (_params, world, view, on) => {
     const { texts } = await makeComponents(world, view, on);
     await placeFiles(world, view, on, [manifestFile('kube-apiserver', texts['kube-apiserver'])]);

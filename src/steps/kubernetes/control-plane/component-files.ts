@@ -17,8 +17,9 @@ import { type Change, defineStep } from '../../lib/types.ts';
 import { mustAccept } from './must-accept.ts';
 
 /**
- * Writes the files of `controlPlane.files`, the audit policy and the OIDC settings to a control plane, beside those in use. If an API server runs there, a
- * second one is started to test the new files. So a wrong file fails the run before kubeadm's ConfigMap or any manifest names it.
+ * Writes the files of `controlPlane.files`, the audit policy and the OIDC settings to a control plane. The files that the components currently use are not
+ * overwritten. If an API server runs on the machine, the step starts a second API server to test the new files. So a wrong file fails the run before kubeadm's
+ * ConfigMap or any manifest refers to that file.
  */
 export const componentFiles = defineStep({
   kind: 'component-files',
@@ -107,7 +108,7 @@ async function tryFiles(world: World, view: View, on: HostId, { folder }: FileSe
   const manifest = made?.is === 'known' && made.value?.is === 'made' ? made.value.texts['kube-apiserver'] : null;
   const runs = (factOf(view, on, 'node')?.componentArguments.get('kube-apiserver') ?? []).length > 0;
   if (manifest === null || !runs || isMounted(files, folder)) return;
-  // Another image means that an upgrade is pending. The upgrade tests the files itself, with the new version.
+  // If the new manifest has a different image from the current one, an upgrade is pending. The upgrade tests the files itself, with the new version.
   if (manifestImage(manifest) !== manifestImage(files.text.get(paths.apiServerManifest) ?? '')) return;
   world.note('trying the files with a second API server');
   try {

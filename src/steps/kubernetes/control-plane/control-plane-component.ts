@@ -33,20 +33,23 @@ import { balancerNotices } from './balancer-notices.ts';
 import { kubeletsHeard } from './kubelets-heard.ts';
 import { mustAccept } from './must-accept.ts';
 
-/** How long to wait for a component. This is enough for a slow machine to start a container, and for an API server to become ready. */
+/**
+ * While keelson waits for a component, it reads the machine's logs at this interval to detect a crash loop. The interval is long enough for the kubelet to
+ * start a crashing container three times. After three starts, keelson assumes that the container will not recover.
+ */
 const START_MS = 180_000;
 const POLL_MS = 500;
 /**
- * The interval between two checks of the machine's logs. It is long enough for the kubelet to start a crash-looping container three times. After three starts,
- * keelson assumes that the container will not recover.
+ * While keelson waits for a component, it checks the machine's logs for a crash loop at this interval. One interval is long enough for the kubelet to start a
+ * crashing container three times. After three starts, keelson assumes that the container will not recover.
  */
 const LOOK_MS = 35_000;
 const ENDED_TIMES = 2;
 
 /**
- * Runs a static pod of the control plane with the manifest that the machine's own kubeadm generates from cluster.yaml (docs/adr/0001). The step restores a
- * missing manifest, replaces one with other settings, and waits until the kubelet has started the pod. The pod counts as started when its process has the manifest's
- * arguments.
+ * Runs a static pod of the control plane with the manifest that the machine's own kubeadm generates from cluster.yaml (docs/adr/0001). The step writes the
+ * manifest if it is missing or has different settings. It then waits until the kubelet has started the pod. The pod counts as started when its process has the
+ * manifest's arguments.
  */
 export const controlPlaneComponent = defineStep<{ component: Component }, { component: Component }>({
   kind: 'control-plane-component',
@@ -119,14 +122,17 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
   },
 });
 
-/** Prepares the manifest for a component's restart. As long as the prepared manifest exists, each run treats the restart as unfinished. */
+/**
+ * Marks a component as due for a restart, by copying its manifest to the path `nextManifest(component)`. As long as this copy exists, each run treats the
+ * restart as unfinished.
+ */
 export async function prepareRestart(world: World, view: View, on: HostId, component: Component): Promise<void> {
   const content = factOf(view, on, 'files').text.get(componentManifests[component]);
   if (content !== undefined)
     await placeFiles(world, view, on, [{ ...manifestFile(component, content), path: nextManifest(component) }]);
 }
 
-/** Restarts a component with the prepared manifest. */
+/** Restarts a control plane component with the copy of its manifest that `prepareRestart` has written. */
 export async function restartPrepared(world: World, view: View, on: HostId, component: Component): Promise<void> {
   const content = factOf(view, on, 'files').text.get(componentManifests[component]);
   if (content !== undefined) await restart(world, view, on, component, manifestFile(component, content));
@@ -206,7 +212,8 @@ export async function started(
     looked = now;
     const words = await wordsOf(world, (text) => text);
     const ended = words?.logs.get(component)?.[0]?.instance ?? 0;
-    // Fail only if the component is not running now: `ended` includes earlier exits with the same manifest, and a running component may only be slow.
+    // `ended` is the container's restart count, which may include exits from before this wait. So fail only if the component is also not running now. A running
+    // component may just be slow.
     if (ended >= ENDED_TIMES && words?.running.has(component) === false) throw down(on, component, state, words);
     return state;
   });

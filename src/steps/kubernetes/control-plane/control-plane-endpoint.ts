@@ -78,8 +78,8 @@ function right(state: 'open' | 'answers', { is }: EndpointFact): boolean {
 }
 
 /**
- * Whether `kubeadm init` has finished, and the machine is a node of the cluster. Such a machine skips the weaker check `open`. Only the check `answers` applies
- * to it, which requires a response from an API server.
+ * Whether `kubeadm init` has finished, and the machine is a node of the cluster. Such a machine skips the endpoint check `open`, which accepts even a refused
+ * connection. Only the stricter check `answers` applies, in which an API server must respond.
  */
 function joined(view: View, on: HostId): boolean {
   const cluster = clusterOf(view);

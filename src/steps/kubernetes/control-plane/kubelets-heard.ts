@@ -7,14 +7,17 @@ import { machineFacts } from '../../../state/reboot.ts';
 import { waitUntil } from '../../lib/wait.ts';
 
 const LEASE = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' };
-/** The age at which a kubelet's Lease counts as overdue. A kubelet renews its Lease every 10 s, and tries again within 7 s after a failure. */
+/**
+ * The age at which a kubelet's Lease counts as overdue, just above the renewal interval of 10 s. It is also the longest wait for a renewal: after a failed
+ * renewal, a kubelet tries again within 7 s.
+ */
 const LATE_MS = 12_000;
 /** The node controller marks a node and its pods as not ready after this time without a renewal. */
 const LOST_MS = 50_000;
 
 /**
- * Waits until the kubelets with overdue Leases have renewed them, before the only API server stops. A rotation restarts
- * that server several times within a minute. Without this wait, all nodes become NotReady, and Services lose their endpoints.
+ * Waits until kubelets have renewed their overdue Leases. This is called before keelson stops the cluster's only API server. A rotation of keys restarts that
+ * server several times within a minute. Without this wait, all nodes would become NotReady, and Services would lose their endpoints.
  */
 export async function kubeletsHeard(world: World, view: View, on: HostId): Promise<void> {
   if (view.desired.controlPlanes.size > 1 || componentProblem(view, on, 'kube-apiserver') !== null) return;

@@ -23,8 +23,8 @@ export const superAdminRemoved = defineStep({
   reads: (_params, on) => [{ on, fact: 'node' }, 'kube', 'vault'],
   judge: (_params, view, on): Check => {
     const state = factOf(view, on, 'node');
-    // super-admin.conf is needed to repeat an unfinished `kubeadm init`. This step can still be planned while the init is unfinished, because an earlier step
-    // of the plan finishes the init first.
+    // super-admin.conf must not be removed while `kubeadm init` is unfinished, because the file is needed to repeat the init. The removal can still be planned
+    // in that state, because an earlier step of the plan finishes the init.
     const cluster = clusterOf(view);
     const isWhole = cluster !== null && (cluster.lacking.length === 0 || isMade(view));
     if (isWhole && state?.kubeconfigs.has('super-admin') !== true) return { is: 'satisfied' };

@@ -125,7 +125,8 @@ export const kubeadmInit = defineStep({
         cluster: withExistingEtcd(kubeadmClusterOf(config, view.desired)),
         cgroupDriver: spec.runtime.cgroupDriver ?? (runtime.is === 'containerd' ? runtime.cgroupDriver : 'systemd'),
         kubelet: nodeKubeletSettings(config),
-        // When `kubeadm init` runs again for an existing cluster, it does not install kube-proxy. If that cluster has no kube-proxy, somebody has removed it.
+        // null means that `kubeadm init` does not install kube-proxy. This also applies when it runs again for an existing cluster (`isMade`): if kube-proxy is
+        // missing there, somebody has removed it, so it is not put back.
         kubeProxy: spec.network.withoutKubeProxy === true || isMade(view) ? null : spec.kubeProxy,
       }),
       [token, token.slice(token.indexOf('.') + 1)],
@@ -152,8 +153,8 @@ const BOOTSTRAP_MS = 60_000;
 const POLL_MS = 100;
 
 /**
- * Stops the etcd container that has bootstrapped the member. First waits until the member accepts a test write, which proves that it can continue with its
- * data.
+ * Stops the standalone container in which the bootstrap has started this etcd member. First waits until the member accepts a test write. That write proves that
+ * etcd can continue from the member's data after the container has stopped.
  */
 async function endBootstrap(world: World, view: View, on: HostId): Promise<void> {
   const { desired } = view;

@@ -45,7 +45,10 @@ export const workerJoin = defineStep({
     if (cluster === null) return noApiServer(world, view);
     const { config, clusterKeys } = view.desired;
     const sha256 = publicKeySha256(clusterKeys.get('kubernetes-ca') ?? '');
-    if (sha256 === null) throw new KeelsonError('vault.absent', 'the vault holds no Kubernetes CA');
+    if (sha256 === null)
+      throw new KeelsonError('vault.absent', `the vault holds no Kubernetes CA, so ${on} cannot join the cluster`, {
+        action: 'Check that you are in the right directory, or restore the vault directory from its backup.',
+      });
     const registration = registrationOf(view.desired, nodeOf(view, on));
     const state = factOf(view, on, 'node');
     const begun = state !== null && (state.kubeletConfigured || state.kubeconfigs.size > 0);

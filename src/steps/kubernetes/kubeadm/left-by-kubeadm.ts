@@ -23,13 +23,16 @@ export function leftByInit({ spec }: ClusterConfig): readonly string[] {
  */
 export const leftByJoin: readonly string[] = [
   `FileAvailable${named('/etc/kubernetes/kubelet.conf')}`,
-  // kubeadm removes this file itself unless kubeadm is killed.
+  // kubeadm normally removes bootstrap-kubelet.conf itself, but a killed kubeadm leaves it behind.
   `FileAvailable${named(paths.bootstrapKubeconfig)}`,
   `FileAvailable${named(paths.kubernetesCa)}`,
   'Port-10250',
 ];
 
-/** kubeadm's preflight checks that fail because an etcd member already runs in its bootstrap container before kubeadm runs. */
+/**
+ * Returns kubeadm's preflight checks that fail in a new cluster with stacked etcd. keelson starts the etcd members before kubeadm runs, so their ports and data
+ * directories are already in use.
+ */
 export function leftByBootstrap(config: ClusterConfig): readonly string[] {
   return config.spec.etcd.topology === 'stacked' ? [...ownDataDirectory(config), 'Port-2379', 'Port-2380'] : [];
 }

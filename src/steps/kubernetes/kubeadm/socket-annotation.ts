@@ -22,7 +22,7 @@ export function socketAnnotationChanges(view: View, on: HostId): readonly Change
   return isOld ? [{ summary: `annotate Node ${name} with ${SOCKET_ANNOTATION}, which kubeadm needs` }] : [];
 }
 
-/** Makes the change of {@link socketAnnotationChanges}, if there is one. */
+/** Adds kubeadm's CRI socket annotation to the Node if {@link socketAnnotationChanges} says that the Node needs it. */
 export async function completeSocketAnnotation(world: World, view: View, on: HostId): Promise<void> {
   if (socketAnnotationChanges(view, on).length > 0) await annotateSocket(world, view, on);
 }

@@ -20,7 +20,8 @@ const { certPath, keyPath } = KUBELET_SERVING;
 
 /**
  * Signs a kubelet's serving certificate with the Kubernetes CA, so that API servers, metrics-server and Prometheus can verify it. The kubelet needs no restart.
- * The private key is kept, so that only one file changes. The key is replaced only after keys were stolen, and by `certificates renew`.
+ * An existing private key is normally kept, so that only one file changes. It is replaced in two cases: during a rotation of stolen keys, and when the user
+ * runs `certificates renew`.
  */
 export const kubeletServing = defineStep({
   kind: 'kubelet-serving',

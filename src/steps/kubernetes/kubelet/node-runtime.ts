@@ -80,7 +80,7 @@ const MOVE_AWAY = ', or move that file away: keelson then writes its own';
  */
 export function keepsContainerdConfig(view: View, on: HostId): boolean {
   const text = factOf(view, on, 'files').text.get(paths.containerdConfig);
-  // An adopted node may run with containerd's defaults.
+  // An adopted node may run with containerd's defaults, so its empty or missing file is left as it is.
   if (standsInAdopted(view, on) && readContainerdConfig(text ?? '')?.settings.length === 0) return true;
   if (isKeelsonsToWrite(text)) return false;
   if (isKnownMachine(view, on) || isSomebodysConfig(text)) return true;
@@ -108,8 +108,8 @@ function cgroupDriver(view: View, on: HostId): 'systemd' | 'cgroupfs' {
   const asked = view.desired.config.spec.runtime.cgroupDriver;
   if (asked !== undefined) return asked;
   const { text } = factOf(view, on, 'files');
-  // If containerd already has keelson's configuration with `systemd`, that driver stays. Another driver in the kubelet's configuration does not matter, because
-  // the kubelet asks containerd 2 which driver to use.
+  // If containerd already has keelson's configuration with the cgroup driver `systemd`, keelson keeps `systemd`. It does not matter if the kubelet's
+  // configuration says `cgroupfs`, because the kubelet asks containerd 2 which driver to use.
   if (text.get(paths.containerdConfig) === ourConfig(view, on, 'systemd')) return 'systemd';
   const told = text.get(paths.nodeKubeletConfig) ?? clusterOf(view)?.kubeletConfig ?? '';
   return settingIn(told, ['cgroupDriver']) === 'cgroupfs' ? 'cgroupfs' : 'systemd';

@@ -40,7 +40,7 @@ export async function podsReplaced(world: World, view: View, on: HostId): Promis
   if (!(await apiServerBack(world, view, undefined, [{ host: on }])))
     throw new KeelsonError(
       'kube.unreachable',
-      `the kubelet on ${on} has replaced the containers of its pods, and the API server there has not become ready since`,
+      `the API server on ${on} has not become ready again after a restart of the kubelet, which also restarts the containers of its pods`,
       {
         host: on,
         action: `Read the logs of kube-apiserver and the kubelet on ${on}. Then run the same command again.`,

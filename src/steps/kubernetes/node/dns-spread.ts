@@ -36,7 +36,8 @@ export const dnsSpread = defineStep({
     if (joins(view) || view.desired.nodes.some(({ host }) => drainsForKubelet(view, host)))
       return { is: 'needed', changes: [] };
     if (cluster === null || cluster.dns === null || isSettled(cluster.dns)) return { is: 'satisfied' };
-    // The decision is postponed while nodes are not Ready, because it is not yet known which nodes can run a pod. An earlier step waits for them.
+    // While some nodes are not Ready, it is not known which nodes can run a CoreDNS pod. So this step stays in the plan, and decides later whether to move a
+    // pod. An earlier step waits for those nodes.
     if (waitingIn(view).length > 0) return { is: 'needed', changes: [] };
     const node = onlyNodeOf(cluster.dns);
     if (node === null || [...cluster.nodes].filter(([name, fact]) => takesPods(view, name, fact)).length < 2)
@@ -99,7 +100,7 @@ function uidsOf({ pods }: KubeDnsFact): string {
     .join();
 }
 
-/** Whether a node takes CoreDNS's pods once it has the taints of cluster.yaml. */
+/** Whether CoreDNS pods can be scheduled on a node. The check assumes that the node already has the taints from cluster.yaml. */
 function takesPods({ desired }: View, name: string, fact: KubeNodeFact): boolean {
   const node = desired.nodes.find((one) => one.name === name);
   const { ready, unschedulable } = fact;

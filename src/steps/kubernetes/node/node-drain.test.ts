@@ -243,7 +243,7 @@ describe('of a machine that is down', () => {
     const made = await cluster(2);
     expect(await apply(made, giveUp)).toEqual([
       'drain.alive',
-      `${GOES} cannot be reached, but its kubelet reports to the API server`,
+      `${GOES} cannot be reached over SSH, but its kubelet still reports to the API server. Its pods are still running, so keelson does not remove it as a dead machine`,
     ]);
     expect(made.did).toEqual([]);
   });

@@ -101,8 +101,8 @@ export const nodeDrain = defineStep<Params, StoredNode & { machine?: 'away' }>({
 });
 
 /**
- * Returns the verdict of `judge` for a drain that makes `changes`. The verdict includes a warning if `node` is the last node that accepts pods without
- * tolerations.
+ * Returns the result of `nodeDrain.judge`: the drain is needed if there are `changes` to make. Adds a warning if `node` is the last node that accepts pods
+ * without tolerations.
  */
 function leaving(view: View, node: string, changes: readonly Change[]): Check {
   const check = needed(changes);
@@ -138,7 +138,10 @@ async function giveUp(world: World, call: KubeCall, node: string): Promise<void>
     (await kubeletReports(world.kube, call, node)) === null ? null : `waiting: the kubelet of ${node} still reports`,
   );
   if (reports !== null)
-    throw new KeelsonError('drain.alive', `${node} cannot be reached, but its kubelet reports to the API server`);
+    throw new KeelsonError(
+      'drain.alive',
+      `${node} cannot be reached over SSH, but its kubelet still reports to the API server. Its pods are still running, so keelson does not remove it as a dead machine`,
+    );
   await cordon(world, call, node, { givenUp: true });
   await waitUntil(world, { ...wait, withinMs: GIVEN_UP_MS }, async () => {
     const pods = await podsOn(world.kube, call, node);

@@ -177,7 +177,10 @@ function taintChanges(node: Node, fact: KubeNodeFact): Change[] {
   ];
 }
 
-/** Returns keelson's taints as configured, and all other taints unchanged. A node can have only one taint with the same key and effect. */
+/**
+ * Returns the taints that the node should have: those in cluster.yaml, and those that others have set. If two taints have the same key and effect, the one in
+ * cluster.yaml wins, because a node cannot have both.
+ */
 export function wantedTaints(
   node: Node,
   fact: KubeNodeFact,
