@@ -347,7 +347,7 @@ function noMajority(all: number, unreachable: readonly UnreachableHost[]): Keels
 
 export function lockLost(host: HostId, holder: LockHolder | null): KeelsonError {
   const who = holder === null ? 'it was released by keelson unlock, or another run took it' : describeHolder(holder);
-  return new KeelsonError('lock.lost', `the lock was lost on ${host}: ${who}`, { host });
+  return new KeelsonError('lock.lost', `this run has lost the cluster’s lock on ${host}: ${who}`, { host });
 }
 
 function distinct(holders: Iterable<LockHolder>): LockHolder[] {

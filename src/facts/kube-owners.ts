@@ -13,8 +13,8 @@ import type { Applied } from './kube-applied.ts';
 const GITOPS = /^(?:argocd-|helm|kustomize-controller$|kapp|fleetagent$|configsync\.)/;
 
 /**
- * Matches the labels and annotations with which tools such as kubectl, Helm and Argo CD mark an object as theirs. In `managedFields`, their names have the
- * prefix `f:`.
+ * Matches the labels and annotations with which tools such as kubectl, Helm and Argo CD mark an object as theirs. After a client-side apply that changes no
+ * value, a tool owns only these fields. In `managedFields`, their names have the prefix `f:`.
  */
 const MARKS =
   /^f:(?:kubectl\.kubernetes\.io\/last-applied-configuration|app\.kubernetes\.io\/(?:instance|managed-by)|argocd\.argoproj\.io\/tracking-id|kustomize\.toolkit\.fluxcd\.io\/name|config\.k8s\.io\/owning-inventory|(?:meta\.helm\.sh|kapp\.k14s\.io|objectset\.rio\.cattle\.io)\/.*)$/;

@@ -6,7 +6,7 @@ import { listAll } from '../ports/kube-list.ts';
 import { podFact } from './kube-pods.ts';
 import type { View } from './types.ts';
 
-/** True if the kubelet reports that the pod is Ready, or that all its containers have started and are running. */
+/** The state of a static pod, as its kubelet reports it. */
 export interface StaticPodFact {
   /** True if the kubelet reports that the pod is ready, or that all its containers have started and are running. */
   ready: boolean;

@@ -400,7 +400,7 @@ export interface KubePodFact {
   ignoresCordon?: true;
 }
 
-/** The state of CoreDNS: its pods, its Deployment and its PodDisruptionBudgets. */
+/** The state of kubeadm's CoreDNS: its pods, its Deployment and its PodDisruptionBudgets. */
 export interface KubeDnsFact {
   /** The pods that run, or will run. `node` is null until the scheduler has chosen a node. */
   pods: readonly { name: string; uid: string; node: string | null; ready: boolean }[];

@@ -120,7 +120,6 @@ export function createRemoteShell(streams: ShellStreams, options: ShellOptions):
         `${nameOf(request)} on ${host} did not end within ${seconds(request.timeoutMs)}`,
         {
           host,
-          action: 'Check the load and the disks of the machine, then run keelson again.',
           output: plainText(`${stdout}\n${stderr}`),
         },
       );

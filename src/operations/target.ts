@@ -23,7 +23,7 @@ import type { RotationReport } from './status/rotation-status.ts';
 /** The common interface of a cluster of machines and an etcd on Kubernetes. */
 export interface Target extends AsyncDisposable {
   readonly name: string;
-  /** The machines that store the lock: all machines of the cluster. An etcd on Kubernetes has one pseudo machine instead, the Kubernetes API. */
+  /** The noun that prompts put before the name, as in `cluster lab` or `etcd lab`. */
   readonly kind: 'cluster' | 'etcd';
   /**
    * The machines that store the lock. For a cluster of machines, these are all its machines. For an etcd on Kubernetes, the Kubernetes API stands in for a

@@ -7,8 +7,8 @@ import type { Intent } from './types.ts';
 import { workflowOf } from './workflows/index.ts';
 
 /**
- * Returns the reasons why keelson refuses to plan this command; empty if there are none. An unfinished adoption does not prevent the planning of `apply`.
- * keelson refuses only to run that plan.
+ * Returns the reasons why keelson refuses to plan this command; empty if there are none. If the vault cannot be read, only that is reported, because the other
+ * checks need the vault.
  */
 export function planRefusals(view: View, intent: Intent): readonly Finding[] {
   const sealed = vault(view, intent);

@@ -125,7 +125,7 @@ export interface Plan {
 
 /**
  * A safety check that returns the reasons why a step must not run. It is called during planning, and again with fresh facts before every step that is not safe.
- * Each rule for a cluster on machines has its own file in plan/rules, and reports `safety.` error codes.
+ * Each rule for a cluster on machines has its own file in plan/rules.
  */
 export type SafetyRule<V = View> = (step: PlannedStep, view: V) => readonly Finding[];
 

@@ -30,7 +30,7 @@ export interface KeyRotationRecord extends RotationState, Omit<NextKeys, 'keys'>
   keyLost?: true;
 }
 
-/** A rotation of Kubernetes' keys. Unlike `KeyRotationRecord`, it contains no private keys. */
+/** A rotation of Kubernetes' keys that is in progress. Unlike `KeyRotationRecord`, it contains no private keys. */
 export interface KeyRotation extends Omit<KeyRotationRecord, 'keys'> {
   /**
    * A key that is being replaced has an old and a new pair, and only one of them signs at a time. This map has the public half of the other pair, by key name.

@@ -227,8 +227,8 @@ export type ChartInstalled = { is: 'ok'; manifest: string } | { is: 'failed'; me
  * | `kube.timeout` | no answer in time | yes |
  * | `kube.answer` | the answer is too large, or is not JSON | yes |
  *
- * Each call is one request, with two exceptions. When a reused connection has already ended, the client repeats reads and `apply`, but never other writes. A
- * read that is answered with `Retry-After` is repeated for up to ten seconds. Reads return the newest state, so they need etcd's quorum.
+ * Most calls are a single request. The client repeats a request in two cases. When a reused connection has already ended, it repeats reads and `apply`, but
+ * never other writes. A read that is answered with `Retry-After` is repeated for up to ten seconds. Reads return the newest state, so they need etcd's quorum.
  */
 export interface KubeApi {
   readonly get: (call: KubeCall, ref: KubeRef) => Promise<KubeGot>;

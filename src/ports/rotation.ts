@@ -48,7 +48,7 @@ export interface RotationRecord extends RotationState {
   lent?: CertificatePair;
   /**
    * Set when the new CA replaces the old one without a transition period: the rotation begins at its last pass, `drop`. This happens when the old CA's key is
-   * lost and there is no `lent` certificate. `former.key` is then empty.
+   * lost and there is no `lent` certificate. `former.key` is then empty. Members that have not restarted yet cannot connect to those that have.
    */
   outright?: true;
 }

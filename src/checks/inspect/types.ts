@@ -23,7 +23,7 @@ export interface AsManaged {
   grants: readonly LiveGrant[] | null;
 }
 
-/** A finding that can have extra lines of detail below its message. */
+/** A finding of `keelson inspect`, which can have extra lines of detail below its message. One finding covers all machines that have the same problem. */
 export interface InspectedFinding extends Finding {
   /** Lines to show below the message, such as each setting that would be lost. */
   details?: readonly string[];

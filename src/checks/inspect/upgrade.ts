@@ -137,13 +137,14 @@ const REFUSES_V1BETA3 = 37;
 function kubeadmConfig(survey: Survey, next: number): readonly Finding[] {
   const { apiVersion } = kubeadmConfigIn(survey);
   if (apiVersion === undefined) {
-    const action = 'Write a ClusterConfiguration, and upload it with kubeadm init phase upload-config kubeadm.';
+    const action =
+      'Write a ClusterConfiguration, and upload it with kubeadm init phase upload-config kubeadm --config FILE.';
     return [finding('upgrade.setting', 'error', 'the ConfigMap kubeadm-config is missing or invalid', { action })];
   }
   if (next < REFUSES_V1BETA3 || !/v1beta[1-3]$/.test(textOf(apiVersion))) return [];
   const message = `the ConfigMap kubeadm-config has an apiVersion older than v1beta4, and kubeadm 1.${next} cannot read it`;
   const action =
-    'Before you upgrade kubeadm, convert the ClusterConfiguration with kubeadm config migrate. Then upload the result with kubeadm init phase upload-config kubeadm.';
+    'Before you upgrade kubeadm, save the ClusterConfiguration as old.yaml, and convert it with kubeadm config migrate --old-config old.yaml --new-config new.yaml. Then upload the result with kubeadm init phase upload-config kubeadm --config new.yaml.';
   return [finding('upgrade.setting', 'error', message, { action })];
 }
 

@@ -201,7 +201,7 @@ const cases: readonly Case[] = [
     when: 'no one gives an answer',
     scene: { kube: kubeFacts({ servers: { 'cp-0': lostServer, 'cp-1': lostServer, 'cp-2': silentServer } }) },
     says: [
-      'error status.api-server-unknown -: keelson cannot reach any API server through its SSH connections to the control planes: cp-0 (no answer in time), cp-1 (no answer in time) and cp-2 (nothing listens on the API server’s port)',
+      'error status.api-server-unknown -: keelson cannot reach a ready API server through its SSH connections to the control planes: cp-0 (no answer in time), cp-1 (no answer in time) and cp-2 (nothing listens on the API server’s port)',
     ],
   },
   {

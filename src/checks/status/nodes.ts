@@ -51,7 +51,7 @@ export const apiServers = ofCluster(({ view, causes }, { servers: all }) => {
     const because = cause === undefined ? '' : `; ${cause.message}`;
     const advice = cause === undefined ? {} : { action: adviceOf(cause) };
     if (sure) return [finding('status.no-api-server', 'error', `no API server is ready: ${each}${because}`, advice)];
-    const message = `keelson cannot reach any API server through its SSH connections to the control planes: ${each}`;
+    const message = `keelson cannot reach a ready API server through its SSH connections to the control planes: ${each}`;
     return [finding('status.api-server-unknown', 'error', message)];
   }
   return servers.flatMap((server): Finding[] => {

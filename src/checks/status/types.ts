@@ -215,10 +215,7 @@ export interface StatusInput {
   waiting: WaitingObjects | null;
   /** The reasons why API servers cannot reach the OIDC issuer. */
   loginErrors: ReadonlyMap<HostId, string>;
-  /**
-   * The NetworkPolicies that are not enforced, as `namespace/name`. The list may be incomplete, because keelson reads only a limited number. Absent when no API
-   * server answers, and null when the list request failed.
-   */
+  /** The role bindings of the whole cluster and of kube-system. Absent when no API server answers, and null when the list request failed. */
   grants?: readonly LiveGrant[] | null | undefined;
   /** Some of the NetworkPolicies that are not enforced. Absent when no API server answers, and null when the list request failed. */
   ignoredPolicies?: readonly string[] | null | undefined;

@@ -55,8 +55,8 @@ export const bindAddress: ConfigRule = (draft) =>
   });
 
 /**
- * Checks a custom `--listen-metrics-urls`. etcd must still serve its metrics at the loopback address, because keelson's monitoring service on the machine
- * connects there. The first URL must have the metrics port, because kubeadm points etcd's probes at that URL.
+ * Checks a custom `--listen-metrics-urls`. etcd must still serve its metrics at the loopback address, so that the machine's own jobs can read them there. The
+ * first URL must have the metrics port, because kubeadm points etcd's probes at that URL.
  */
 export const metricsUrls: ConfigRule = (draft) =>
   placedEntries(draft, 'etcd').flatMap(({ name, value, path, host }): FieldProblem[] => {

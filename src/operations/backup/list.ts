@@ -86,7 +86,7 @@ export function newestIn({ backups, odd = [], unseen }: BackupList): StoredBacku
   if (odd.length > 0)
     throw new KeelsonError(
       'backup.unfetched',
-      'keelson cannot choose the latest backup: each backup on the targets belongs to another cluster or is dated in the future',
+      'keelson cannot choose the latest backup: each backup on the targets that it can read belongs to another cluster or is dated in the future',
       {
         action: 'Run keelson backup list to see why. To restore one of them anyway, give its name.',
       },

@@ -21,7 +21,7 @@ export type Descriptor = z.infer<typeof descriptor>;
 /** An image of one platform, as its registry describes it. */
 export interface ImageManifest {
   readonly mediaType: string;
-  /** The image's multi-platform index. Set only if the image reference is the digest of that index (`name@sha256:…`). */
+  /** The unchanged bytes of the manifest. The image's digest is computed from them. */
   readonly bytes: Buffer;
   readonly config: Descriptor;
   readonly layers: readonly Descriptor[];

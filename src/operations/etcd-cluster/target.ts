@@ -52,7 +52,7 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
       'usage',
       '--to-targets does not apply to an EtcdCluster: a CronJob sends the backups to the targets, and only on its schedule',
       {
-        action: `Leave out --to-targets. Or, to send a backup to the targets now, run kubectl create job --from=cronjob/${context.config.metadata.name}-backup backup-now`,
+        action: `Leave out --to-targets. Or, to send a backup to the targets now, run kubectl -n ${context.config.metadata.namespace} create job --from=cronjob/${context.config.metadata.name}-backup backup-now`,
       },
     );
   if (wanted.kind === 'release')

@@ -107,7 +107,7 @@ function mayGo(inventory: Inventory, names: readonly string[]): void {
       `--replace ${member.name}: this would leave no etcd member that has the data`,
       {
         action:
-          'Keep at least one etcd member that has the data. If the data of all members is permanently lost, restore a backup with keelson restore FILE.',
+          'First check whether your cluster.yaml and vault are out of date: etcd may have moved to other machines. Keep at least one etcd member that has the data. If the data of all members is permanently lost, restore a backup with keelson restore FILE.',
       },
     );
 }

@@ -25,8 +25,9 @@ export interface DrainOptions {
 }
 
 /**
- * Prepares a node for an upgrade, a reboot or a new kubelet policy. Waits until the node may be drained, cordons it, records its workloads, evicts its pods,
- * and runs `spec.upgrade.onDrainedNode`. If this fails, the node is uncordoned: nothing has changed its kubelet yet, so it can still run pods.
+ * Prepares a node for an upgrade, a reboot or a new kubelet policy. Waits until the node may be drained, cordons it, records its workloads, and evicts its
+ * pods. For an upgrade or a reboot, it then runs `spec.upgrade.onDrainedNode`. If any of this fails, the node is uncordoned: nothing has changed its kubelet
+ * yet, so it can still run pods.
  */
 export async function drainNode(
   world: World,

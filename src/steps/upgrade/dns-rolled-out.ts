@@ -7,10 +7,7 @@ import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 import { waitUntil } from '../lib/wait.ts';
 
-/**
- * How long to wait after the rollout, so that each kube-proxy learns about the new CoreDNS pods. DNS works in the meantime, because an old pod still answers
- * for 5 s after it was told to stop.
- */
+/** How long to wait for the rollout of CoreDNS. A slow machine may have to pull a new image. */
 const ROLLED_MS = 180_000;
 /**
  * The pause after the rollout, in which each kube-proxy learns about the new CoreDNS pods. DNS keeps working during the pause, because an old pod still answers

@@ -5,10 +5,7 @@ import { factOf } from '../../state/fact.ts';
 import { hostsParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
-/**
- * Archives the cluster's files in the vault, and deletes nothing. All machines must have been reset or released first, so that none of them still has the
- * cluster's record.
- */
+/** The text with which the note of the step `vaultRetire` begins. The rest of the note is the path of the archive. */
 export const KEPT_IN = 'kept in ';
 
 /** Archives the cluster's files in the vault, after all machines have been reset or released, and no longer have the cluster's record. Nothing is deleted. */

@@ -103,11 +103,7 @@ function isEmpty({ facts }: View, host: HostId): boolean {
   return data?.is === 'known' && data.value.is !== 'data';
 }
 
-/**
- * Refuses to continue etcd's bootstrap if a member has already started once, and has lost its data since. A member has started if a member list shows client
- * URLs for it. A name proves nothing, because initial members are listed by name before they start. Lists from members without a quorum count too, because a
- * starting etcd also asks any member whether it has run before.
- */
+/** Refuses to continue etcd's bootstrap if a member has already started once, and has lost its data since. etcd does not let such a member start again. */
 function lostFounders(view: View): Finding[] {
   if (view.desired.cluster.phase !== 'founding') return [];
   // A member has started if a member list shows client URLs for it. A name proves nothing, because initial members have names even before they start. A list

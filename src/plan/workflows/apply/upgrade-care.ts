@@ -65,7 +65,8 @@ export function careFirst(view: View, add: Add): Care | null {
       return joinNewMembers(view, { claimOf, repaired, after: replaced }, add);
     },
     renew: (after) => {
-      // `rightsGiven` grants permissions. It is left out of the returned steps, so the upgrade does not wait for it. In other plans, too, no step waits for it.
+      // `rightsGiven` grants permissions. It is left out of the returned steps, so the upgrade does not wait for it. In other plans, only the add-ons wait for
+      // it.
       if (nodes.length > 0 && api === 'answers')
         add(rightsGiven, OPERATOR, after, 'permission changes must not wait for an upgrade');
       const renewed = members

@@ -33,10 +33,7 @@ import { balancerNotices } from './balancer-notices.ts';
 import { kubeletsHeard } from './kubelets-heard.ts';
 import { mustAccept } from './must-accept.ts';
 
-/**
- * While keelson waits for a component, it reads the machine's logs at this interval to detect a crash loop. The interval is long enough for the kubelet to
- * start a crashing container three times. After three starts, keelson assumes that the container will not recover.
- */
+/** How long keelson waits for a component. This is enough for a slow machine to start a container, and for an API server to become ready. */
 const START_MS = 180_000;
 const POLL_MS = 500;
 /**
