@@ -1,7 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { parse, stringify } from 'yaml';
 import { waitFor } from '../../lab/poll.ts';
 import type { Finding } from '../../src/model/finding.ts';
 import type { TestCluster } from './harness.ts';
@@ -162,39 +161,26 @@ it('a kubelet that exits with a new setting gets its previous configuration back
   await isHealthy();
 });
 
-it(
-  'new policies of the CPU and memory managers are refused until each node has been changed by hand',
-  LONG,
-  async () => {
-    const settings = {
-      cpuManagerPolicy: 'static',
-      memoryManagerPolicy: 'Static',
-      kubeReserved: { cpu: '100m', memory: '100Mi' },
-      reservedMemory: [{ numaNode: 0, limits: { memory: '100Mi' } }],
-    };
-    cluster.editConfig(({ spec }) => Object.assign(spec.kubelet, settings));
-    const left = ['cp-0', 'worker-0'];
-    for (const name of ['worker-0', 'cp-0']) {
-      const [{ message, action }] = (await cluster.document(5, ['plan'])).refusals;
-      expect(message).toContain(`the kubelet on ${left.join(', ')} would exit`);
-      const [, remove, file = '', edits = ''] =
-        /stop kubelet, and (rm .*?)\. \(3\) In (\S+), (.*)\. \(4\) Run systemctl start/.exec(action) ?? [];
-      const fields = parse(`{ ${edits.replaceAll('set ', '')} }`);
-      await kubectl(cluster.machine('cp-0'), 'drain', '--ignore-daemonsets', name);
-      await sh(name, `systemctl stop kubelet; ${remove}`);
-      const machine = cluster.machine(name);
-      await machine.writeFile(file, stringify({ ...parse(await machine.readFile(file)), ...fields }));
-      await sh(name, 'systemctl start kubelet');
-      await kubectl(cluster.machine('cp-0'), 'uncordon', name);
-      left.pop();
-    }
-    await applyWith({});
-    await isHealthy();
-    for (const machine of cluster.machines())
-      expect(await machine.readFile('/var/lib/kubelet/cpu_manager_state')).toContain('"policyName":"static"');
-    await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
-  },
-);
+it('new policies of the CPU and memory managers reach each node after its drain', LONG, async () => {
+  const settings = {
+    cpuManagerPolicy: 'static',
+    memoryManagerPolicy: 'Static',
+    kubeReserved: { cpu: '100m', memory: '100Mi' },
+    reservedMemory: [{ numaNode: 0, limits: { memory: '100Mi' } }],
+  };
+  cluster.editConfig(({ spec }) => Object.assign(spec.kubelet, settings));
+  const { stdout } = await cluster.keelsonEnds(0, ['plan']);
+  expect(stdout).toContain('drain the node');
+  expect(stdout).toContain('remove /var/lib/kubelet/cpu_manager_state');
+  await applyWith({});
+  await isHealthy();
+  for (const machine of cluster.machines()) {
+    expect(await machine.readFile('/var/lib/kubelet/cpu_manager_state')).toContain('"policyName":"static"');
+    expect(await machine.readFile('/var/lib/kubelet/memory_manager_state')).toContain('"policyName":"Static"');
+  }
+  expect(await kubectl(cluster.machine('cp-0'), 'get', 'nodes')).not.toContain('SchedulingDisabled');
+  await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
+});
 
 it('a kubelet that has got a proxy since the join is named', LONG, async () => {
   const restartWith = (lines: string) =>
