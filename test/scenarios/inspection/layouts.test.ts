@@ -147,7 +147,7 @@ describe('The topic certificates', () => {
       'KubeKey’s timer',
       each('cp', ({ seen }) => Object.assign(seen, { jobs: [{ does: 'renewal', name: 'k8s-certs-renew.timer' }] })),
       'a renewal job was found',
-      'info k8s-certs-renew.timer on cp-0, cp-1 and cp-2',
+      'info the cron job or timer k8s-certs-renew.timer on cp-0, cp-1 and cp-2',
     ],
   ]);
 
