@@ -25,6 +25,8 @@ const cost: readonly Column[] = [
   { head: 'peak memory', metric: 'peakMiB', unit: units.mebibytes },
 ];
 const resident: Column = { head: 'highest resident memory', metric: 'residentMiB', unit: units.mebibytes };
+/** For commands that read or write large files, whose peak memory is mostly page cache. */
+const costWithoutCache = [...cost.filter(({ metric }) => metric !== 'peakMiB'), resident];
 const wall: Column = { head: 'time', metric: 'ms', unit: units.milliseconds };
 
 export function installSection(records: readonly RunRecord[]): string {
@@ -114,8 +116,7 @@ export function transferSection(records: readonly RunRecord[]): string {
     wall,
     { head: 'sent', metric: 'sentKiB', unit: units.kibibytes },
     { head: 'sent, divided by the compressed files', metric: 'sentPerCompressed', unit: units.times },
-    ...cost.filter(({ metric }) => metric !== 'peakMiB'),
-    resident,
+    ...costWithoutCache,
   ];
   return ['### Twelve workers get a bundle over 100 Mbit/s and 50 ms\n', caseTable(records, columns)].join('\n');
 }
@@ -128,7 +129,7 @@ export function upgradeSection(records: readonly RunRecord[]): string {
   return [
     '### Three control planes and a worker get the next minor version\n',
     caseTable(records, [wall, ...gaps]),
-    caseTable(records, [...traffic, ...cost]),
+    caseTable(records, [...traffic, ...costWithoutCache]),
   ].join('\n');
 }
 
@@ -150,7 +151,7 @@ export function backupSection(records: readonly RunRecord[]): string {
   });
   return [
     '### All that etcd holds becomes an encrypted file\n',
-    caseTable(records, [wall, ...cost.filter(({ metric }) => metric !== 'peakMiB'), resident]),
+    caseTable(records, [wall, ...costWithoutCache]),
     table(['database', 'keelson’s time divided by that of `etcdctl` and `age`'], rows),
   ].join('\n');
 }
@@ -280,6 +281,7 @@ export function targetsSection(all: Counting): string {
       1000,
       milliseconds,
     ],
+    ['upgrade: memory, at most 500 MiB', value('upgrade', 'keelson-upgrade', 'residentMiB'), 500, mebibytes],
     [
       'etcd of pods: all ready, at most 1.2 times `kubectl apply` and `kubectl wait`',
       compared('ms', 'kubectl-set', 'statefulset', 'keelson-set'),

@@ -100,7 +100,7 @@ async function saved(
   await settle(site.lab.name);
   try {
     const limits = { signal: bench.signal, timeoutMs: TIMEOUT_MS, resident: true };
-    const result = await measured(contender.command(etcd, file), site, limits, ({ residentMiB }) => ({ residentMiB }));
+    const result = await measured(contender.command(etcd, file), site, limits);
     const { size } = statSync(file);
     if (size < bytes) throw new Error(`${file} has ${size} bytes, and etcd's data has at least ${bytes}`);
     const { ms = 0, residentMiB = 0 } = result.metrics;

@@ -25,7 +25,7 @@ async function onFreshMachines(contender: ClusterContender, topology: Topology, 
   await using site = await createSite({ ...bench, name: 'bench', machines: machinesOf(topology) });
   const command = contender.prepare(site, topology);
   await settle(site.lab.name);
-  const result = await measured(command, site, { signal: bench.signal, timeoutMs: TIMEOUT_MS }, () => ({}));
+  const result = await measured(command, site, { signal: bench.signal, timeoutMs: TIMEOUT_MS });
   await checkOutcome(site, topology);
   return result;
 }

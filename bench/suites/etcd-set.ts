@@ -49,7 +49,7 @@ async function onEmptyVolumes(
   await sleep(FORGOTTEN_MS, undefined, { signal: bench.signal });
   await settle(site.lab.name);
   try {
-    return await measured(command, site, { signal: bench.signal, timeoutMs: TIMEOUT_MS }, () => ({}));
+    return await measured(command, site, { signal: bench.signal, timeoutMs: TIMEOUT_MS });
   } finally {
     const removed = await measure(contender.remove(site, kubectl), { name: 'removal', signal: bench.signal });
     mustSucceed(removed, 'the removal');

@@ -39,7 +39,7 @@ export const fanOutSuite: Suite = {
     for (const size of fleets) {
       const addresses = onBare.slice(0, size);
       cases.push({ name: `keelson-${size}`, run: plan(bare, addresses, bench) });
-      cases.push({ name: `xargs-${size}`, run: () => measured(xargs(bare, addresses), bare, slow(bench), () => ({})) });
+      cases.push({ name: `xargs-${size}`, run: () => measured(xargs(bare, addresses), bare, slow(bench)) });
     }
     await runRounds('fan-out', cases, bench, Math.min(bench.rounds, MOST_ROUNDS));
   },

@@ -45,9 +45,9 @@ export const farSuite: Suite = {
       await lookByHand(site, bench.bundle),
     ];
     const cases = [
-      { name: 'keelson-plan', run: () => measured(plan, site, bench, () => ({})) },
+      { name: 'keelson-plan', run: () => measured(plan, site, bench) },
       { name: 'keelson-library', run: () => measured(libraryPlan(site), site, bench, parseLibraryPlan) },
-      { name: 'kubectl-and-ssh', run: () => measured(byHand, site, bench, () => ({})) },
+      { name: 'kubectl-and-ssh', run: () => measured(byHand, site, bench) },
     ];
     await runRounds('far', cases, bench);
   },

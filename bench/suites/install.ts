@@ -3,10 +3,9 @@ import { keelsonContender } from '../contenders/keelson.ts';
 import { shellContender } from '../contenders/shell.ts';
 import type { Contender } from '../contenders/types.ts';
 import { createMeter } from '../lib/cgroup.ts';
-import { measure, mustSucceed } from '../lib/measured.ts';
 import { type Prober, startProber } from '../lib/prober.ts';
-import { watchQuiet } from '../lib/quiet.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
+import { measured } from './measuring.ts';
 import { runRounds } from './rounds.ts';
 import type { Bench, CaseResult, Suite } from './types.ts';
 
@@ -43,41 +42,19 @@ async function onFreshMachines(contender: Contender, bench: Bench): Promise<Case
   const probers: Prober[] = [];
   try {
     for (const { name } of site.machines) probers.push(await startProber(site.lab.name, name, observer));
-    const bytes = await site.sshBytes();
-    let ownCpu = (): number => 0;
-    const quiet = watchQuiet(() => ownCpu() + site.cpuSeconds() + observer.cpuSeconds());
-    const machinesBefore = site.cpuSeconds();
-    const ran = await measure(command, {
-      name: contender.name,
-      signal: bench.signal,
-      onMeter: (cpuSeconds) => {
-        ownCpu = cpuSeconds;
-      },
+    const limits = { signal: bench.signal, probesCpu: observer.cpuSeconds };
+    const result = await measured(command, site, limits, async (ran, firstConnect) => {
+      if (firstConnect === undefined) throw new Error(`${contender.name}: no machine saw a connection`);
+      const healthyAt = Math.max(...(await Promise.all(probers.map((prober) => withDeadline(prober)))));
+      return {
+        healthyMs: (healthyAt - ran.startedAt) * 1000,
+        healthyFromConnectMs: (healthyAt - firstConnect) * 1000,
+        endMs: ran.ms,
+      };
     });
-    ownCpu = () => ran.cpuSeconds;
-    const machinesAtEnd = site.cpuSeconds();
-    const seen = quiet.end();
-    mustSucceed(ran, contender.name);
-    const healthyAt = Math.max(...(await Promise.all(probers.map((prober) => withDeadline(prober)))));
-    const { connects, executions, refused, first } = await site.sshd(ran.startedAt);
-    if (first === undefined) throw new Error(`${contender.name}: no machine saw a connection`);
-    const after = await site.sshBytes();
     await checkOutcome(site);
-    const metrics = {
-      healthyMs: (healthyAt - ran.startedAt) * 1000,
-      healthyFromConnectMs: (healthyAt - first) * 1000,
-      endMs: ran.ms,
-      connects,
-      executions,
-      refused,
-      sentKiB: (after.sent - bytes.sent) / 1024,
-      receivedKiB: (after.received - bytes.received) / 1024,
-      cpuSeconds: ran.cpuSeconds,
-      peakMiB: ran.peakMiB,
-      machinesCpuSeconds: machinesAtEnd - machinesBefore,
-    };
-    const summary = `healthy after ${seconds(metrics.healthyMs)}, end after ${seconds(metrics.endMs)}`;
-    return { metrics, quiet: seen, summary };
+    const { healthyMs = 0, endMs = 0 } = result.metrics;
+    return { ...result, summary: `healthy after ${seconds(healthyMs)}, end after ${seconds(endMs)}` };
   } finally {
     for (const prober of probers) prober.stop();
     await observer.remove();

@@ -5,19 +5,27 @@ import { watchQuiet } from '../lib/quiet.ts';
 import type { Site } from '../lib/site.ts';
 import type { CaseResult } from './types.ts';
 
-type Limits = Pick<MeasureOptions, 'signal' | 'timeoutMs' | 'resident'>;
+interface Limits extends Pick<MeasureOptions, 'signal' | 'timeoutMs' | 'resident'> {
+  /** Returns the CPU time of the benchmark's own probes, which does not count as a disturbance. */
+  readonly probesCpu?: () => number;
+}
 
-/** Measures one run that has no open connection at its start. The run has to succeed. */
+type Metrics = CaseResult['metrics'];
+
+/**
+ * Measures one run that has no open connection at its start. The run has to succeed. `more` returns further metrics, and gets the time of the first connection
+ * in seconds since 1970.
+ */
 export async function measured(
   command: MeasuredCommand,
   site: Site,
   limits: Limits,
-  more: (ran: MeasuredRun) => Readonly<Record<string, number>>,
+  more: (ran: MeasuredRun, firstConnect: number | undefined) => Metrics | Promise<Metrics> = () => ({}),
 ): Promise<CaseResult> {
   forgetConnections(site);
   const bytes = await site.sshBytes();
   const { ran, quiet, serversCpuSeconds } = await watched(command, limits, site.cpuSeconds);
-  const { connects, executions, refused } = await site.sshd(ran.startedAt);
+  const { connects, executions, refused, first } = await site.sshd(ran.startedAt);
   const after = await site.sshBytes();
   const metrics = {
     ms: ran.ms,
@@ -29,7 +37,8 @@ export async function measured(
     cpuSeconds: ran.cpuSeconds,
     peakMiB: ran.peakMiB,
     machinesCpuSeconds: serversCpuSeconds,
-    ...more(ran),
+    ...(limits.resident === true && { residentMiB: ran.residentMiB }),
+    ...(await more(ran, first)),
   };
   return { metrics, quiet, summary: `${(metrics.ms / 1000).toFixed(2)} s, ${connects} connects` };
 }
@@ -52,7 +61,7 @@ export async function measuredAlone(
 /** Runs a command that has to succeed. Also returns the CPU time of the servers that it asks, and whether the rest of the computer was quiet. */
 async function watched(command: MeasuredCommand, limits: Limits, serversCpu: () => number) {
   let ownCpu = (): number => 0;
-  const watch = watchQuiet(() => ownCpu() + serversCpu());
+  const watch = watchQuiet(() => ownCpu() + serversCpu() + (limits.probesCpu?.() ?? 0));
   const serversBefore = serversCpu();
   const onMeter = (cpuSeconds: () => number): void => {
     ownCpu = cpuSeconds;

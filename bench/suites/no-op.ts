@@ -42,14 +42,14 @@ function keelsonCases(site: Site, bench: Bench): Case[] {
   return [
     {
       name: 'keelson-plan',
-      run: () => measured(keelsonCommand(site, ['plan', '--detailed-exitcode']), site, bench, () => ({})),
+      run: () => measured(keelsonCommand(site, ['plan', '--detailed-exitcode']), site, bench),
     },
     {
       name: 'keelson-plan-first',
       run: () => {
         // Forgets the facts about these machines' programs, as on another operator's computer.
         rmSync(join(site.home, '.cache/keelson/facts'), { recursive: true, force: true });
-        return measured(keelsonCommand(site, ['plan', '--detailed-exitcode']), site, bench, () => ({}));
+        return measured(keelsonCommand(site, ['plan', '--detailed-exitcode']), site, bench);
       },
     },
     // The command line does not tell its round trips; the library does.

@@ -58,7 +58,7 @@ export const transferSuite: Suite = {
         for (const machine of site.machines) await machine.exec(['sh', '-ec', begin]);
         const command = { argv: argv(site, files), cwd: site.folder, env: cleanEnvironment(site) };
         const limits = { signal: bench.signal, timeoutMs: 1_800_000, resident: true };
-        const result = await measured(command, site, limits, ({ residentMiB }) => ({ residentMiB }));
+        const result = await measured(command, site, limits);
         const sums = files.map(({ sha256, path }) => `${sha256}  ${path}\n`).join('');
         for (const machine of site.machines) await machine.exec(['sha256sum', '--check'], { stdin: sums });
         const sentPerCompressed = ((result.metrics.sentKiB ?? 0) * 1024) / compressed;

@@ -57,7 +57,8 @@ async function upgraded(contender: UpgradeContender, from: Release, bench: Bench
     await settle(site.lab.name);
     load.begin();
     const command = contender.upgrade(site, to);
-    const result = await measured(command, site, { signal: bench.signal, timeoutMs: TIMEOUT_MS }, () => gapsOf(load));
+    const limits = { signal: bench.signal, timeoutMs: TIMEOUT_MS, resident: true };
+    const result = await measured(command, site, limits, () => gapsOf(load));
     await checkVersions(site, to.version);
     const { readGapMs = 0, writeGapMs = 0 } = result.metrics;
     return { ...result, summary: `${result.summary}, gaps: reads ${readGapMs} ms, writes ${writeGapMs} ms` };
