@@ -18,9 +18,13 @@ const root = join(import.meta.dirname, '..');
 const flag = { type: 'boolean', default: false } as const;
 const { values } = parseArgs({ options: { fast: flag, release: { type: 'string' } } });
 const release = values.release === undefined ? undefined : partFrom(values.release);
-/** The time limit for everything together, whatever hangs. */
-const limitMinutes = release?.parts === 1 ? 360 : 85;
-const deadline = performance.now() + limitMinutes * 60_000;
+/**
+ * CI kills `make test` after 90 minutes, so there it ends in time to print its result. Elsewhere only each file has a time limit: the first builds take an hour
+ * on a slow computer, and a release takes half a day.
+ */
+const deadline = process.env.CI && release === undefined ? performance.now() + 85 * 60_000 : Number.POSITIVE_INFINITY;
+/** The time limit for the tests on a control plane, with their first build. */
+const CONTROL_PLANE_MS = 75 * 60_000;
 
 function partFrom(text: string): { part: number; parts: number } {
   const [, part = 0, parts = 0] = (/^(\d+)\/(\d+)$/.exec(text) ?? []).map(Number);
@@ -63,7 +67,7 @@ const runLong = (): Promise<Tally> =>
 /** Runs the tests on a real control plane without machines. The first run builds its programs, and shows the progress. */
 async function runControlPlane(project: 'control-plane' | 'control-plane-release'): Promise<Tally> {
   const started = performance.now();
-  const timeoutMs = deadline - started;
+  const timeoutMs = Math.min(CONTROL_PLANE_MS, deadline - started);
   const { tally } = await runVitest({ root, projects: [project], reporter: 'verbose', timeoutMs });
   report('tests on a control plane', tally.failed === 0 ? 'ok' : 'FAILED', started, `${tally.passed} passed`);
   return tally;

@@ -12,7 +12,7 @@ import { describeMissing, prepareLabComputer } from '../lib/lab-computer.ts';
 import { runCommand } from '../lib/run-command.ts';
 import { watchProcessors } from './processors.ts';
 import { runVitest } from './run-vitest.ts';
-import { idlestFirst, limitOf, longestFirst, partOf } from './schedule.ts';
+import { idlestFirst, limitOf, longestFirst, OF_A_RELEASE, partOf } from './schedule.ts';
 import { report, say } from './terminal.ts';
 import { sum, type Tally } from './vitest-report.ts';
 
@@ -33,9 +33,6 @@ export interface EndToEndOptions {
   /** Which of how many parts of a release; without it the files of `make test`. */
   readonly release?: { readonly part: number; readonly parts: number };
 }
-
-/** What `make test-release` runs, and `make test` leaves out. */
-const OF_A_RELEASE = '.release.e2e.test.ts';
 
 /**
  * Files that make Kubernetes clusters take the whole computer, and come first, one after the other: beside anything else each takes twice as long, and

@@ -1,3 +1,6 @@
+/** What `make test-release` runs, and `make test` leaves out. */
+export const OF_A_RELEASE = '.release.e2e.test.ts';
+
 /** Rough minutes on two quiet CPUs. They give the order of files, their time limits and the parts of a release, and need not be exact. */
 const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/upgrade-faults.release.e2e.test.ts': 25,
@@ -45,11 +48,10 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/variants.release.e2e.test.ts': 2,
   'test/contract/etcd-starts.release.e2e.test.ts': 4,
 };
-const OTHERS = 1;
 /** The last part of a release also runs the large cluster of test/control-plane. */
 const LARGE_CLUSTER = 25;
 
-const minutesOf = (file: string): number => MINUTES[file] ?? OTHERS;
+const minutesOf = (file: string): number => MINUTES[file] ?? (file.endsWith(OF_A_RELEASE) ? 5 : 1);
 
 /** Returns the minutes after which a file hangs, also on a slow computer. */
 export const limitOf = (file: string): number => Math.max(30, 3 * minutesOf(file));
