@@ -17,7 +17,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/etcd-set-restore.release.e2e.test.ts': 5,
   'test/e2e/upgrade-ha.release.e2e.test.ts': 15,
   'test/e2e/upgrade.e2e.test.ts': 6,
-  'test/e2e/adopt.e2e.test.ts': 6,
+  'test/e2e/adopt.release.e2e.test.ts': 6,
   'test/e2e/adopted.release.e2e.test.ts': 15,
   'test/e2e/adopt-shapes.release.e2e.test.ts': 20,
   'test/e2e/high-availability.e2e.test.ts': 4,
