@@ -22,7 +22,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/adopt-shapes.release.e2e.test.ts': 20,
   'test/e2e/high-availability.e2e.test.ts': 4,
   'test/e2e/cluster.e2e.test.ts': 7,
-  'test/e2e/etcd-set.e2e.test.ts': 5,
+  'test/e2e/etcd-set.release.e2e.test.ts': 5,
   'test/e2e/rotation-etcd.release.e2e.test.ts': 5,
   'test/e2e/upgrade-steered.release.e2e.test.ts': 8,
   'test/e2e/upgrade-external.release.e2e.test.ts': 12,
@@ -62,7 +62,7 @@ export function longestFirst(files: readonly string[]): string[] {
 }
 
 /** These files wait for Kubernetes' own time limits, and leave half of the CPUs idle. */
-const IDLEST = ['test/e2e/cluster.e2e.test.ts', 'test/e2e/etcd-set.e2e.test.ts'];
+const IDLEST = ['test/e2e/cluster.e2e.test.ts', 'test/e2e/etcd-set.release.e2e.test.ts'];
 
 /** Puts the files that leave CPUs idle first, and keeps the order otherwise. */
 export function idlestFirst(files: readonly string[]): string[] {
