@@ -12,7 +12,7 @@ import { describeMissing, prepareLabComputer } from '../lib/lab-computer.ts';
 import { runCommand } from '../lib/run-command.ts';
 import { watchProcessors } from './processors.ts';
 import { runVitest } from './run-vitest.ts';
-import { idlestFirst, limitOf, longestFirst, OF_A_RELEASE, partOf } from './schedule.ts';
+import { limitOf, longestFirst, OF_A_RELEASE, partOf } from './schedule.ts';
 import { report, say } from './terminal.ts';
 import { sum, type Tally } from './vitest-report.ts';
 
@@ -50,7 +50,7 @@ export async function runEndToEnd(options: EndToEndOptions): Promise<Tally> {
   const clusters = files.filter((file) => makesClusters(readFileSync(join(root, file), 'utf8')));
   const others = files.filter((file) => !clusters.includes(file));
   // The long tests without machines run beside the first files.
-  const alone = await runLane(options, idlestFirst(clusters));
+  const alone = await runLane(options, clusters);
   const besides = await Promise.all(Array.from({ length: LANES }, () => runLane(options, others)));
   await sweepAbandoned(undefined, say);
   return sum([lab, ...alone, ...besides.flat()]);

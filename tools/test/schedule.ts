@@ -1,4 +1,4 @@
-/** What `make test-release` runs, and `make test` leaves out. */
+/** Files with this suffix run in `make test-release`, and not in `make test`. */
 export const OF_A_RELEASE = '.release.e2e.test.ts';
 
 /** Rough minutes on two quiet CPUs. They give the order of files, their time limits and the parts of a release, and need not be exact. */
@@ -59,14 +59,6 @@ export const limitOf = (file: string): number => Math.max(30, 3 * minutesOf(file
 /** The long ones first, so that at the end nobody waits for one. */
 export function longestFirst(files: readonly string[]): string[] {
   return files.toSorted((a, b) => minutesOf(b) - minutesOf(a) || (a < b ? -1 : 1));
-}
-
-/** These files wait for Kubernetes' own time limits, and leave half of the CPUs idle. */
-const IDLEST = ['test/e2e/cluster.e2e.test.ts', 'test/e2e/etcd-set.release.e2e.test.ts'];
-
-/** Puts the files that leave CPUs idle first, and keeps the order otherwise. */
-export function idlestFirst(files: readonly string[]): string[] {
-  return files.toSorted((a, b) => Number(IDLEST.includes(b)) - Number(IDLEST.includes(a)));
 }
 
 /** `part` of `parts` that take about as long as one another; from 1. */
