@@ -44,19 +44,24 @@ describe('a control plane and a worker in use, with packages and Debian’s cont
   it('get the new version from another repository, also in the package manager’s own record', async () => {
     const { dir } = await ensureBundle({ content: 'cluster' });
     await Promise.all(cluster.machines().map((machine) => bringImages(machine, dir)));
-    const { url } = await cluster.lab.serveAptRepository(dir, 'debian');
+    const { url, requests } = await cluster.lab.serveAptRepository(dir, 'debian');
     cluster.editConfig(({ spec }) => {
       spec.software.repository.url = url;
     });
+    await cluster.keelsonEnds(0, ['prepare', '--yes'], { timeoutMs: 400_000 });
+    const downloads = () => requests().filter((line) => line.endsWith('.deb'));
+    const prepared = downloads();
+    expect(prepared.filter((line) => line.includes('kubelet_'))).toHaveLength(2);
     const ran = await survives(cluster, () => cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 900_000 }));
     process.stderr.write(ran.stderr);
+    expect(downloads()).toEqual(prepared);
     const path = 'jsonpath={.items[*].status.nodeInfo.kubeletVersion}';
     expect(await kubectl(cluster.machine('cp-0'), 'get', 'nodes', '-o', path)).toBe(`${TO} ${TO}`);
     const held = (name: string) => `${name} ${TO.slice(1)}-1.1 hi `;
     expect(await on('cp-0')(VERSIONS)).toBe(`${held('kubeadm')}\nkubectl ${TO.slice(1)}-1.1 ii \n${held('kubelet')}\n`);
     expect(await on('worker-0')(`${VERSIONS} 2>/dev/null; true`)).toBe(`${held('kubeadm')}\n${held('kubelet')}\n`);
     expect(await cluster.document(0, ['plan'])).toMatchObject({ steps: [] });
-  }, 1_000_000);
+  }, 1_400_000);
 
   it('are warned about their containerd, and get that of a bundle while their pods go on', async () => {
     const checked = await cluster.keelson(['check']);

@@ -50,6 +50,15 @@ function pack(name: string, path = 'usr/bin'): void {
 
 const calls = () => readFileSync(at('calls'), 'utf8').trim().split('\n');
 const fetched = () => fetchPackages('apt', at('next'), '1.36.3', ['kubelet', 'kubeadm']);
+const KUBELET = 'kubelet_1.36.3-1.1_all.deb';
+
+/** Runs a first download, on a machine without kubectl, for which apt gets these packages. */
+function downloadOf(...names: string[]): void {
+  for (const name of names) pack(name);
+  program('dpkg-query', 'exit 1');
+  program('apt-get', `cp ${at('repository')}/*.deb ${at('next/packages')}`);
+  expect(run(fetched()).status).toBe(0);
+}
 
 it.runIf(isDebian)('packages of another version bring their programs, and nothing is installed', () => {
   pack('kubelet');
@@ -71,6 +80,26 @@ it.runIf(isDebian)('a package without its program is an error, and so is a repos
   expect(run(fetched())).toMatchObject({ status: 66, stderr: expect.stringContaining('no program of this name') });
   program('apt-get', 'exit 100');
   expect(run(fetched()).status).toBe(100);
+});
+
+it.runIf(isDebian).each([
+  ['is kept', 1, () => {}],
+  ['is repeated after a power cut has emptied a file', 2, () => writeFileSync(at(`next/packages/${KUBELET}`), '')],
+  ['is repeated when kubectl has been installed since', 2, () => program('dpkg-query', 'echo installed')],
+])('an earlier download %s', (_, downloads, meanwhile) => {
+  downloadOf('kubelet', 'kubeadm');
+  meanwhile();
+  rmSync(at('next/kubelet'));
+  expect(run(fetched())).toEqual({ status: 0, stderr: '' });
+  expect(readFileSync(at('next/kubelet'), 'utf8')).toBe('kubelet 1.36.3\n');
+  expect(calls().filter((call) => call.startsWith('apt-get'))).toHaveLength(downloads);
+});
+
+it.runIf(isDebian)('a dependency that the machine no longer needs is not kept for the installation', () => {
+  downloadOf('kubelet', 'kubeadm', 'cri-tools');
+  rmSync(at('repository/cri-tools_1.36.3-1.1_all.deb'));
+  expect(run(fetched()).status).toBe(0);
+  expect(readdirSync(at('next/packages')).filter((name) => name.startsWith('cri-tools'))).toEqual([]);
 });
 
 it('they are installed without a word to systemd, held, and then forgotten', () => {

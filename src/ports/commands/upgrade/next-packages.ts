@@ -8,7 +8,8 @@ const LONG = { mayBeLong: true, timeoutMs: 900_000 } as const;
 
 /**
  * Downloads packages of exactly this version (such as `1.36.3`), with their dependencies, into `folder/packages`. Extracts the packages' programs into
- * `folder`. kubectl is downloaded too if the machine has it installed. Nothing is installed. The output is that of apt or dnf.
+ * `folder`. kubectl is downloaded too if the machine has it installed. An intact earlier download is kept. Nothing is installed. The output is that of apt or
+ * dnf.
  */
 export function fetchPackages(
   manager: 'apt' | 'dnf',
