@@ -23,13 +23,17 @@ const fileName = 'run.json';
 export async function describeComputer(): Promise<RunDescription['computer']> {
   const os = /^PRETTY_NAME="(.*)"$/m.exec(readFileSync('/etc/os-release', 'utf8'))?.[1] ?? 'Linux';
   return {
-    processors: `${availableParallelism()} of ${cpus()[0]?.model ?? 'unknown'}`,
+    processors: describeProcessors(),
     memory: `${(totalmem() / 1024 ** 3).toFixed(1)} GiB`,
     system: os,
     kernel: release(),
     cgroups: `version ${cgroupTrees().version}`,
     virtualisation: (await attempt(['systemd-detect-virt'])).stdout.trim() || 'unknown',
   };
+}
+
+export function describeProcessors(): string {
+  return `${availableParallelism()} of ${cpus()[0]?.model ?? 'unknown'}`;
 }
 
 export async function describeCommit(root: string): Promise<string> {

@@ -20,6 +20,7 @@ function record(name: string, round: number, change: Partial<RunRecord> = {}, di
     round,
     position: 1,
     at: '2026-01-01T00:00:00Z',
+    processors: '2 of any',
     outcome: 'ok',
     metrics: { ms: round * 10 },
     quiet: { loadBefore: 0, loadAfter: 0, foreign: 0, stolen: 0, disturbed },

@@ -10,6 +10,8 @@ export interface RunRecord {
   /** The place of the case in its round, from 1. */
   readonly position: number;
   readonly at: string;
+  /** The number and model of the CPUs. Suites may have run on different computers, and their times differ threefold. */
+  readonly processors: string;
   readonly outcome: 'ok' | 'failed';
   /** The last output of a failed run. */
   readonly said?: string;

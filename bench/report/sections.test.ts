@@ -6,7 +6,8 @@ const quiet = { loadBefore: 0, loadAfter: 0, foreign: 0, stolen: 0, disturbed: f
 
 function ran(name: string, ms: number, residentMiB: number): RunRecord {
   const metrics = { ms, residentMiB };
-  return { benchmark: 'backup', case: name, round: 1, position: 1, at: '', outcome: 'ok', metrics, quiet };
+  const when = { round: 1, position: 1, at: '', processors: '' };
+  return { benchmark: 'backup', case: name, ...when, outcome: 'ok', metrics, quiet };
 }
 
 describe('backups in the report', () => {

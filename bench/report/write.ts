@@ -107,8 +107,9 @@ function rounds(
     if (run.length === 0) return [];
     const thrown = numbers(run) - numbers(counting[name]);
     const day = run.at(-1)?.at.slice(0, 10);
+    const processors = [...new Set(run.map((record) => record.processors))].join(', and ');
     return [
-      `- ${name}: ${numbers(run)} rounds, the last on ${day}${anyLoad || thrown === 0 ? '' : `; ${thrown} disturbed and thrown away`}`,
+      `- ${name}: ${numbers(run)} rounds on ${processors}, the last on ${day}${anyLoad || thrown === 0 ? '' : `; ${thrown} disturbed and thrown away`}`,
     ];
   });
   return `Rounds:\n\n${lines.join('\n')}\n`;

@@ -1,3 +1,4 @@
+import { describeProcessors } from '../lib/computer.ts';
 import { loadNow } from '../lib/quiet.ts';
 import { countedRounds, type RunRecord } from '../lib/records.ts';
 import type { Bench, Case } from './types.ts';
@@ -24,7 +25,8 @@ export async function runRounds(
       if (isDone(bench.records.all(), one.name, round)) continue;
       const label = `${benchmark} ${round === 0 ? 'warm-up' : `round ${round}/${rounds}`}  ${one.name}`;
       const record = await runOne(one, bench, label);
-      bench.records.add({ ...record, benchmark, case: one.name, round, position: index + 1 });
+      const processors = describeProcessors();
+      bench.records.add({ ...record, benchmark, case: one.name, round, position: index + 1, processors });
     }
   }
 }
