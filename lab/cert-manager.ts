@@ -1,20 +1,21 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterRecipe } from './bundle/cluster-recipe.ts';
-import { run } from './bundle/command.ts';
+import { type Image, imageOf } from './ecosystem/images.ts';
+import { modules, sourceOf } from './ecosystem/programs.ts';
 
 const NAMESPACE = 'cert-manager';
+const IMAGE = `quay.io/jetstack/cert-manager-controller:${modules['cert-manager'].version}`;
+
+export function certManagerImage(): Promise<Image> {
+  return imageOf(IMAGE, '/cert-manager');
+}
 
 /**
  * Returns the manifests of cert-manager, as one text. The definitions of its kinds come from the module that its program is built from. It may do everything in
  * the cluster, which is a lab.
  */
 export async function certManagerManifests(): Promise<string> {
-  const { path, version } = clusterRecipe.goModules['cert-manager'];
-  const { Dir: folder } = JSON.parse(await run(['go', 'mod', 'download', '-json', `${path}@${version}`])) as {
-    Dir: string;
-  };
-  const definitions = join(folder, 'deploy/crds');
+  const definitions = await sourceOf('cert-manager', 'deploy/crds');
   const files = readdirSync(definitions).filter((name) => name.endsWith('.yaml'));
   // They are templates of a chart: without its lines they are what the chart makes.
   const kinds = files.map((name) =>
@@ -53,6 +54,6 @@ spec:
       tolerations: [{ operator: Exists }]
       containers:
         - name: cert-manager
-          image: quay.io/jetstack/cert-manager-controller:v1.11.5
+          image: ${IMAGE}
           args: [--cluster-resource-namespace=${NAMESPACE}, --leader-elect=false]
 `;

@@ -1,5 +1,6 @@
 import { stringify } from 'yaml';
-import { certManagerManifests } from './cert-manager.ts';
+import { certManagerImage, certManagerManifests } from './cert-manager.ts';
+import { addImage } from './extra-images.ts';
 import type { Machine } from './machine.ts';
 
 /** The volumes of each machine. One that had a member is not used again. */
@@ -9,6 +10,7 @@ const DISKS = [...'abcdefgh'];
 export async function prepareForEtcdSets(machines: readonly Machine[], controlPlane: string): Promise<void> {
   const machine = machines.find(({ name }) => name === controlPlane);
   if (machine === undefined) throw new Error(`there is no machine ${controlPlane}`);
+  await addImage(machines, await certManagerImage());
   // The volumes are folders of the machines, and Kubernetes does not give those to the user of a pod.
   const folders = DISKS.map((disk) => `/srv/${disk}`).join(' ');
   for (const one of machines) await one.exec(['sh', '-c', `mkdir -p ${folders} && chown 65532:65532 ${folders}`]);

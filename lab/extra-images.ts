@@ -7,6 +7,7 @@ import { writeImageArchive } from './bundle/image-archive.ts';
 import { cacheDir, ownArchitecture } from './bundle/index.ts';
 import { cachedProgram } from './bundle/program-cache.ts';
 import { systemEntries } from './bundle/system-entries.ts';
+import type { Image } from './ecosystem/images.ts';
 import type { Machine } from './machine.ts';
 
 /** Gives machines the image of another etcd than that of their Kubernetes: `v3.5.36`. */
@@ -15,13 +16,14 @@ export async function addEtcdImage(machines: readonly Machine[], version: string
     await programEntry('etcd', 'go.etcd.io/etcd/server/v3', version),
     await programEntry('etcdctl', 'go.etcd.io/etcd/etcdctl/v3', version),
   ];
-  await addImage(machines, `registry.k8s.io/etcd:${version.slice(1)}-0`, entries);
+  await addImage(machines, imageWith(`registry.k8s.io/etcd:${version.slice(1)}-0`, entries));
 }
 
 /** Gives machines an image of metrics-server under this name. The program is built from the version in the name's tag. */
 export async function addMetricsServerImage(machines: readonly Machine[], reference: string): Promise<void> {
   const [module, version] = ['sigs.k8s.io/metrics-server', reference.slice(reference.lastIndexOf(':') + 1)];
-  await addImage(machines, reference, [await programEntry('metrics-server', module, version, '/cmd/metrics-server')]);
+  const program = await programEntry('metrics-server', module, version, '/cmd/metrics-server');
+  await addImage(machines, imageWith(reference, [program]));
 }
 
 async function programEntry(name: string, path: string, version: string, below = ''): Promise<TarEntry> {
@@ -35,12 +37,15 @@ async function programEntry(name: string, path: string, version: string, below =
 }
 
 /** The first program is the image's entry point. */
-async function addImage(machines: readonly Machine[], reference: string, programs: readonly TarEntry[]): Promise<void> {
+function imageWith(reference: string, programs: readonly TarEntry[]): Image {
+  return { reference, entrypoint: [`/${programs[0]?.path}`], entries: [...systemEntries, ...programs] };
+}
+
+export async function addImage(machines: readonly Machine[], image: Image): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'keelson-image-'));
   try {
     const archive = join(folder, 'image.tar');
-    const [entrypoint, entries] = [[`/${programs[0]?.path}`], [...systemEntries, ...programs]];
-    await writeImageArchive(archive, { reference, architecture: ownArchitecture(), entrypoint, entries });
+    await writeImageArchive(archive, { ...image, architecture: ownArchitecture() });
     for (const machine of machines) await importImage(machine, archive);
   } finally {
     await rm(folder, { recursive: true, force: true });

@@ -53,7 +53,7 @@ export function startBuilds(request: BuildsRequest): Builds {
 
   async function makeGo(row: GoProgram): Promise<CachedProgram> {
     const module = await pin(moduleOf(recipe, row), request.release, references);
-    const build = { module, package: row.package, architecture };
+    const build = { module, package: row.package, architecture, ...(row.main === undefined ? {} : { main: row.main }) };
     return make(row.name, repositoryOf(module), build, async (workDir, output) => {
       request.progress(`${row.name} ${module.version}: building`);
       const packages = ['server', 'client'].map((part) => `kubernetes-${part}=${module.version.slice(1)}`);

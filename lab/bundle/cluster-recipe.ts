@@ -20,23 +20,29 @@ const goModules = {
     version: 'v0.9.1',
     versionVariables: ['github.com/containernetworking/plugins/pkg/utils/buildversion.BuildVersion'],
   },
-  // The last release whose programs are part of the published module.
-  'cert-manager': {
-    path: 'github.com/cert-manager/cert-manager',
-    version: 'v1.11.5',
-    versionVariables: ['github.com/cert-manager/cert-manager/pkg/util.AppVersion'],
-  },
 } as const satisfies Record<string, GoModule>;
 
 const kubernetesPrograms = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kube-proxy'] as const;
+
+/** The plug-ins of kubeadm's Corefile, and those that operators often add. The others would bring the clouds' libraries, which are most of CoreDNS' build. */
+const corednsPlugins =
+  'autopath bind cache errors file forward health hosts kubernetes loadbalance log loop metrics ready reload rewrite template';
+
+const corednsMain = `package main
+
+import (
+${corednsPlugins.replace(/(\S+) ?/g, `\t_ "${goModules.coredns.path}/plugin/$1"\n`)}\t"${goModules.coredns.path}/coremain"
+)
+
+func main() { coremain.Run() }
+`;
 
 const goPrograms: readonly GoProgram[] = [
   ...etcdRecipe.goPrograms,
   ...kubernetesPrograms.map((name) => program(name, 'kubernetes', `k8s.io/kubernetes/cmd/${name}`)),
   program('kubectl', 'kubernetes', 'k8s.io/kubernetes/cmd/kubectl', '/usr/local/bin'),
-  program('coredns', 'coredns', 'github.com/coredns/coredns'),
+  { ...program('coredns', 'coredns', '.'), main: corednsMain },
   program('flanneld', 'flannel', 'github.com/flannel-io/flannel'),
-  program('cert-manager', 'cert-manager', 'github.com/cert-manager/cert-manager/cmd/controller'),
   program('flannel', 'cni-plugins-v0', 'github.com/containernetworking/plugins/plugins/meta/flannel', '/opt/cni/bin'),
 ];
 
@@ -99,13 +105,6 @@ const images: readonly ImageRecipe[] = [
     entrypoint: [],
     system: true,
     base: copying,
-  },
-  {
-    name: 'cert-manager',
-    reference: 'quay.io/jetstack/cert-manager-controller:v1.11.5',
-    programs: { 'cert-manager': '/app/cmd/controller/controller' },
-    entrypoint: ['/app/cmd/controller/controller'],
-    system: true,
   },
   {
     name: 'busybox',

@@ -18,6 +18,8 @@ export interface GoBuild {
   /** Builds the package's tests, instead of its program. */
   readonly tests?: true;
   readonly tags?: string;
+  /** The source of the package `.`. */
+  readonly main?: string;
 }
 
 const oldestGo = { major: 1, minor: 26 };
@@ -55,6 +57,7 @@ export async function buildGoProgram(build: GoBuild, workDir: string, output: st
   const info = await moduleInfo(build.module, workDir);
   const goMod = renderGoMod(build.module, await readFile(info.goMod, 'utf8'));
   await writeFile(join(workDir, 'go.mod'), goMod);
+  if (build.main !== undefined) await writeFile(join(workDir, 'main.go'), build.main);
   const flags = linkerFlags(build.module, info.time);
   const cgo = build.module.cgo === true;
   const { architecture, tests = false, tags = cgo ? staticTags : '' } = build;

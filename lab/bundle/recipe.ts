@@ -24,6 +24,8 @@ export interface GoProgram {
   /** The name of a module in the same recipe. */
   readonly module: string;
   readonly package: string;
+  /** The source of a main package of our own, which imports parts of the module. `package` is then `.`. */
+  readonly main?: string;
   /** Absolute path on a host; without it the program is only for an image. */
   readonly install?: string;
 }

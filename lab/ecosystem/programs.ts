@@ -16,6 +16,12 @@ export const modules = {
     version: 'v1.20.5',
     versionVariables: ['github.com/cilium/cilium/pkg/version.ciliumVersion'],
   },
+  // The last release whose programs are part of the published module.
+  'cert-manager': {
+    path: 'github.com/cert-manager/cert-manager',
+    version: 'v1.11.5',
+    versionVariables: ['github.com/cert-manager/cert-manager/pkg/util.AppVersion'],
+  },
   metallb: { path: 'go.universe.tf/metallb', version: 'v0.16.2', versionVariables: [] },
   'local-path': { path: 'github.com/rancher/local-path-provisioner', version: 'v0.0.37', versionVariables: [] },
   'gateway-api': { path: 'sigs.k8s.io/gateway-api', version: 'v1.6.3', versionVariables: [] },
@@ -32,6 +38,7 @@ const programs = {
   'cilium-mount': ['cilium', '/tools/mount'],
   'cilium-sysctlfix': ['cilium', '/tools/sysctlfix'],
   'cilium-operator-generic': ['cilium', '/operator', 'ipam_provider_operator'],
+  'cert-manager': ['cert-manager', '/cmd/controller'],
   controller: ['metallb', '/controller'],
   speaker: ['metallb', '/speaker'],
   'local-path-provisioner': ['local-path', ''],

@@ -3,12 +3,16 @@ import { delimiter, join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { ensureBundle } from '../../lab/bundle/index.ts';
 import { defaultEtcdVersion } from '../../lab/bundle/versions.ts';
+import { ensureProgram } from '../../lab/ecosystem/programs.ts';
 import { prepareForEtcdSets, storageClass } from '../../lab/etcd-set-nodes.ts';
 import type { Machine } from '../../lab/machine.ts';
 import { parseEvent } from './events.ts';
 import type { ClusterYaml, TestCluster } from './harness.ts';
 import { ended, KILLED, type Ran, type Running } from './keelson-process.ts';
 import { createNodes, kubectl } from './nodes.ts';
+
+// The first build takes minutes, which must not count against the time limit of a test.
+await ensureProgram('cert-manager');
 
 /** An etcd on Kubernetes, and keelson as a person runs it for that etcd. */
 export interface TestSet {

@@ -18,7 +18,7 @@ export function chooseSoftware(given: string, demo: Pick<Demo, 'etcdFile'>): Cho
       why: `SOFTWARE=${given} is nothing; there is SOFTWARE=releases, and none for the bundle that is built here.`,
     };
   if (demo.etcdFile === undefined) return { is: 'software', software: 'releases' };
-  const why = 'This demo needs cert-manager, which is only in the bundle that is built here: leave SOFTWARE out.';
+  const why = 'This demo builds cert-manager from source, and needs the bundle that is built here: leave SOFTWARE out.';
   return { is: 'refused', why };
 }
 
