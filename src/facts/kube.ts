@@ -128,7 +128,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
         readReleases(desired.releases, kube, call),
       ]);
     if (nodes.is !== 'ok' || tokens.is !== 'ok' || rights === null) return null;
-    if (made.some(({ got }) => got.is === 'refused')) return null;
+    if (proxy.is === 'refused' || [...made, ...leases].some(({ got }) => got.is === 'refused')) return null;
     const pods = await podsOfLeaving(desired, kube, call, nodes.objects);
     if (pods === null) return null;
     const there = made.flatMap(({ got }) => (got.is === 'ok' ? [got.object] : []));

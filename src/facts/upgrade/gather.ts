@@ -62,28 +62,30 @@ async function readLogs(
   return asked.filter((_, n) => answers[n]).map(([on]) => on);
 }
 
-/** Reads the pods, PodDisruptionBudgets and other objects that can block a drain. If they cannot be read, returns the reason in `unread`. */
+/** Reads the pods, PodDisruptionBudgets and other objects that can block a drain. If no ready API server returns them, returns the reason in `unread`. */
 export async function gatherWorkloads(view: View, kube: KubeApi, signal: AbortSignal): Promise<Workloads | Unread> {
   const cluster = view.facts.kube.is === 'known' ? view.facts.kube.value.cluster : null;
-  if (cluster === null) return { unread: 'no API server answers' };
-  try {
-    return await readWorkloads(kube, { on: cluster.through, signal });
-  } catch (error) {
-    signal.throwIfAborted();
-    return { unread: asKeelsonError(error).message };
+  let found: Workloads | Unread = { unread: 'no API server answers' };
+  if (cluster === null) return found;
+  for (const on of new Set([cluster.through, ...readyIn(view)])) {
+    found = await readWorkloads(kube, { on, signal }).catch((error: unknown) => {
+      signal.throwIfAborted();
+      return { unread: asKeelsonError(error).message };
+    });
+    if (!('unread' in found)) break;
   }
+  return found;
+}
+
+function readyIn({ facts }: View): readonly HostId[] {
+  const servers = facts.kube.is === 'known' ? [...facts.kube.value.servers] : [];
+  return servers.filter(([, server]) => server.is === 'ok' && server.ready).map(([on]) => on);
 }
 
 /** Reads which deprecated APIs are in use. Queries every ready API server, because each server knows only the requests of its own clients. */
-async function readDeprecated(
-  { facts }: View,
-  kube: KubeApi,
-  signal: AbortSignal,
-): Promise<UpgradeFacts['deprecated']> {
-  const servers = facts.kube.is === 'known' ? [...facts.kube.value.servers] : [];
-  const ready = servers.filter(([, server]) => server.is === 'ok' && server.ready).map(([on]) => on);
+async function readDeprecated(view: View, kube: KubeApi, signal: AbortSignal): Promise<UpgradeFacts['deprecated']> {
   try {
-    const told = await Promise.all(ready.map((on) => kube.deprecatedUses({ on, signal })));
+    const told = await Promise.all(readyIn(view).map((on) => kube.deprecatedUses({ on, signal })));
     const uses = told.flatMap((one) => (one.is === 'ok' ? [one.uses] : []));
     return uses.length === told.length ? uses.flat() : 'unread';
   } catch {
