@@ -137,7 +137,7 @@ function selection(namespace: string, labels: Readonly<Record<string, string>>):
   return { namespace, ...(terms.length === 0 ? {} : { labels: terms.join(',') }) };
 }
 
-async function mustList<T>(
+export async function mustList<T>(
   kube: KubeApi,
   call: KubeCall,
   kind: KubeKind,

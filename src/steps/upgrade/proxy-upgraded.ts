@@ -1,23 +1,31 @@
 import { KUBEADM_IMAGES, kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
 import { podTroubles } from '../../diagnosis/pod-trouble.ts';
-import { PROXY_DAEMON_SET } from '../../facts/kube.ts';
-import { refOf } from '../../facts/kube-refs.ts';
 import type { View } from '../../facts/types.ts';
-import { KeelsonError } from '../../model/errors.ts';
+import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { parseJson } from '../../model/fields.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
-import { listAll } from '../../ports/kube-list.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
 import { isDrained } from '../../state/upgrade.ts';
-import { proxyNotChanged, STAYS_S } from '../kubernetes/node/kube-proxy-config.ts';
+import { anyServer } from '../drain/any-server.ts';
+import { STAYS_S } from '../kubernetes/node/kube-proxy-config.ts';
 import { unreachedServices } from '../kubernetes/node/node-network.ts';
 import { changeConfigMap } from '../lib/config-map.ts';
 import type { Change } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
+import {
+  type Api,
+  imageIn,
+  nameOf,
+  patchProxy,
+  readProxy,
+  readProxyPods,
+  readUnready,
+  replaceOthers,
+} from './proxy-objects.ts';
 
 // keelson upgrades kube-proxy without kubeadm's phase for it. That phase would replace the whole DaemonSet and ConfigMap, and would recreate them in a cluster
 // where somebody has deleted them. From v1.33 to v1.38, the DaemonSet that kubeadm generates differs only in the image.
@@ -30,9 +38,10 @@ const STARTS_MS = 180_000;
  */
 const WAITS_MS = 15_000;
 const LOOK_MS = 10_000;
-const POD = { apiVersion: 'v1', kind: 'Pod' };
 /** How long to wait for Services to become reachable from a node after its kube-proxy has started. */
 const SERVICES_MS = 60_000;
+/** How long a Service must fail before the rollout to count as broken already. One query may be lost, because CoreDNS has just been replaced. */
+const ALREADY_MS = 15_000;
 
 /**
  * The annotation on kube-proxy's DaemonSet that stores {@link Before} until a rollout has succeeded. Without it, the run after a failed rollout would count the
@@ -45,21 +54,6 @@ interface Before {
   image: string;
   /** The number of Services that the test machine could not reach even before the rollout. For example, a NetworkPolicy may block its queries to CoreDNS. */
   failed: number;
-}
-
-interface PodSpec {
-  containers?: readonly { name?: string; image?: string }[];
-}
-
-interface DaemonSetShape {
-  metadata: { generation?: number };
-  spec?: { minReadySeconds?: number; updateStrategy?: { type?: string }; template?: { spec?: PodSpec } };
-  status?: {
-    observedGeneration?: number;
-    desiredNumberScheduled?: number;
-    updatedNumberScheduled?: number;
-    numberAvailable?: number;
-  };
 }
 
 export function proxyImage({ desired }: View, version: string): string {
@@ -89,49 +83,72 @@ function mustDisable(view: View): boolean {
 
 /**
  * Gives kube-proxy the new image. If nodes are yet to be drained, waits for the whole rollout: a node whose kube-proxy is
- * being replaced keeps sending requests to evicted pods. Otherwise waits until one new pod has stayed up, because
+ * being replaced keeps sending requests to evicted pods. Otherwise waits until the step's machine runs a new pod and a further one has stayed up, because
  * `minReadySeconds` stops the rollout at the first pod that crashes.
  *
  * A kube-proxy can also stay up and write wrong rules. So the Services are tested from the step's machine during the rollout. If one stops working under the
  * new kube-proxy, the DaemonSet is rolled back to its previous image.
  */
-export async function upgradeProxy(world: World, view: View, call: KubeCall, to: string): Promise<void> {
-  const daemonSet = await readProxy(world, call);
+export async function upgradeProxy(world: World, view: View, to: string): Promise<void> {
+  // The other API servers are preferred. This machine's server reaches admission webhooks through the Services that are being tested.
+  const api = { kube: world.kube, ask: anyServer(world, view, world.host.id) };
+  const daemonSet = await readProxy(api);
   if (daemonSet === null) return;
   const image = proxyImage(view, to);
   const present = imageIn(daemonSet.spec?.template?.spec) ?? image;
   const noted = notedIn(daemonSet);
-  const failed = noted?.failed ?? (await unreachedServices(world, view))?.length ?? Number.MAX_SAFE_INTEGER;
+  const failed = noted?.failed ?? (await alreadyFailing(world, view));
   const before = { image: present === image ? (noted?.image ?? image) : present, failed };
   const left = noted === null || present === image ? null : await servicesRecover(world, view, failed);
   if (left !== null) throw servicesBroken(world, `since an earlier rollout of kube-proxy: ${left}`, REPAIR_SERVICES);
-  await setImage(world, call, image, before);
+  const { name: node } = nodeOf(view, world.host.id);
+  const isRolling = daemonSet.spec?.updateStrategy?.type !== 'OnDelete' && nameOf(before.image) !== nameOf(image);
+  await setImage(api, image, before);
   // This machine's kube-proxy pod is replaced first, because the Services are tested from this machine. A broken kube-proxy is then noticed before it runs on
   // many nodes.
-  const isRolling = daemonSet.spec?.updateStrategy?.type !== 'OnDelete' && nameOf(before.image) !== nameOf(image);
-  const own = isRolling ? await ownPodWith(world, view, call, before.image) : undefined;
-  if (own !== undefined) await world.kube.remove(call, refOf(own));
+  const own = isRolling ? await readProxyPods(api, node) : [];
+  await replaceOthers(api, own, image);
+  const runsNew = async () => (await readProxyPods(api, node)).some((pod) => pod.ready && pod.name === nameOf(image));
   const isWhole = view.desired.nodes.some(({ host }) => isDrained(view, host, to));
   world.note(isWhole ? 'waiting for the new kube-proxy on all nodes' : 'waiting for the first new kube-proxy');
   let running: number | null = 0;
-  do {
-    running = await morePodsStay(world, view, call, running);
+  for (let isLast = false; !isLast && running !== null; ) {
+    // The old rules stay on a node until its new pod runs, so an earlier test says nothing about the new kube-proxy.
+    isLast = !isWhole && (own.length === 0 || (await runsNew()));
+    running = await morePodsStay(world, view, api, running);
     const broken = await servicesRecover(world, view, failed);
-    if (broken !== null) await rollBack(world, view, call, before, `during the rollout of ${image}: ${broken}`);
-  } while (isWhole && running !== null);
-  await patchProxy(world, call, { metadata: { annotations: { [BEFORE]: null } } });
+    if (broken !== null) await rollBack(world, view, api, { before, image, broken });
+  }
+  await patchProxy(api, { metadata: { annotations: { [BEFORE]: null } } });
 }
 
 /** Rejects because Services are broken. Rolls kube-proxy back first, unless the machine still runs its previous pod. */
-async function rollBack(world: World, view: View, call: KubeCall, before: Before, what: string): Promise<never> {
+async function rollBack(
+  world: World,
+  view: View,
+  api: Api,
+  { before, image, broken }: { before: Before; image: string; broken: string },
+): Promise<never> {
   const { id } = world.host;
-  if ((await ownPodWith(world, view, call, before.image)) !== undefined)
+  const what = `during the rollout of ${image}: ${broken}`;
+  const failing = (error: unknown): never => {
+    world.signal.throwIfAborted();
+    const { code, message } = asKeelsonError(error);
+    if (!code.startsWith('kube.')) throw error;
+    const action = `Roll kube-proxy back with kubectl -n kube-system set image daemonset/kube-proxy kube-proxy=${before.image}, and delete its pod on ${id}. If an admission webhook refuses that, suspend the webhook first.`;
+    throw servicesBroken(world, `${what}. The rollback of kube-proxy has failed: ${message}`, action);
+  };
+  const own = await readProxyPods(api, nodeOf(view, id).name).catch(failing);
+  const old = own.find(({ name }) => name !== nameOf(image) || name === nameOf(before.image));
+  if (old !== undefined)
     throw servicesBroken(
       world,
-      `${what}. kube-proxy is not rolled back, because ${id} still runs ${nameOf(before.image)}`,
+      `${what}. kube-proxy is not rolled back, because ${id} still runs ${old.name}`,
       REPAIR_SERVICES,
     );
-  await setImage(world, call, before.image, before);
+  await setImage(api, before.image, before).catch(failing);
+  // The DaemonSet's controller takes the nodes in any order, and takes none while a node is down.
+  await replaceOthers(api, own, before.image).catch(failing);
   const outcome =
     (await servicesRecover(world, view, before.failed, 'the test cannot run')) === null ? 'work again' : 'still fail';
   throw servicesBroken(
@@ -140,51 +157,30 @@ async function rollBack(world: World, view: View, call: KubeCall, before: Before
   );
 }
 
-/** Returns the kube-proxy pod of the step's machine, if it has this image. */
-async function ownPodWith(world: World, view: View, call: KubeCall, image: string): Promise<KubeObject | undefined> {
-  const fields = `spec.nodeName=${nodeOf(view, world.host.id).name}`;
-  const pods = await listAll(world.kube, call, POD, { namespace: 'kube-system', labels: 'k8s-app=kube-proxy', fields });
-  return pods.is === 'ok'
-    ? pods.objects.find(({ spec }) => imageIn(spec as PodSpec)?.endsWith(nameOf(image)))
-    : undefined;
-}
-
-/** Returns an image's name and tag without its registry, which an admission webhook may have changed in a pod. */
-function nameOf(image: string): string {
-  return image.slice(image.lastIndexOf('/') + 1);
-}
-
 function notedIn({ metadata }: KubeObject): Before | null {
   const { image, failed } = Object(parseJson(metadata.annotations?.[BEFORE] ?? ''));
   return typeof image === 'string' && typeof failed === 'number' ? { image, failed } : null;
 }
 
-function imageIn(spec: PodSpec | undefined): string | undefined {
-  return spec?.containers?.find(({ name }) => name === 'kube-proxy')?.image;
-}
-
-/** Returns the DaemonSet of kube-proxy; null if the cluster has none. */
-async function readProxy(world: World, call: KubeCall): Promise<(KubeObject & DaemonSetShape) | null> {
-  const got = await world.kube.get(call, PROXY_DAEMON_SET);
-  if (got.is === 'absent') return null;
-  if (got.is !== 'ok') throw proxyNotChanged(got);
-  return got.object as KubeObject & DaemonSetShape;
-}
-
-async function patchProxy(world: World, call: KubeCall, patch: Parameters<KubeApi['mergePatch']>[2]): Promise<void> {
-  const patched = await world.kube.mergePatch(call, PROXY_DAEMON_SET, patch);
-  if (patched.is !== 'ok') throw proxyNotChanged(patched);
-}
-
-async function setImage(world: World, call: KubeCall, image: string, before: Before): Promise<void> {
-  const { minReadySeconds = 0, template } = (await readProxy(world, call))?.spec ?? {};
+async function setImage(api: Api, image: string, before: Before): Promise<void> {
+  const { minReadySeconds = 0, template } = (await readProxy(api))?.spec ?? {};
   const containers = (template?.spec?.containers ?? []).map((container) =>
     container.name === 'kube-proxy' ? { ...container, image } : container,
   );
-  await patchProxy(world, call, {
+  await patchProxy(api, {
     metadata: { annotations: { [BEFORE]: JSON.stringify(before) } },
     spec: { minReadySeconds: Math.max(minReadySeconds, STAYS_S), template: { spec: { containers } } },
   });
+}
+
+/** Returns the number of Services that the machine does not reach before the rollout. */
+async function alreadyFailing(world: World, view: View): Promise<number> {
+  let failed = Number.MAX_SAFE_INTEGER;
+  await waitUntil(world, { withinMs: ALREADY_MS, everyMs: 1_000, mayStop: true }, async () => {
+    failed = Math.min(failed, (await unreachedServices(world, view))?.length ?? failed);
+    return failed === 0 ? null : 'Services fail before the rollout of kube-proxy';
+  });
+  return failed;
 }
 
 /**
@@ -209,15 +205,14 @@ async function servicesRecover(
  * Waits until the number of updated, available kube-proxy pods exceeds `before`, and returns that number. Returns null if the rollout is complete, or if only
  * nodes that are not Ready hold it up.
  */
-async function morePodsStay(world: World, view: View, call: KubeCall, before: number): Promise<number | null> {
+async function morePodsStay(world: World, view: View, api: Api, before: number): Promise<number | null> {
   let running: number | null = null;
   const begun = world.clock.monotonicMs();
   let looked = begun;
-  const away = [...(clusterOf(view)?.nodes ?? [])].flatMap(([name, { ready }]) => (ready ? [] : [name]));
   const late = await waitUntil(world, { withinMs: STARTS_MS, everyMs: 500, mayStop: true }, async () => {
-    const got = await world.kube.get(call, PROXY_DAEMON_SET);
-    if (got.is !== 'ok') return 'the API server does not return its DaemonSet';
-    const { metadata, status = {} } = got.object as KubeObject & DaemonSetShape;
+    const daemonSet = await readProxy(api);
+    if (daemonSet === null) return 'its DaemonSet no longer exists';
+    const { metadata, status = {} } = daemonSet;
     const { desiredNumberScheduled: all = 0, updatedNumberScheduled: updated = 0, numberAvailable: up = 0 } = status;
     if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return 'its rollout has not begun';
     const stayed = updated - (all - up);
@@ -229,7 +224,8 @@ async function morePodsStay(world: World, view: View, call: KubeCall, before: nu
     const now = world.clock.monotonicMs();
     if (now >= looked + LOOK_MS) {
       looked = now;
-      const troubles = await podTroubles(world, view.desired, call.on, 'all');
+      const away = await readUnready(api);
+      const troubles = await api.ask(({ on }) => podTroubles(world, view.desired, on, 'all'));
       const own = troubles.filter(({ pod, node }) => pod.startsWith('kube-system/kube-proxy-') && !away.includes(node));
       const trouble = own.find(({ lasting }) => lasting);
       if (trouble !== undefined)

@@ -51,7 +51,7 @@ export const clusterSettingsUpgraded = defineStep<{ from: string; to: string }, 
     });
     await restoreDnsService(world, call);
     if (dns !== null) await dnsRolledOut(world, view, call, dns);
-    await upgradeProxy(world, view, call, to);
+    await upgradeProxy(world, view, to);
     await markSettled(world, to);
   },
 });
