@@ -1,11 +1,12 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { createGzip } from 'node:zlib';
+import pLimit from 'p-limit';
 import type { Clock } from '../ports/clock.ts';
 import type { Artefact } from '../ports/host.ts';
 import type { StreamedInput } from './remote-shell.ts';
 
-/** A file is sent in pieces of this size. An interrupted transfer resumes after the last whole piece. */
+/** A file is sent in pieces of at most this size. An interrupted transfer resumes at a multiple of it. */
 export const PIECE_BYTES = 4 * 1024 * 1024;
 
 /** Compression saves time below this speed. Above it, gzip is slower than the network. */
@@ -16,7 +17,9 @@ const SLOW_BYTES_PER_MS = 25_000;
 const PROBES = 3;
 /** The number of pieces that are compressed at the same time. Node has four threads for such work. */
 const AHEAD = 4;
-const NOTE_EVERY_MS = 5_000;
+/** Compressed pieces wait in memory. So simultaneous uploads divide `PIECE_BYTES` among them, but no piece gets smaller than this. */
+const LEAST_BYTES = 128 * 1024;
+export const NOTE_EVERY_MS = 5_000;
 
 export interface Piece {
   offset: number;
@@ -39,16 +42,24 @@ export function createUplink(clock: Clock): Uplink {
   let isFast = false;
   const isSlow = (): boolean => !isFast && probes >= PROBES;
 
-  return async <T>(artefact: Artefact, begin: number, send: (piece: Piece) => Promise<T>): Promise<T> => {
+  let uploads = 0;
+  const threads = pLimit(AHEAD);
+
+  async function upload<T>(artefact: Artefact, begin: number, send: (piece: Piece) => Promise<T>): Promise<T> {
     const progress = progressOf(artefact, begin, clock);
-    const compressed = new Map<number, Promise<Piece>>();
-    let before: Promise<unknown> = Promise.resolve();
-    for (let offset = begin; ; offset += PIECE_BYTES) {
-      const last = Math.min(offset + AHEAD * PIECE_BYTES, artefact.sizeBytes);
-      for (let at = offset; isSlow() && at < last; at += PIECE_BYTES)
-        if (!compressed.has(at)) compressed.set(at, compress(plainPiece(artefact, at)));
-      const piece = (await compressed.get(offset)) ?? plainPiece(artefact, offset);
-      compressed.delete(offset);
+    const compressed: Promise<Piece>[] = [];
+    let next = begin;
+    function take(most: number): ReturnType<typeof plainPiece> {
+      const piece = plainPiece(artefact, next, most);
+      next += piece.bytes;
+      return piece;
+    }
+    for (let before: Promise<unknown> = Promise.resolve(); ; ) {
+      const share = Math.max(LEAST_BYTES, Math.ceil(PIECE_BYTES / uploads));
+      while (isSlow() && compressed.length < AHEAD && next < artefact.sizeBytes)
+        compressed.push(threads(compress, take(share)));
+      const piece = (await compressed.shift()) ?? take(PIECE_BYTES);
+      const { offset } = piece;
       const [sentAt, bytesBefore] = [clock.monotonicMs(), probedBytes];
       const sent = send(piece);
       // Prevents an unhandled rejection. `sent` is awaited later and throws its error then, unless the previous piece has failed and ended the loop.
@@ -64,11 +75,18 @@ export function createUplink(clock: Clock): Uplink {
       }
       if (offset + piece.bytes >= artefact.sizeBytes) return sent;
     }
+  }
+
+  return (artefact, begin, send) => {
+    uploads += 1;
+    return upload(artefact, begin, send).finally(() => {
+      uploads -= 1;
+    });
   };
 }
 
-function plainPiece({ source, sizeBytes }: Artefact, offset: number): Piece & { input: StreamedInput } {
-  const bytes = Math.min(PIECE_BYTES, sizeBytes - offset);
+function plainPiece({ source, sizeBytes }: Artefact, offset: number, most: number): Piece & { input: StreamedInput } {
+  const bytes = Math.min(most, sizeBytes - offset);
   const open = () => createReadStream(source, { start: offset, end: offset + bytes - 1, highWaterMark: 1024 * 1024 });
   return { offset, bytes, coding: 'plain', input: { bytes, open } };
 }
@@ -84,7 +102,7 @@ async function compress(plain: Piece & { input: StreamedInput }): Promise<Piece>
 }
 
 /** Returns a function that is told how many bytes have arrived, and notes the progress and the time left every few seconds. */
-function progressOf({ sizeBytes, note }: Artefact, begin: number, clock: Clock): (arrived: number) => void {
+export function progressOf({ sizeBytes, note }: Artefact, begin: number, clock: Clock): (arrived: number) => void {
   const begun = clock.monotonicMs();
   let noted = begun;
   const part = (bytes: number): string => `${Math.floor(bytes / 1e6)} of ${Math.ceil(sizeBytes / 1e6)} MB`;
