@@ -23,16 +23,17 @@ for part in "${path%/*}"/.keelson-part-*; do
   esac
   rm -f -- "$part"
 done
-# shellcheck disable=SC2046
-set -- $(stat -f -c '%f %S' -- "${path%/*}/")
-if [ $(($1 * $2)) -lt $((bytes + 65536)) ]; then
-  rm -f -- "$old"
+# The partial file is copied, because a command of the interrupted transfer may still have it open, and write to it later. The transfer begins again if the disk
+# has no space for that copy.
+if [ -f "$old" ] && full "$path" "$(stat -c %s -- "$old")"; then rm -f -- "$old"; fi
+{ [ ! -f "$old" ] || cat -- "$old"; } >"$temporary" || failed "$path" 0
+rm -f -- "$old"
+present=$(stat -c %s -- "$temporary")
+if full "$path" $((bytes - present)); then
+  rm -f -- "$temporary"
   printf 'full|%s|%s\n' "$path" "$(stat -c %m -- "${path%/*}/")"
   exit 4
 fi
-# The partial file is copied, because a command of the interrupted transfer may still have it open, and write to it later.
-{ [ ! -f "$old" ] || cat -- "$old"; } >"$temporary" || failed "$path" 0
-rm -f -- "$old"
 chmod "$mode" -- "$temporary"
 [ -G "$temporary" ] || chgrp 0 -- "$temporary"
-stat -c %s -- "$temporary"
+echo "$present"

@@ -1,10 +1,10 @@
 #!/bin/sh
 # Begins to send a file that peer-hold.sh keeps open to another machine, and does not wait for the end. Fails if the file is not held any more.
-# Arguments: the two words that peer-hold.sh has printed, the other machine's address and port, and a time limit in seconds.
+# Arguments: the two words that peer-hold.sh has printed, the other machine's address and port, a time limit in seconds, and the offset of the first byte.
 exec 3<"/proc/$1/fd/3"
 # The process may have ended, and another one with another file may have its id.
 [ "$(stat -L -c %d:%i:%s /dev/fd/3)" = "$2" ] && command -v bash >/dev/null || exit 1
 # The other machine begins to listen only after this script has ended.
 # shellcheck disable=SC2016
-timeout "$5" bash -c 'until exec 4>"/dev/tcp/$0/$1"; do [ $SECONDS -lt 10 ] || exit; sleep 0.05; done; exec cat <&3 >&4' "$3" "$4" \
-  </dev/null >/dev/null 2>&1 &
+timeout "$5" bash -c 'until exec 4>"/dev/tcp/$0/$1"; do [ $SECONDS -lt 10 ] || exit; sleep 0.05; done; exec tail -c "+$2" <&3 >&4' \
+  "$3" "$4" $(($6 + 1)) </dev/null >/dev/null 2>&1 &

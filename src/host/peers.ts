@@ -6,6 +6,7 @@ import { type Artefact, type CommandResult, PEER_PORT } from '../ports/host.ts';
 const scripts = {
   hold: shellFile(import.meta.url, './peer-hold.sh'),
   send: shellFile(import.meta.url, './peer-send.sh'),
+  release: shellFile(import.meta.url, './peer-release.sh'),
 } as const;
 
 /**
@@ -31,8 +32,11 @@ export interface Delivery {
    * its own abort signal, so the signal is a parameter.
    */
   readonly ask: (script: string, args: readonly string[], signal: AbortSignal) => Promise<CommandResult>;
-  /** Makes the machine receive the file from another machine, and puts the file in place. Resolves with false if the file has not arrived intact. */
-  readonly receive: () => Promise<boolean>;
+  /**
+   * Makes the machine receive the file from another machine, and puts the file in place. Calls `startSender` when the machine is ready for the bytes from
+   * `offset` on. Resolves with false if the sender has not started, or the file has not arrived intact.
+   */
+  readonly receive: (startSender: (offset: number) => Promise<boolean>) => Promise<boolean>;
   /** Sends the file from this computer, and places it. */
   readonly upload: () => Promise<void>;
 }
@@ -41,8 +45,8 @@ export interface Delivery {
 export type Peers = (delivery: Delivery, signal: AbortSignal) => Promise<void>;
 
 interface Holder extends Pick<Delivery, 'host' | 'ask'> {
-  /** Two arguments for peer-send.sh: the PID of the process that keeps the file open on this machine, and the file's `device:inode:size`. */
-  held: readonly string[];
+  /** Two arguments for peer-send.sh: the PID of the process that keeps the file open on this machine, and the file's `device:inode:size`. null if that has failed. */
+  held: Promise<readonly string[] | null>;
   sends: number;
 }
 
@@ -79,14 +83,17 @@ export function createPeers(): Peers {
 
   /** Tells the machine `holder` to send its copy of the file to the machine `to`. Returns whether the file arrived. */
   async function pass(file: SharedFile, holder: Holder, to: Delivery, signal: AbortSignal): Promise<boolean> {
-    const args = [...holder.held, to.address, String(PEER_PORT), String(peerSeconds(to.artefact))];
-    const begun = await holder.ask(scripts.send, args, signal).catch(() => null);
-    signal.throwIfAborted();
-    if (begun?.exitCode !== 0) {
+    let isHeld = true;
+    const hasArrived = await to.receive(async (offset) => {
+      const args = [to.address, PEER_PORT, peerSeconds(to.artefact), offset].map(String);
+      isHeld = await askHolder(holder, scripts.send, args, signal);
+      signal.throwIfAborted();
+      return isHeld;
+    });
+    if (!isHeld) {
       file.holders.delete(holder);
       return false;
     }
-    const hasArrived = await to.receive();
     record.add(holder.host, to.host, hasArrived);
     const next = record.canReceive(to.host) ? '' : ', so this computer sends the files';
     if (!hasArrived) to.artefact.note?.(`did not arrive from ${holder.host} on TCP port ${PEER_PORT}${next}`);
@@ -103,6 +110,7 @@ export function createPeers(): Peers {
     files.set(artefact.sha256, file);
     const isSource = (other: HostId): boolean => record.canReceive(host) && record.canSend(other);
     for (let isPlaced = false; !isPlaced; ) {
+      for (const one of file.holders) if (one.sends === 0 && !record.canSend(one.host)) release(file, one, signal);
       const holders = [...file.holders].filter((one) => isSource(one.host)).toSorted((a, b) => a.sends - b.sends);
       const holder = holders.find(({ sends }) => sends < MOST_SENDS);
       const awaited = holders[0]?.host ?? [...file.uploads].find(isSource);
@@ -130,6 +138,24 @@ export function createPeers(): Peers {
 /** Lets the machine pass on the file that it has just received to other machines, unless `MOST_HOLDERS` machines already do so. */
 async function hold(file: SharedFile, { host, ask, artefact }: Delivery, signal: AbortSignal): Promise<void> {
   if (file.holders.size >= MOST_HOLDERS) return;
-  const { exitCode, stdout } = await ask(scripts.hold, [artefact.path], signal);
-  if (exitCode === 0) file.holders.add({ host, ask, held: stdout.trim().split(' '), sends: 0 });
+  const held = ask(scripts.hold, [artefact.path], signal).then(
+    ({ exitCode, stdout }) => (exitCode === 0 ? stdout.trim().split(' ') : null),
+    () => null,
+  );
+  // The machine counts as a holder before it has answered, because many machines get the file at the same time.
+  file.holders.add({ host, ask, held, sends: 0 });
+  await held;
+}
+
+/** Makes a holder give up its copy, so that another machine can take its place. Nobody waits for the answer, because the machine may be down. */
+function release(file: SharedFile, holder: Holder, signal: AbortSignal): void {
+  file.holders.delete(holder);
+  void askHolder(holder, scripts.release, [], signal);
+}
+
+/** Runs a script on a holder's copy of the file. Returns whether it has succeeded. */
+async function askHolder(holder: Holder, script: string, args: string[], signal: AbortSignal): Promise<boolean> {
+  const held = await holder.held;
+  const result = held && (await holder.ask(script, [...held, ...args], signal).catch(() => null));
+  return result?.exitCode === 0;
 }

@@ -1,18 +1,19 @@
 import { createHash } from 'node:crypto';
-import { stat } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { KeelsonError } from '../model/errors.ts';
 import { cannotRead } from '../model/file-error.ts';
 import type { HostId } from '../model/ids.ts';
 import { shellFile } from '../model/shell-file.ts';
 import { plainText } from '../model/text.ts';
+import type { Clock } from '../ports/clock.ts';
 import { type Artefact, type CommandResult, PEER_PORT } from '../ports/host.ts';
 import type { WriteBinding } from '../ports/machine.ts';
 import { checkMode, checkPath, parentsOf } from './path.ts';
 import { type Delivery, peerSeconds } from './peers.ts';
 import { checkPlaced } from './placed.ts';
 import type { ShellRequest } from './remote-shell.ts';
-import { PIECE_BYTES, type Piece, type Uplink } from './uplink.ts';
+import { NOTE_EVERY_MS, PIECE_BYTES, type Piece, progressOf, type Uplink } from './uplink.ts';
 
 const scripts = {
   look: shellFile(import.meta.url, './artefact-look.sh'),
@@ -31,6 +32,7 @@ export interface ArtefactCalls {
   readonly look: (use: 'main' | 'bulk', request: ShellRequest) => Promise<CommandResult>;
   /** Runs a request in the fencing wrapper, which refuses it if this run has lost the lock. */
   readonly act: (request: ShellRequest) => Promise<CommandResult>;
+  readonly clock: Clock;
   readonly uplink: Uplink;
   /** Delivers a file that machines pass on to each other. */
   readonly share: (delivery: Omit<Delivery, 'ask'>) => Promise<void>;
@@ -123,16 +125,45 @@ function transferOf(
     throw notIntact(host, artefact, received);
   }
 
-  async function receive(): Promise<boolean> {
-    await begin();
+  async function receive(startSender: (offset: number) => Promise<boolean>): Promise<boolean> {
+    // The sender tries to connect for only 10 s. So it starts when this machine is ready, and the shell that will listen is open and free.
+    const [offset] = await Promise.all([begin(), calls.look('bulk', request(':', []))]);
+    if (!(await startSender(offset))) return false;
     const at = `${peerAddress.includes(':') ? `[${peerAddress}]` : peerAddress}:${PEER_PORT}`;
     const timeoutMs = 5 * MINUTE + peerSeconds(artefact) * 1000;
-    const args = [path, temporary, size, '0', size, 'peer', at];
-    const received = await calls.look('bulk', request(scripts.receive, args, { timeoutMs }));
-    return received.exitCode === 0 && finish(received);
+    const args = [path, temporary, size, String(offset), String(sizeBytes - offset), 'peer', at];
+    const progress = progressOf(artefact, offset, calls.clock);
+    const arriving = calls.look('bulk', request(scripts.receive, args, { timeoutMs }));
+    const received = await watched(arriving, temporary, progress, calls);
+    if (received.exitCode !== 0) return false;
+    // The part that was already there may be the damaged one, as in `upload`.
+    return (await finish(received)) || (offset > 0 && receive(startSender));
   }
 
   return { upload, receive };
+}
+
+/** Settles as `arriving` does. Until then, tells `progress` the size of the temporary file every few seconds. */
+async function watched<T>(
+  arriving: Promise<T>,
+  temporary: string,
+  progress: (arrived: number) => void,
+  { look }: ArtefactCalls,
+): Promise<T> {
+  let hasEnded = false;
+  let timer = setTimeout(measure, NOTE_EVERY_MS);
+  async function measure(): Promise<void> {
+    const seen = await look('main', request('stat -c %s -- "$1"', [temporary])).catch(() => null);
+    if (hasEnded || seen?.exitCode !== 0) return;
+    progress(Number(seen.stdout));
+    timer = setTimeout(measure, NOTE_EVERY_MS);
+  }
+  try {
+    return await arriving;
+  } finally {
+    hasEnded = true;
+    clearTimeout(timer);
+  }
 }
 
 function notIntact(host: HostId, { path, source }: Artefact, { stdout, stderr }: CommandResult): KeelsonError {
@@ -166,10 +197,12 @@ function temporaryFor({ path, sha256 }: Artefact, run: string): string {
   return `${path.slice(0, slash)}/.keelson-part-${run}-${name}`;
 }
 
+/** Opens the file before the transfer. A read error during the transfer closes the shell, and thus looks like a lost connection. */
 async function checkSource({ source, sizeBytes }: Artefact): Promise<void> {
-  const found = await stat(source).catch((error: unknown) => {
+  const file = await open(source).catch((error: unknown) => {
     throw new KeelsonError('software.bundle', cannotRead(source, error), { where: source, cause: error });
   });
+  const found = await file.stat().finally(() => file.close());
   if (found.size === sizeBytes) return;
   throw new KeelsonError('software.bundle', `${source} has ${found.size} bytes instead of ${sizeBytes}`, {
     where: source,

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import {
+  chmodSync,
   closeSync,
   mkdirSync,
   mkdtempSync,
@@ -9,11 +10,13 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  truncateSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { memoryFolder } from '../../test/memory-folder.ts';
 import { hostId, type RunId, type StepId } from '../model/ids.ts';
@@ -30,6 +33,7 @@ const never = new AbortController().signal;
 const content = Buffer.from(randomBytes(4 * PIECE_BYTES + 1234).toString('hex'));
 const sha256 = createHash('sha256').update(content).digest('hex');
 const canListen = spawnSync('systemd-socket-activate', ['--version']).status === 0;
+const mayMount = spawnSync('unshare', ['--mount', 'true']).status === 0;
 
 // These tests are about files of root, so that they need root. Each machine is a pair of shells with a loopback address of its own.
 describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
@@ -37,16 +41,22 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
   let transfers: Transfers;
   let open: Connection[];
   let notes: string[];
-  /** The bytes of files that this computer has sent. They are all that moves the clock. */
+  /** The bytes of files that this computer has sent. They and `waitedMs` are all that moves the clock. */
   let sent: number;
   let bytesPerMs: number;
   let lostAfter: number;
-  const clock: Clock = { now: () => new Date(), monotonicMs: () => sent / bytesPerMs, sleep: async () => {} };
+  let waitedMs: number;
+  const clock: Clock = {
+    now: () => new Date(),
+    monotonicMs: () => sent / bytesPerMs + waitedMs,
+    sleep: async () => {},
+  };
 
   beforeEach(() => {
     folder = mkdtempSync(join(memoryFolder, 'keelson-transfer-'));
     writeFileSync(join(folder, 'source'), content);
     [transfers, open, notes, sent, bytesPerMs, lostAfter] = [createTransfers(clock), [], [], 0, 100_000, Infinity];
+    waitedMs = 0;
   });
   afterEach(async () => {
     await Promise.all(open.map((connection) => connection.close()));
@@ -80,7 +90,16 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
       host.putArtefact({ ...artefact, note: (text) => notes.push(text), ...more }, never);
     const files = () => readdirSync(dirname(path));
     const isWhole = () => readFileSync(path).equals(content) && files().length === 1;
-    return { path, address, put, share: () => put({ peerAddress: address }), files, isWhole, close: local.close };
+    return {
+      path,
+      address,
+      put,
+      share: () => put({ peerAddress: address }),
+      files,
+      isWhole,
+      close: local.close,
+      local,
+    };
   }
 
   test('is not compressed on a fast network', async () => {
@@ -100,19 +119,48 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
     expect((sent - first) / content.length).toBeLessThan(0.6);
   });
 
-  describe('that was interrupted', () => {
-    async function interrupted() {
-      lostAfter = 5 * PIECE_BYTES;
-      await expect((await machine(1)).put()).rejects.toMatchObject({ code: 'host.unreachable' });
-      [sent, lostAfter] = [0, Infinity];
-      return machine(1, '20261122t101500z-aaaaaa');
-    }
+  test('blames the bundle, and not the connection, for a file that the user may not read', async () => {
+    const one = await machine(1);
+    const source = join(folder, 'source');
+    chmodSync(folder, 0o755);
+    chmodSync(source, 0o600);
+    process.seteuid?.(65_534);
+    const error = await one
+      .put()
+      .catch((thrown: unknown) => thrown)
+      .finally(() => process.seteuid?.(0));
+    expect(error).toMatchObject({ code: 'software.bundle', message: `${source} cannot be read: permission denied` });
+  });
 
+  async function interrupted() {
+    lostAfter = 5 * PIECE_BYTES;
+    await expect((await machine(1)).put()).rejects.toMatchObject({ code: 'host.unreachable' });
+    [sent, lostAfter] = [0, Infinity];
+    return machine(1, '20261122t101500z-aaaaaa');
+  }
+
+  describe('that was interrupted', () => {
     test('resumes in the next run', async () => {
       const next = await interrupted();
       await next.put();
       expect([next.isWhole(), sent]).toEqual([true, content.length - 5 * PIECE_BYTES]);
       expect(notes).toEqual(['resumes at 20 of 34 MB']);
+    });
+
+    test.runIf(mayMount).each([
+      { mebibytes: 44, kept: 5 * PIECE_BYTES },
+      { mebibytes: 36, kept: 0 },
+    ])('succeeds on a disk of $mebibytes MiB, which has space for the file', async ({ mebibytes, kept }) => {
+      const disk = join(folder, 'm1/bin');
+      mkdirSync(disk, { recursive: true });
+      expect(spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${mebibytes}m,mode=755`, 'tmpfs', disk]).status).toBe(0);
+      try {
+        const next = await interrupted();
+        await next.put();
+        expect([next.isWhole(), sent]).toEqual([true, content.length - kept]);
+      } finally {
+        spawnSync('umount', ['-l', disk]);
+      }
     });
 
     test('gives a file that no command of the first attempt can still write to', async () => {
@@ -173,6 +221,59 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
       writeFileSync(one.path, Buffer.alloc(content.length));
       await Promise.all(others.map(({ share }) => share()));
       expect([others.every(({ isWhole }) => isWhole()), sent]).toEqual([true, 2 * content.length]);
+    });
+
+    test('reaches a machine that is busy for longer than the sender tries to connect', async () => {
+      const [one, two] = [await machine(1), await machine(2)];
+      await one.share();
+      void two.local.run('bulk', [{ argv: ['sleep', '14'], timeoutMs: 60_000, outputLimit: 1000 }], never);
+      await two.share();
+      expect([two.isWhole(), sent, notes]).toEqual([true, content.length, []]);
+    });
+
+    test('resumes from another machine', async () => {
+      const [next, holder] = [await interrupted(), await machine(2)];
+      await holder.share();
+      // The holder's first pieces are damaged, so the copy is whole only if they are not sent again.
+      writeFileSync(holder.path, Buffer.alloc(5 * PIECE_BYTES), { flag: 'r+' });
+      await next.share();
+      expect([next.isWhole(), sent, notes]).toEqual([true, content.length, ['resumes at 20 of 34 MB']]);
+    });
+
+    test('does not blame the sender if a power cut has emptied what had arrived', async () => {
+      const [next, holder] = [await interrupted(), await machine(2)];
+      writeFileSync(join(dirname(next.path), next.files()[0] ?? ''), Buffer.alloc(5 * PIECE_BYTES));
+      await holder.share();
+      await next.share();
+      expect([next.isWhole(), sent]).toEqual([true, content.length]);
+    });
+
+    test('shows the time left while another machine sends', async () => {
+      const [one, two] = [await machine(1), await machine(2)];
+      await one.share();
+      // The listener is replaced by a link that delivers a quarter of the file in 10 s, and then stalls.
+      const { run } = two.local;
+      Object.assign(two.local, {
+        run: (async (use, requests, signal) => {
+          if (!requests[0]?.argv.includes('peer')) return run(use, requests, signal);
+          truncateSync(join(dirname(two.path), two.files()[0] ?? ''), Math.ceil(content.length / 4));
+          waitedMs += 10_000;
+          for (let round = 0; round < 200 && notes.length === 0; round++) await sleep(100);
+          return [{ exitCode: 5, stdout: '', stderr: '' }];
+        }) satisfies Connection['run'],
+      });
+      await two.share();
+      expect([two.isWhole(), notes[0]]).toEqual([true, '8 of 34 MB, about 30 s left']);
+    });
+
+    test('is released by a machine that has failed to send it', async () => {
+      const [one, two] = [await machine(1), await machine(2)];
+      await using taken = createServer((socket) => socket.destroy()).listen(PEER_PORT, two.address);
+      await once(taken, 'listening');
+      await one.share();
+      await two.share();
+      const holders = () => spawnSync('find', ['/proc', '-maxdepth', '3', '-lname', one.path]).stdout.toString();
+      await expect.poll(holders, { timeout: 20_000 }).toBe('');
     });
 
     test('goes on when the machine that was to get it first fails', async () => {

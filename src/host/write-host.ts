@@ -141,6 +141,7 @@ export function createWriteHost(
       putArtefact(id, artefact, binding, `${stateDirectory}/artefacts`, {
         look: (use, request) => raw(use, request, signal),
         act: (request) => act(request, signal),
+        clock,
         uplink,
         share: (delivery) => peers({ ...delivery, ask }, signal),
       }),
