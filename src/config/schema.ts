@@ -142,7 +142,7 @@ const Software = z
       .optional()
       .meta({
         description:
-          'Whether machines pass the files of a bundle on to each other, unencrypted, on TCP port 10270. They do unless this is `false`; then each machine gets its own copy through SSH.',
+          'Whether machines pass the files of a bundle on to each other, unencrypted, on TCP port 10271. They do unless this is `false`; then each machine gets its own copy through SSH.',
         examples: [false],
       }),
   })

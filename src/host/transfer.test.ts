@@ -19,6 +19,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { memoryFolder } from '../../test/memory-folder.ts';
+import { METRICS_PORTS } from '../config/fields/monitoring.ts';
 import { hostId, type RunId, type StepId } from '../model/ids.ts';
 import type { Clock } from '../ports/clock.ts';
 import { type Artefact, PEER_PORT } from '../ports/host.ts';
@@ -212,7 +213,16 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
       await three.share();
       await two.share();
       expect(two.isWhole()).toBe(true);
-      expect(notes.at(-1)).toMatch(/^did not arrive from m\d on TCP port 10270, so this computer sends the files$/);
+      expect(notes.at(-1)).toMatch(/^did not arrive from m\d on TCP port 10271, so this computer sends the files$/);
+    });
+
+    test('reaches a machine that serves keelson’s metrics', async () => {
+      const [one, two] = [await machine(1), await machine(2)];
+      await using metrics = createServer((socket) => socket.destroy()).listen(METRICS_PORTS.keelson, two.address);
+      await once(metrics, 'listening');
+      await one.share();
+      await two.share();
+      expect([two.isWhole(), sent]).toEqual([true, content.length]);
     });
 
     test('is passed on by the second machine if the first one sends other bytes', async () => {

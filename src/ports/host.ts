@@ -47,8 +47,8 @@ export interface Artefact {
   note?: (text: string) => void;
 }
 
-/** The TCP port on which a machine listens for a moment, to get a file from another machine. */
-export const PEER_PORT = 10270;
+/** The TCP port on which a machine listens for a moment, to get a file from another machine. 10270 is taken by keelson's metrics. */
+export const PEER_PORT = 10271;
 
 /** Write access to a machine, bound to a run, a step and a fencing number. The machine refuses every write once its own fencing number is higher. */
 export interface WriteHost extends ReadHost {

@@ -17,7 +17,7 @@ describe('five bare machines that get a bundle', () => {
     cluster = await createTestCluster({ name: 'e2e-transfer', source: 'bundle', machines });
     for (const machine of cluster.machines()) {
       const verdict = machine.name === WALLED ? 'drop' : 'accept';
-      const rules = `tcp dport 22 counter; tcp dport 10270 ${verdict};`;
+      const rules = `tcp dport 22 counter; tcp dport 10271 ${verdict};`;
       const table = `table inet test {\n chain in { type filter hook input priority 0; ${rules} }\n}\n`;
       await machine.exec(['nft', '-f', '-'], { stdin: table });
     }
@@ -31,12 +31,12 @@ describe('five bare machines that get a bundle', () => {
     timeout: 600_000,
   }, async () => {
     const { stderr } = await cluster.install();
-    expect(stderr.match(/did not arrive from etcd-\d on TCP port 10270, so this computer sends/g)).toHaveLength(1);
+    expect(stderr.match(/did not arrive from etcd-\d on TCP port 10271, so this computer sends/g)).toHaveLength(1);
     const others = cluster.machines().filter(({ name }) => name !== WALLED);
     const oneCopy = await sshBytes(cluster.machine(WALLED));
     const toOthers = (await Promise.all(others.map(sshBytes))).reduce((a, b) => a + b);
     expect(toOthers / oneCopy).toBeLessThan(1.5);
-    const left = 'pgrep -a -f "[t]ail --pid|[s]ocket-activate|/dev/[t]cp" || true; ss -Hltn sport = :10270';
+    const left = 'pgrep -a -f "[t]ail --pid|[s]ocket-activate|/dev/[t]cp" || true; ss -Hltn sport = :10271';
     for (const machine of cluster.machines()) await expect.poll(() => sh(machine, left), { timeout: 60_000 }).toBe('');
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
   });
