@@ -56,8 +56,9 @@ export async function traefikImage(): Promise<Image> {
   };
 }
 
-/** Makes a copy of a bundle that also has these images, and returns its directory. The copy is in the cache, so that its files can be hard links. */
+/** Makes a copy of a bundle with these images added or replaced, and returns its directory. The copy is in the cache, so that its files can be hard links. */
 export async function bundleWith({ dir, manifest }: ReadyBundle, images: readonly Image[]): Promise<string> {
+  await mkdir(join(cacheDir(), 'ecosystem'), { recursive: true });
   const copy = await mkdtemp(join(cacheDir(), 'ecosystem', 'bundle-'));
   for (const { path } of [...manifest.files, ...manifest.images]) {
     await mkdir(dirname(join(copy, path)), { recursive: true });
@@ -70,6 +71,7 @@ export async function bundleWith({ dir, manifest }: ReadyBundle, images: readonl
     added.push({ name, version: name.slice(name.lastIndexOf(':') + 1), path, ...digest });
   }
   const written = JSON.parse(await readFile(join(dir, 'bundle.json'), 'utf8')) as typeof manifest;
-  await writeFile(join(copy, 'bundle.json'), JSON.stringify({ ...written, images: [...written.images, ...added] }));
+  const kept = written.images.filter(({ name }) => !images.some(({ reference }) => reference === name));
+  await writeFile(join(copy, 'bundle.json'), JSON.stringify({ ...written, images: [...kept, ...added] }));
   return copy;
 }

@@ -26,6 +26,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/rotation-etcd.release.e2e.test.ts': 5,
   'test/e2e/upgrade-steered.release.e2e.test.ts': 8,
   'test/e2e/upgrade-external.release.e2e.test.ts': 12,
+  'test/e2e/upgrade-services.release.e2e.test.ts': 10,
   'test/e2e/reboot.release.e2e.test.ts': 12,
   'test/e2e/release.release.e2e.test.ts': 6,
   'test/e2e/kubeadm-errors.release.e2e.test.ts': 7,
