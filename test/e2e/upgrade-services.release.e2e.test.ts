@@ -56,8 +56,6 @@ describe('an upgrade of a cluster in use, while a worker is down', () => {
     await cluster.install();
     await kubectl(cluster.machine('cp-0'), 'drain', SPARE, '--ignore-daemonsets');
     await putToUse(cluster);
-    await cluster.machine(SPARE).powerOff();
-    await expect.poll(isSpareReady, PATIENT).toBe('Unknown');
   }, 1_800_000);
   afterAll(async () => {
     await cluster?.[Symbol.asyncDispose]();
@@ -65,6 +63,8 @@ describe('an upgrade of a cluster in use, while a worker is down', () => {
   });
 
   it('rolls back a kube-proxy that breaks the Services, and drains no worker', async () => {
+    await cluster.machine(SPARE).powerOff();
+    await expect.poll(isSpareReady, PATIENT).toBe('Unknown');
     await wantNewest(cluster, bundle);
     const { stderr } = await cluster.keelsonEnds(1, ['apply', '--yes'], { timeoutMs: 1_500_000 });
     tell(stderr.slice(stderr.indexOf('error[')));
@@ -74,7 +74,7 @@ describe('an upgrade of a cluster in use, while a worker is down', () => {
     );
     const kubelets = await get('{.items[*].status.nodeInfo.kubeletVersion}', 'nodes', 'worker-1', 'worker-2');
     expect(kubelets).toBe(`${olderKubernetesVersion} ${olderKubernetesVersion}`);
-  }, 1_600_000);
+  }, 1_900_000);
 
   it('completes with a good bundle, after the broken image has been removed', async () => {
     await cluster.machine(SPARE).boot();

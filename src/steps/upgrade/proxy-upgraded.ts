@@ -180,6 +180,8 @@ async function alreadyFailing(world: World, view: View): Promise<number> {
     failed = Math.min(failed, (await unreachedServices(world, view))?.length ?? failed);
     return failed === 0 ? null : 'Services fail before the rollout of kube-proxy';
   });
+  if (failed === Number.MAX_SAFE_INTEGER)
+    world.note('the test of Services cannot run on this machine, so kube-proxy rolls out without it');
   return failed;
 }
 
