@@ -53,14 +53,15 @@ export async function becomeRedHat(machine: Machine): Promise<void> {
   await inFolder(machine, `ln -sf bash /bin/sh; ln -sf gawk /usr/bin/awk; ${hide}`);
 }
 
-/** Makes a machine with these tools serve the bundle's programs as packages for dnf. */
+/** Makes a machine with these tools serve the bundle's programs as packages for dnf. A further call adds those of another bundle. */
 export async function serveRpmRepository(machine: Machine, bundleDirectory: string): Promise<RpmRepository> {
   const folder = join(machine.rootDir, FOLDER);
   const sh = (text: string) => inFolder(machine, text);
   const bundle = await readBundle(bundleDirectory);
   for (const item of packagesOf(bundle)) layOut(item, bundle, bundleDirectory, folder);
   await sh(BUILD);
-  await sh(`systemd-run --unit=rpm-repository --working-directory=${FOLDER}/served python3 -m http.server ${PORT}`);
+  const serve = `systemd-run --unit=rpm-repository --working-directory=${FOLDER}/served python3 -m http.server ${PORT}`;
+  await sh(`systemctl -q is-active rpm-repository || ${serve}`);
   const { stdout: signingKey } = await sh('cat served/rpm/repodata/repomd.xml.key');
   return { url: `http://${machine.address}:${PORT}/rpm/`, signingKey };
 }
@@ -70,8 +71,8 @@ function inFolder(machine: Machine, text: string): ReturnType<Machine['exec']> {
 }
 
 /** The packages are signed with a key that is made for this machine. Nothing else trusts it. */
-const BUILD = `mkdir -p served
-gpg --batch --quiet --pinentry-mode loopback --passphrase '' --quick-generate-key lab@keelson.invalid rsa3072 sign never
+const BUILD = `[ -d served ] || gpg --batch --quiet --pinentry-mode loopback --passphrase '' --quick-generate-key lab@keelson.invalid rsa3072 sign never
+mkdir -p served
 for spec in *.spec; do rpmbuild --quiet --define "_rpmdir $PWD/served/rpm" --define "_topdir $PWD/build" -bb "$spec"; done
 rpmsign --define '_gpg_name lab@keelson.invalid' --define '__gpg /usr/bin/gpg' --addsign served/rpm/*/*.rpm
 createrepo_c --quiet served/rpm

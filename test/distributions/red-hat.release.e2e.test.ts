@@ -2,19 +2,21 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
-import { defaultKubernetesVersion as VERSION } from '../../lab/bundle/versions.ts';
+import { olderKubernetesVersion as OLDER, defaultKubernetesVersion as VERSION } from '../../lab/bundle/versions.ts';
 import { becomeRedHat, serveRpmRepository } from '../../lab/red-hat.ts';
 import { shellOn } from '../e2e/certificate-reader.ts';
 import type { TestCluster } from '../e2e/harness.ts';
 import { createNodes } from '../e2e/nodes.ts';
+import { bringImages, expectNewest } from '../e2e/upgrade-cases.ts';
 
 // A Debian machine with the tools of Red Hat's family stands in for the family itself, of which no machine can be had here.
 describe('a machine with dnf', () => {
   let cluster: TestCluster;
   const on = (command: string) => shellOn(cluster.machine('cp-0'))(command);
   beforeAll(async () => {
-    const { dir } = await ensureBundle({ content: 'cluster' });
-    cluster = await createNodes({ name: 'e2e-red-hat', source: 'packages', machines: [{ name: 'cp-0' }] });
+    const { dir } = await ensureBundle({ content: 'cluster', kubernetesVersion: OLDER });
+    const machines = [{ name: 'cp-0' }];
+    cluster = await createNodes({ name: 'e2e-red-hat', source: 'packages', kubernetesVersion: OLDER, machines });
     await on('rm -f /etc/containerd/config.toml');
     await becomeRedHat(cluster.machine('cp-0'));
     const { url, signingKey } = await serveRpmRepository(cluster.machine('cp-0'), dir);
@@ -31,6 +33,24 @@ describe('a machine with dnf', () => {
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
     await cluster.keelsonEnds(0, ['status']);
     expect(await on('rpm -q kubelet kubeadm containerd.io')).toMatch(/^kubelet-1.*\nkubeadm-1.*\ncontainerd.io-.*\n$/);
+  });
+
+  it('is upgraded with the packages that prepare has downloaded', { timeout: 1_200_000 }, async () => {
+    const { dir } = await ensureBundle({ content: 'cluster' });
+    await on('dnf -q -y install --disableexcludes=all kubectl');
+    await bringImages(cluster.machine('cp-0'), dir);
+    await serveRpmRepository(cluster.machine('cp-0'), dir);
+    cluster.editConfig(({ spec }) => {
+      spec.kubernetesVersion = VERSION;
+    });
+    const version = VERSION.slice(1);
+    const downloads = () => on(`journalctl -q -u rpm-repository | grep -c 'GET .*/kubelet-${version}-'`);
+    await cluster.keelsonEnds(0, ['prepare', '--yes'], { timeoutMs: 300_000 });
+    await expect.poll(downloads).toBe('1\n');
+    await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 700_000 });
+    expect(await downloads()).toBe('1\n');
+    expect(await on("rpm -q --qf '%{VERSION} ' kubelet kubeadm kubectl")).toBe(`${version} `.repeat(3));
+    await expectNewest(cluster);
   });
 
   it('the system’s own updates leave Kubernetes alone', async () => {

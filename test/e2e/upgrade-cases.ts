@@ -1,7 +1,10 @@
+import { copyFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
 import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import type { Machine } from '../../lab/index.ts';
+import { readBundle } from '../../lab/software-layer.ts';
 import { createHaCluster, type HaCluster, type HaClusterOptions } from './ha-cluster.ts';
 import type { TestCluster } from './harness.ts';
 import { kubectl } from './nodes.ts';
@@ -42,4 +45,15 @@ export async function expectNewest(cluster: TestCluster, version = NEWEST): Prom
 export async function applyObjects(machine: Machine, manifests: string): Promise<void> {
   await machine.writeFile('/root/objects.yaml', manifests);
   await kubectl(machine, 'apply', '-f', '/root/objects.yaml');
+}
+
+/** Gives a machine the images of a bundle, as if it had pulled them: the lab has no registry. */
+export async function bringImages(machine: Machine, directory: string): Promise<void> {
+  const { images } = await readBundle(directory);
+  for (const { path } of images) {
+    const file = '/var/tmp/image.tar';
+    copyFileSync(join(directory, path), join(machine.rootDir, file));
+    await machine.exec(['ctr', '-n', 'k8s.io', 'images', 'import', file]);
+    rmSync(join(machine.rootDir, file));
+  }
 }

@@ -1,14 +1,11 @@
-import { copyFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
 import { defaultKubernetesVersion, olderKubernetesVersion } from '../../lab/bundle/versions.ts';
-import type { Machine } from '../../lab/index.ts';
-import { readBundle } from '../../lab/software-layer.ts';
 import { shellOn } from './certificate-reader.ts';
 import type { TestCluster } from './harness.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { createNodes, kubectl } from './nodes.ts';
+import { bringImages } from './upgrade-cases.ts';
 
 const FROM = olderKubernetesVersion;
 const TO = defaultKubernetesVersion;
@@ -88,14 +85,3 @@ describe('a control plane and a worker in use, with packages and Debian’s cont
     );
   }, 700_000);
 });
-
-/** Gives a machine the images of a bundle, as if it had pulled them: the lab has no registry. */
-async function bringImages(machine: Machine, directory: string): Promise<void> {
-  const { images } = await readBundle(directory);
-  for (const { path } of images) {
-    const file = '/var/tmp/image.tar';
-    copyFileSync(join(directory, path), join(machine.rootDir, file));
-    await machine.exec(['ctr', '-n', 'k8s.io', 'images', 'import', file]);
-    rmSync(join(machine.rootDir, file));
-  }
-}
