@@ -151,12 +151,13 @@ async function watched<T>(
   { look }: ArtefactCalls,
 ): Promise<T> {
   let hasEnded = false;
-  let timer = setTimeout(measure, NOTE_EVERY_MS);
+  const later = () => setTimeout(() => void measure(), NOTE_EVERY_MS);
+  let timer = later();
   async function measure(): Promise<void> {
     const seen = await look('main', request('stat -c %s -- "$1"', [temporary])).catch(() => null);
     if (hasEnded || seen?.exitCode !== 0) return;
     progress(Number(seen.stdout));
-    timer = setTimeout(measure, NOTE_EVERY_MS);
+    timer = later();
   }
   try {
     return await arriving;
@@ -199,10 +200,10 @@ function temporaryFor({ path, sha256 }: Artefact, run: string): string {
 
 /** Opens the file before the transfer. A read error during the transfer closes the shell, and thus looks like a lost connection. */
 async function checkSource({ source, sizeBytes }: Artefact): Promise<void> {
-  const file = await open(source).catch((error: unknown) => {
+  await using file = await open(source).catch((error: unknown) => {
     throw new KeelsonError('software.bundle', cannotRead(source, error), { where: source, cause: error });
   });
-  const found = await file.stat().finally(() => file.close());
+  const found = await file.stat();
   if (found.size === sizeBytes) return;
   throw new KeelsonError('software.bundle', `${source} has ${found.size} bytes instead of ${sizeBytes}`, {
     where: source,
