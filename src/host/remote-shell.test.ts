@@ -162,6 +162,13 @@ describe.runIf(isRoot).each(['dash', 'bash'])('the loop under %s', (program) => 
     expect(await output(request('echo on'))).toBe('on\n');
   });
 
+  test('a command has run out of time even if this computer was too busy to see it start', async () => {
+    const running = run(request('sleep 30', { timeoutMs: 2000 }));
+    await new Promise(setImmediate);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1500);
+    await expect(running).rejects.toMatchObject({ code: 'host.timeout' });
+  });
+
   test('a command that gives 124 by itself has not run out of time', async () => {
     await expect(run(request('exit 124'))).resolves.toMatchObject([{ exitCode: 124 }]);
   });

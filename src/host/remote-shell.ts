@@ -10,6 +10,9 @@ import type { CommandResult } from '../ports/host.ts';
 import { createSplitter, type MarkedLine } from './output-splitter.ts';
 import { encodeRequests } from './shell-loop.ts';
 
+/** The machine gets a timeout in tenths of a second, and reports its uptime in hundredths. */
+const ROUNDING_MS = 60;
+
 /** Input of known length that is read from a stream instead of memory. */
 export interface StreamedInput {
   bytes: number;
@@ -55,7 +58,8 @@ interface Pending {
   stdout: string | undefined;
   stderr: string | undefined;
   exitCode: number;
-  startedAt: number | undefined;
+  /** How long the command has run, by the machine's clock. */
+  tookMs: number;
   settle: (outcome: CommandResult | KeelsonError) => void;
 }
 
@@ -90,15 +94,15 @@ export function createRemoteShell(streams: ShellStreams, options: ShellOptions):
 
   function onLine(stream: 'stdout' | 'stderr', line: MarkedLine, before: Buffer): void {
     if (line.word === 'start') {
-      const pending = queue.find((p) => p.id === Number(line.value));
-      if (pending !== undefined) pending.startedAt = performance.now();
       watch();
       return;
     }
     const pending = queue.find((p) => p.id === Number(line.word));
     if (pending === undefined) return;
     pending[stream] = before.toString('utf8');
-    pending.exitCode = Number(line.value);
+    const [exitCode = -1, begun = 0, ended = 0] = line.value.split(',').map(Number);
+    pending.exitCode = exitCode;
+    pending.tookMs = (ended - begun) * 1000;
     finish();
   }
 
@@ -111,10 +115,9 @@ export function createRemoteShell(streams: ShellStreams, options: ShellOptions):
   }
 
   function resultOf(pending: Pending): CommandResult | KeelsonError {
-    const { request, exitCode, stdout = '', stderr = '' } = pending;
-    const tookMs = performance.now() - (pending.startedAt ?? performance.now());
+    const { request, exitCode, tookMs, stdout = '', stderr = '' } = pending;
     // `timeout` exits with 124 or 137. A command may return the same codes, but usually long before its timeout.
-    if ((exitCode === 124 || exitCode === 137) && tookMs >= request.timeoutMs * 0.95) {
+    if ((exitCode === 124 || exitCode === 137) && tookMs >= request.timeoutMs * 0.95 - ROUNDING_MS) {
       return new KeelsonError(
         'host.timeout',
         `${nameOf(request)} on ${host} did not end within ${seconds(request.timeoutMs)}`,
@@ -190,7 +193,7 @@ export function createRemoteShell(streams: ShellStreams, options: ShellOptions):
       stdout: undefined,
       stderr: undefined,
       exitCode: -1,
-      startedAt: undefined,
+      tookMs: 0,
       settle,
     };
     queue.push(pending);

@@ -12,6 +12,7 @@ mark() {
 }
 
 # run ID SECONDS BYTES PROGRAM [ARGUMENT...] runs a program with a timeout of SECONDS, and passes it the next BYTES bytes of stdin.
+# Its last mark is CODE,BEGUN,ENDED: the exit code, and the machine's uptime before and after. keelson's own clock would also count delays of the connection.
 run() {
   id=$1
   seconds=$2
@@ -19,6 +20,7 @@ run() {
   shift 3
   # This write fails when the connection is lost. The shell then exits, so that queued requests do not run.
   printf '\n%s start %s\n' "$marker" "$id" || exit 1
+  read -r begun _ </proc/uptime
   if [ "$bytes" = 0 ]; then
     timeout -k 2 "$seconds" "$@" </dev/null
   else
@@ -30,7 +32,9 @@ run() {
       exit $code
     }
   fi
-  mark "$id" $?
+  code=$?
+  read -r ended _ </proc/uptime
+  mark "$id" "$code,$begun,$ended"
 }
 
 mark ready "$(id -u)"
