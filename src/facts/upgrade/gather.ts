@@ -7,6 +7,7 @@ import { gatherNodeCertificates } from '../node-certificates.ts';
 import { disksProbe } from '../preflight/disks.ts';
 import { fitnessProbe } from '../preflight/fitness.ts';
 import { askFact, type Probe } from '../probe.ts';
+import { readyServers } from '../ready-servers.ts';
 import type { Fact, View } from '../types.ts';
 import { replaysV2 } from './etcd-log.ts';
 import type { UpgradeFacts, Workloads } from './types.ts';
@@ -67,7 +68,7 @@ export async function gatherWorkloads(view: View, kube: KubeApi, signal: AbortSi
   const cluster = view.facts.kube.is === 'known' ? view.facts.kube.value.cluster : null;
   let found: Workloads | Unread = { unread: 'no API server answers' };
   if (cluster === null) return found;
-  for (const on of new Set([cluster.through, ...readyIn(view)])) {
+  for (const on of new Set([cluster.through, ...readyServers(view)])) {
     found = await readWorkloads(kube, { on, signal }).catch((error: unknown) => {
       signal.throwIfAborted();
       return { unread: asKeelsonError(error).message };
@@ -77,15 +78,10 @@ export async function gatherWorkloads(view: View, kube: KubeApi, signal: AbortSi
   return found;
 }
 
-function readyIn({ facts }: View): readonly HostId[] {
-  const servers = facts.kube.is === 'known' ? [...facts.kube.value.servers] : [];
-  return servers.filter(([, server]) => server.is === 'ok' && server.ready).map(([on]) => on);
-}
-
 /** Reads which deprecated APIs are in use. Queries every ready API server, because each server knows only the requests of its own clients. */
 async function readDeprecated(view: View, kube: KubeApi, signal: AbortSignal): Promise<UpgradeFacts['deprecated']> {
   try {
-    const told = await Promise.all(readyIn(view).map((on) => kube.deprecatedUses({ on, signal })));
+    const told = await Promise.all(readyServers(view).map((on) => kube.deprecatedUses({ on, signal })));
     const uses = told.flatMap((one) => (one.is === 'ok' ? [one.uses] : []));
     return uses.length === told.length ? uses.flat() : 'unread';
   } catch {

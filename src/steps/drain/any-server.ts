@@ -1,4 +1,5 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
+import { readyServers } from '../../facts/ready-servers.ts';
 import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -18,12 +19,6 @@ const PASSING: ReadonlySet<ErrorCode> = new Set([
 
 /** A function that runs repeatable API requests. It tries one API server after the other, for up to `timeouts.nodeReady`. */
 export type AnyServer = <T>(requests: (call: KubeCall) => Promise<T>) => Promise<T>;
-
-/** Returns the machines whose API server was ready when the view was read. */
-export function readyServers({ facts: { kube } }: View): readonly HostId[] {
-  const servers = kube.is === 'known' ? [...kube.value.servers] : [];
-  return servers.filter(([, server]) => server.is === 'ok' && server.ready).map(([host]) => host);
-}
 
 /** Creates an {@link AnyServer} that prefers ready API servers, and among them those not on the machine `beside`. `pauses` aborts the wait between tries. */
 export function anyServer(world: World, view: View, beside: HostId, pauses = world.signal): AnyServer {

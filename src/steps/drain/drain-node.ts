@@ -1,3 +1,4 @@
+import { readyServers } from '../../facts/ready-servers.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -8,7 +9,7 @@ import { nodeOf } from '../../state/cluster-view.ts';
 import { listed } from '../../state/leaving-pods.ts';
 import { annotate, cordon, uncordon } from '../kubernetes/node/cordon.ts';
 import type { Change } from '../lib/types.ts';
-import { anyServer, readyServers } from './any-server.ts';
+import { anyServer } from './any-server.ts';
 import { awaitAgents, awaitReplacements, keepLacking, readAwaited, recordWorkloads } from './awaited-workloads.ts';
 import { type Drain, evictPods } from './evict-pods.ts';
 import { takeTurn } from './take-turn.ts';
