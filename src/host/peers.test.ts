@@ -9,6 +9,7 @@ const never = new AbortController().signal;
 function fleet() {
   const peers = createPeers();
   const uploaded: string[] = [];
+  const tried: string[] = [];
   const holding = new Set<string>();
   function deliver(name: string, file: string, isWalled = false): Promise<void> {
     return peers(
@@ -21,7 +22,10 @@ function fleet() {
           if (args[0] === `/${file}`) holding.add(name);
           return { exitCode: 0, stdout: '1 2:3:4', stderr: '' };
         },
-        receive: async (send) => (await send(0)) && !isWalled,
+        receive: async (send) => {
+          tried.push(name);
+          return (await send(0)) && !isWalled;
+        },
         upload: async () => {
           uploaded.push(name);
         },
@@ -29,7 +33,7 @@ function fleet() {
       never,
     );
   }
-  return { deliver, uploaded, holding };
+  return { deliver, uploaded, tried, holding };
 }
 
 test('eight machines keep a file, however many get it at the same time', async () => {
@@ -45,4 +49,19 @@ test('machines that have failed to send a file make way for others', async () =>
   uploaded.length = 0;
   for (let n = 0; n < 12; n++) await deliver(`open${n}`, 'file');
   expect(uploaded).toEqual([]);
+});
+
+test('machines pass a file on although the first ones are behind a firewall', async () => {
+  const { deliver, uploaded } = fleet();
+  for (let n = 0; n < 12; n++) await deliver(`walled${n}`, 'file', true);
+  uploaded.length = 0;
+  for (let n = 0; n < 100; n++) await deliver(`open${n}`, 'file');
+  expect(uploaded.length).toBeLessThanOrEqual(8);
+});
+
+test('few machines wait in vain if all are behind a firewall', async () => {
+  const { deliver, uploaded, tried } = fleet();
+  for (let n = 0; n < 100; n++) await deliver(`walled${n}`, 'file', true);
+  expect(uploaded).toHaveLength(100);
+  expect(tried.length).toBeLessThanOrEqual(20);
 });

@@ -18,8 +18,10 @@ const MOST_HOLDERS = 8;
 const MOST_SENDS = 4;
 /** When this many transfers from other machines to one machine have failed, that machine gets its files from this computer instead. */
 const MOST_MISSES = 2;
-/** If this many transfers between machines fail before any succeeds, all machines get their files from this computer instead. */
+/** If this many transfers between machines fail before any succeeds, machines get their files from this computer instead. */
 const MOST_FAILURES = 2 * MOST_SENDS;
+/** A firewall may cover only the first machines. So another transfer between machines is tried whenever this computer has served so many more of them. */
+const RETRY_AFTER = 8;
 const NOTE_AFTER_MS = 5_000;
 
 /** A machine that needs a file, and the two ways in which it can get the file. */
@@ -67,12 +69,14 @@ export function peerSeconds({ sizeBytes }: Artefact): number {
 function createRecord() {
   const proven = new Set<HostId>();
   const failures: { from: HostId; to: HostId }[] = [];
+  const served = new Set<HostId>();
   return {
+    addUpload: (to: HostId) => served.add(to),
     add: (from: HostId, to: HostId, hasArrived: boolean) =>
       hasArrived ? proven.add(from) : failures.push({ from, to }),
     canSend: (host: HostId): boolean => proven.has(host) || !failures.some(({ from }) => from === host),
     canReceive: (host: HostId): boolean =>
-      (proven.size > 0 || failures.length < MOST_FAILURES) &&
+      (proven.size > 0 || failures.length < MOST_FAILURES + Math.floor(served.size / RETRY_AFTER)) &&
       failures.filter(({ to }) => to === host).length < MOST_MISSES,
   };
 }
@@ -100,6 +104,12 @@ export function createPeers(): Peers {
     return hasArrived;
   }
 
+  async function upload(to: Delivery): Promise<true> {
+    await to.upload();
+    record.addUpload(to.host);
+    return true;
+  }
+
   return async (delivery, signal) => {
     const { host, artefact } = delivery;
     const file = files.get(artefact.sha256) ?? {
@@ -122,8 +132,7 @@ export function createPeers(): Peers {
       if (holder === undefined) file.uploads.add(host);
       else holder.sends += 1;
       try {
-        isPlaced =
-          holder === undefined ? await delivery.upload().then(() => true) : await pass(file, holder, delivery, signal);
+        isPlaced = await (holder === undefined ? upload(delivery) : pass(file, holder, delivery, signal));
         if (isPlaced && record.canSend(host)) await hold(file, delivery, signal);
       } finally {
         if (holder === undefined) file.uploads.delete(host);
