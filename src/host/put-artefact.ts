@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
-import { Readable } from 'node:stream';
 import { KeelsonError } from '../model/errors.ts';
 import { cannotRead } from '../model/file-error.ts';
 import type { HostId } from '../model/ids.ts';
@@ -81,7 +80,7 @@ function transferOf(
   stamps: string,
   calls: ArtefactCalls,
 ): Pick<Delivery, 'upload' | 'receive'> {
-  const { path, mode, sha256, sizeBytes, content, peerAddress = '' } = artefact;
+  const { path, mode, sha256, sizeBytes, peerAddress = '' } = artefact;
   const temporary = temporaryFor(artefact, run);
   const size = String(sizeBytes);
 
@@ -92,7 +91,7 @@ function transferOf(
     );
     checkPlaced(host, begun);
     const present = Math.min(Number(begun.stdout) || 0, sizeBytes - 1);
-    return content === undefined && present > 0 ? present - (present % PIECE_BYTES) : 0;
+    return present > 0 ? present - (present % PIECE_BYTES) : 0;
   }
 
   async function send({ offset, bytes, coding, input }: Piece): Promise<CommandResult> {
@@ -114,10 +113,7 @@ function transferOf(
 
   async function upload(): Promise<void> {
     const offset = await begin();
-    const input = content && { bytes: sizeBytes, open: () => Readable.from(content()) };
-    const received = await (input === undefined
-      ? calls.uplink(artefact, offset, send)
-      : send({ offset, bytes: sizeBytes, coding: 'plain', input }));
+    const received = await calls.uplink(artefact, offset, send);
     if (await finish(received)) return;
     // A resumed upload may be corrupt because a power cut has damaged the part that was already there. `finish` has deleted the corrupt file, so this retry
     // starts at the first byte.

@@ -36,6 +36,10 @@ const sha256 = createHash('sha256').update(content).digest('hex');
 const canListen = spawnSync('systemd-socket-activate', ['--version']).status === 0;
 const mayMount = spawnSync('unshare', ['--mount', 'true']).status === 0;
 
+async function* chunksOf(bytes: Buffer) {
+  for (let at = 0; at < bytes.length; at += 65_000) yield bytes.subarray(at, at + 65_000);
+}
+
 // These tests are about files of root, so that they need root. Each machine is a pair of shells with a loopback address of its own.
 describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
   let folder: string;
@@ -120,6 +124,15 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
     expect((sent - first) / content.length).toBeLessThan(0.6);
   });
 
+  test('compresses a backup’s data on a slow network', async () => {
+    bytesPerMs = 1_000;
+    await (await machine(1)).put();
+    const [two, first] = [await machine(2), sent];
+    await two.put({ source: 'lab.backup', content: () => chunksOf(content) });
+    expect(two.isWhole()).toBe(true);
+    expect((sent - first) / content.length).toBeLessThan(0.6);
+  });
+
   test('blames the bundle, and not the connection, for a file that the user may not read', async () => {
     const one = await machine(1);
     const source = join(folder, 'source');
@@ -132,6 +145,18 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
       .finally(() => process.seteuid?.(0));
     expect(error).toMatchObject({ code: 'software.bundle', message: `${source} cannot be read: permission denied` });
   });
+
+  test.each([100_000, 1_000])(
+    'blames a backup, and not the connection, for data that ends early (%i kB/s)',
+    async (speed) => {
+      bytesPerMs = speed;
+      const short = () => chunksOf(content.subarray(0, 6 * PIECE_BYTES + 1));
+      await expect((await machine(1)).put({ source: 'lab.backup', content: short })).rejects.toMatchObject({
+        code: 'backup.damaged',
+        message: 'lab.backup has less data than it should',
+      });
+    },
+  );
 
   async function interrupted() {
     lostAfter = 5 * PIECE_BYTES;
@@ -171,6 +196,14 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
       writeSync(stalled, 'late bytes');
       closeSync(stalled);
       expect(next.isWhole()).toBe(true);
+    });
+
+    test('resumes a backup’s data, which is no file, and shows the time left', async () => {
+      const next = await interrupted();
+      bytesPerMs = 1_000;
+      await next.put({ source: 'lab.backup', content: () => chunksOf(content) });
+      expect([next.isWhole(), notes[0]]).toEqual([true, 'resumes at 20 of 34 MB']);
+      expect(notes[1]).toMatch(/^\d+ of 34 MB, about \d+ s left$/);
     });
 
     test('begins again if a power cut has emptied what had arrived', async () => {

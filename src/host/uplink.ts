@@ -1,9 +1,9 @@
-import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { createGzip } from 'node:zlib';
 import pLimit from 'p-limit';
 import type { Clock } from '../ports/clock.ts';
 import type { Artefact } from '../ports/host.ts';
+import { readerOf } from './artefact-reader.ts';
 import type { StreamedInput } from './remote-shell.ts';
 
 /** A file is sent in pieces of at most this size. An interrupted transfer resumes at a multiple of it. */
@@ -28,6 +28,8 @@ export interface Piece {
   input: StreamedInput | Buffer;
 }
 
+type PlainPiece = Piece & { input: StreamedInput };
+
 /**
  * Sends a file from this computer, beginning at `offset`. Calls `send` for each piece in order, without waiting for the piece before it, so that the network
  * stays busy. Resolves with the result of the last piece.
@@ -47,23 +49,22 @@ export function createUplink(clock: Clock): Uplink {
 
   async function upload<T>(artefact: Artefact, begin: number, send: (piece: Piece) => Promise<T>): Promise<T> {
     const progress = progressOf(artefact, begin, clock);
+    await using reader = readerOf(artefact);
     const compressed: Promise<Piece>[] = [];
     let next = begin;
-    function take(most: number): ReturnType<typeof plainPiece> {
-      const piece = plainPiece(artefact, next, most);
-      next += piece.bytes;
-      return piece;
+    async function take(most: number): Promise<PlainPiece> {
+      const [offset, bytes] = [next, Math.min(most, artefact.sizeBytes - next)];
+      next += bytes;
+      return { offset, bytes, coding: 'plain', input: await reader.read(offset, bytes) };
     }
     for (let before: Promise<unknown> = Promise.resolve(); ; ) {
       const share = Math.max(LEAST_BYTES, Math.ceil(PIECE_BYTES / uploads));
       while (isSlow() && compressed.length < AHEAD && next < artefact.sizeBytes)
-        compressed.push(threads(compress, take(share)));
-      const piece = (await compressed.shift()) ?? take(PIECE_BYTES);
+        compressed.push(awaitedLater(take(share).then((plain) => threads(compress, plain))));
+      const piece = await (compressed.shift() ?? take(PIECE_BYTES));
       const { offset } = piece;
       const [sentAt, bytesBefore] = [clock.monotonicMs(), probedBytes];
-      const sent = send(piece);
-      // Prevents an unhandled rejection. `sent` is awaited later and throws its error then, unless the previous piece has failed and ended the loop.
-      sent.catch(() => undefined);
+      const sent = awaitedLater(send(piece));
       await before;
       progress(offset);
       before = sent;
@@ -85,17 +86,17 @@ export function createUplink(clock: Clock): Uplink {
   };
 }
 
-function plainPiece({ source, sizeBytes }: Artefact, offset: number, most: number): Piece & { input: StreamedInput } {
-  const bytes = Math.min(most, sizeBytes - offset);
-  const open = () => createReadStream(source, { start: offset, end: offset + bytes - 1, highWaterMark: 1024 * 1024 });
-  return { offset, bytes, coding: 'plain', input: { bytes, open } };
+/** Prevents an unhandled rejection. The promise throws its error when it is awaited, unless an earlier piece has failed and ended the upload. */
+function awaitedLater<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => undefined);
+  return promise;
 }
 
 /**
  * Compresses a piece of a file with gzip. Returns the piece uncompressed if gzip does not make it smaller, or if the file cannot be read. A read error is
  * reported later, when the piece is sent.
  */
-async function compress(plain: Piece & { input: StreamedInput }): Promise<Piece> {
+async function compress(plain: PlainPiece): Promise<Piece> {
   const gzip = createGzip({ chunkSize: 256 * 1024 });
   const input = await buffer(plain.input.open().compose(gzip)).catch(() => null);
   return input !== null && input.length < plain.bytes ? { ...plain, coding: 'gzip', input } : plain;

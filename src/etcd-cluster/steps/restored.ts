@@ -230,6 +230,7 @@ async function replaceData(
       mode: '600',
       sha256: '',
       sizeBytes: Number(bytes),
+      note: (text) => world.note(`sending the data to ${pod}: ${text}`),
     },
     world.signal,
   );

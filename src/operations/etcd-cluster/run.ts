@@ -10,6 +10,7 @@ import { setRules } from '../../etcd-cluster/plan/rules.ts';
 import { namesOf } from '../../etcd-cluster/render/names.ts';
 import { receiver } from '../../etcd-cluster/render/restore-pod.ts';
 import { setStepKinds } from '../../etcd-cluster/steps/index.ts';
+import { progressOf } from '../../host/uplink.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Digest, type HostId, KUBERNETES } from '../../model/ids.ts';
 import { checkApproved } from '../../plan/approved.ts';
@@ -155,19 +156,34 @@ async function stamp(context: EtcdClusterContext, fence: number, signal: AbortSi
  * Adapts the Kubernetes API to the engine's `Machine` interface. This machine can be locked, but cannot run commands. Writing a file to `POD:PATH` on it copies
  * the file into that pod.
  */
-function apiAsMachine(lock: LockHost, { config, sendToPod }: EtcdClusterContext): Machine {
+function apiAsMachine(lock: LockHost, { config, clock, sendToPod }: EtcdClusterContext): Machine {
   async function refuse(): Promise<never> {
     throw new KeelsonError('internal', 'shell commands cannot run through the Kubernetes API');
   }
-  async function putArtefact({ path: to, content, sizeBytes }: Artefact, signal: AbortSignal): Promise<'written'> {
+  async function putArtefact(artefact: Artefact, signal: AbortSignal): Promise<'written'> {
+    const { path: to, content, sizeBytes } = artefact;
     const [pod = '', path = ''] = to.split(':');
     if (content === undefined) return refuse();
     const { namespace } = config.metadata;
     const { container } = receiver;
-    await sendToPod({ namespace, pod, container, path, sizeBytes }, content(), signal);
+    await sendToPod(
+      { namespace, pod, container, path, sizeBytes },
+      counted(content(), progressOf(artefact, 0, clock)),
+      signal,
+    );
     return 'written';
   }
   const id = KUBERNETES;
   const host: WriteHost = { id, runAll: refuse, run: refuse, putFiles: refuse, putArtefact };
   return { id, read: host, lock, bind: () => host };
+}
+
+/** Passes the chunks on, and tells `progress` how many bytes have been taken. */
+async function* counted(chunks: AsyncIterable<Uint8Array>, progress: (bytes: number) => void) {
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    yield chunk;
+    bytes += chunk.length;
+    progress(bytes);
+  }
 }

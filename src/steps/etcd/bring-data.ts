@@ -46,7 +46,7 @@ export async function bringData(
   const content = (): AsyncIterable<Uint8Array> => world.vault.backupDatabase(file);
   await mustBeThere(file, content());
   const artefact = { source: file, content, path: paths.snapshot, mode: '600', sha256, sizeBytes };
-  await world.host.putArtefact(artefact, world.signal);
+  await world.host.putArtefact({ ...artefact, note: (text) => world.note(`backup: ${text}`) }, world.signal);
   const { dataDir } = desired.config.spec.etcd;
   const place = { socket: socketPath(desired.criSocket), image, dataDir, snapshot: paths.snapshot };
   const initialCluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
