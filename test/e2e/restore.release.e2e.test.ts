@@ -4,8 +4,10 @@ import type { TestCluster } from './harness.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { createNodes, kubectl, withVirtualIp } from './nodes.ts';
 
-/** One case has three restores, and each takes four minutes on a busy computer. */
-const LONG = { timeout: 1_200_000 };
+/** A restore takes four minutes on a busy computer, and then its pod test follows. */
+const RESTORE = { timeoutMs: 600_000 };
+/** One case has three restores. */
+const LONG = { timeout: 1_800_000 };
 const CONTROL_PLANES = ['cp-0', 'cp-1', 'cp-2'];
 
 const objects = `
@@ -100,7 +102,7 @@ describe('a stacked cluster in use, with a backup', () => {
   async function expectRestored(damage?: () => Promise<void>): Promise<void> {
     const { ms } = await survives(cluster, async () => {
       await damage?.();
-      return cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab']);
+      return cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab'], RESTORE);
     });
     process.stdout.write(`restored in ${(ms / 1000).toFixed(1)} s\n`);
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
@@ -133,8 +135,8 @@ describe('a stacked cluster in use, with a backup', () => {
     const first = () => cluster.machine('cp-0');
     await changeMuch();
     await survives(cluster, async () => {
-      await cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab']);
-      await cluster.keelsonEnds(0, ['restore', '--undo', '--yes', '--confirm', 'lab']);
+      await cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab'], RESTORE);
+      await cluster.keelsonEnds(0, ['restore', '--undo', '--yes', '--confirm', 'lab'], RESTORE);
     });
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
     const left = (await kubectl(first(), 'get', 'deployments', '-o', 'name')).trim();
@@ -142,7 +144,7 @@ describe('a stacked cluster in use, with a backup', () => {
     await kubectl(first(), 'scale', 'deployment/since', '--replicas=2');
     await kubectl(first(), 'rollout', 'status', 'deployment/since', '--timeout=180s');
     await cluster.keelsonEnds(0, ['restore', '--discard-old', '--yes', '--confirm', 'lab']);
-    await cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab']);
+    await cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab'], RESTORE);
   });
 
   it('lives on after the loss of all disks of etcd', LONG, async () => {
@@ -154,10 +156,13 @@ describe('a stacked cluster in use, with a backup', () => {
 
   it('goes on when an old member is switched on again', LONG, async () => {
     await cluster.machine('cp-2').powerOff();
-    await cluster.keelson(['restore', backup, '--yes', '--confirm', 'lab']);
+    await cluster.keelson(['restore', backup, '--yes', '--confirm', 'lab'], RESTORE);
     await cluster.machine('cp-2').boot();
     await expect
-      .poll(async () => (await cluster.keelson(['apply', '--yes'])).exitCode, { timeout: 300_000, interval: 5_000 })
+      .poll(async () => (await cluster.keelson(['apply', '--yes'], RESTORE)).exitCode, {
+        timeout: RESTORE.timeoutMs,
+        interval: 5_000,
+      })
       .toBe(0);
     // The kubelet of the machine looks for the API server again after pauses that grow.
     await expect.poll(async () => (await cluster.keelson(['status'])).exitCode, { timeout: 180_000 }).toBe(0);
