@@ -40,6 +40,9 @@ describe('an etcd on Kubernetes', () => {
     const machine = cluster.machine('worker-0');
     await machine.exec(['sh', '-c', 'chown root:root /srv/?']);
     const set = await createSet(cluster, 'owned', noTls);
+    // keelson can name the directory only if its user may read volumes.
+    const user = '--serviceaccount=default:owned-keelson';
+    await ctl('create', 'clusterrolebinding', 'owned-volumes', '--clusterrole=default-owned-keelson', user);
     const ran = await set.start(['apply', '--yes']).done;
     const said = ran.stderr.replace(/\s+/g, ' ');
     expect(said).toMatch(/owned-\d may not write to its volume/);
