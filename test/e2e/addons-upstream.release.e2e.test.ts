@@ -14,6 +14,8 @@ import type { ClusterYaml } from './harness.ts';
 // These tests compare the named add-ons with the manifests in their projects' Go modules.
 
 const KUBERNETES = `k8s.io/kubernetes@${defaultKubernetesVersion}`;
+/** Kubernetes 1.37 has removed the manifest of node-problem-detector. */
+const LAST_WITH_DETECTOR = 'k8s.io/kubernetes@v1.36.3';
 
 async function upstream(
   module: string,
@@ -68,7 +70,7 @@ it('node-local-dns has the container, the volumes and the Corefile of Kubernetes
 });
 
 it('node-problem-detector has the image, the permissions and the kernel’s monitor of Kubernetes’ manifest', async () => {
-  const theirs = await upstream(KUBERNETES, ['cluster/addons/node-problem-detector/npd.yaml']);
+  const theirs = await upstream(LAST_WITH_DETECTOR, ['cluster/addons/node-problem-detector/npd.yaml']);
   const ours = nodeProblemDetectorObjects();
   const { roleRef, subjects } = ofKind(theirs, 'ClusterRoleBinding');
   expect(ofKind(ours, 'ClusterRoleBinding')).toMatchObject({ roleRef, subjects });
