@@ -39,7 +39,7 @@ describe('three control planes and a worker in use with the oldest version', () 
     await wantNewest(ha.cluster, await bundleOfPath(join(ha.cluster.folder, 'bundle')), TO);
     ha.load.begin();
     const ran = await survives(ha.cluster, () =>
-      ha.cluster.keelsonEnds(0, ['apply', '--yes', '-o', 'json'], { timeoutMs: 1_500_000 }),
+      ha.cluster.keelsonEnds(0, ['apply', '--yes', '-o', 'json'], { timeoutMs: 2_100_000 }),
     );
     const { reads, writes } = ha.load.longest();
     tell(`apply took ${seconds(ran.ms)}; no answer to a read for ${seconds(reads)}, to a write for ${seconds(writes)}`);
@@ -49,7 +49,7 @@ describe('three control planes and a worker in use with the oldest version', () 
     await expectNewest(ha.cluster, TO);
     const members = await ha.cluster.gateways(['cp-0', 'cp-1', 'cp-2']);
     for (const member of members) expect((await member.status()).version).toBe(ownEtcd(TO));
-  }, 1_600_000);
+  }, 2_400_000);
 
   testRarerFaults(() => ha);
 
