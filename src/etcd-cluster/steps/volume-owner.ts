@@ -54,9 +54,10 @@ export async function ownerFault(
   const { volumeName: name } = (await specOf(claim)) as { volumeName?: string };
   const volume = name === undefined ? {} : await specOf({ apiVersion: 'v1', kind: 'PersistentVolume', name });
   const { hostPath, local, nfs } = volume as Volume;
-  const path = hostPath?.path ?? local?.path ?? nfs?.path ?? 'FOLDER';
+  const path = hostPath?.path ?? local?.path ?? nfs?.path;
+  const lookUp = path === undefined ? ` (kubectl describe pv ${name ?? 'NAME'} shows the directory)` : '';
   const message = `${pod.metadata.name} may not write to its volume: members run as user ${user}, and the volume belongs to another user`;
-  const action = `On ${nfs?.server ?? nodeName}: chown -R ${user}:${user} ${path}. Or set spec.pods.user to the owner of the directory. Then run keelson apply again.`;
+  const action = `On ${nfs?.server ?? nodeName}: chown -R ${user}:${user} ${path ?? 'DIRECTORY'}${lookUp}. Or set spec.pods.user to the owner of the directory. Then run keelson apply again.`;
   return new KeelsonError('set.volume-owner', message, { action });
 
   async function specOf(ref: KubeRef): Promise<unknown> {
