@@ -14,8 +14,8 @@ import type { ClusterYaml } from './harness.ts';
 // These tests compare the named add-ons with the manifests in their projects' Go modules.
 
 const KUBERNETES = `k8s.io/kubernetes@${defaultKubernetesVersion}`;
-/** Kubernetes 1.37 has removed the manifest of node-problem-detector. */
-const LAST_WITH_DETECTOR = 'k8s.io/kubernetes@v1.36.3';
+/** The release whose images keelson uses. Kubernetes 1.37 has removed the manifest of node-problem-detector. */
+const TAKEN_FROM = 'k8s.io/kubernetes@v1.36.3';
 
 async function upstream(
   module: string,
@@ -44,8 +44,11 @@ it('metrics-server has every object and field of its release', async () => {
 });
 
 it('node-local-dns has the container, the volumes and the Corefile of Kubernetes’ manifest', async () => {
-  const theirs = await upstream(KUBERNETES, ['cluster/addons/dns/nodelocaldns/nodelocaldns.yaml'], (text) =>
+  const files = ['cluster/addons/dns/nodelocaldns/nodelocaldns.yaml'];
+  const { image } = podOf(await upstream(TAKEN_FROM, files)).containers[0];
+  const theirs = await upstream(KUBERNETES, files, (text) =>
     text
+      .replace(/(?<=image: )\S+/, image)
       .replaceAll('__PILLAR__LOCAL__DNS__', '169.254.20.10')
       .replaceAll('__PILLAR__DNS__SERVER__', '10.96.0.10')
       .replaceAll('__PILLAR__DNS__DOMAIN__', 'cluster.local'),
@@ -70,7 +73,7 @@ it('node-local-dns has the container, the volumes and the Corefile of Kubernetes
 });
 
 it('node-problem-detector has the image, the permissions and the kernel’s monitor of Kubernetes’ manifest', async () => {
-  const theirs = await upstream(LAST_WITH_DETECTOR, ['cluster/addons/node-problem-detector/npd.yaml']);
+  const theirs = await upstream(TAKEN_FROM, ['cluster/addons/node-problem-detector/npd.yaml']);
   const ours = nodeProblemDetectorObjects();
   const { roleRef, subjects } = ofKind(theirs, 'ClusterRoleBinding');
   expect(ofKind(ours, 'ClusterRoleBinding')).toMatchObject({ roleRef, subjects });

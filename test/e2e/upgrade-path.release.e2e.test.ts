@@ -30,7 +30,7 @@ async function bundleOfPath(folder: string): Promise<string> {
 describe('three control planes and a worker in use with the oldest version', () => {
   let ha: HaCluster;
   beforeAll(async () => {
-    ha = await createOlderCluster('upgrade-path', FROM, { config: configureForUse });
+    ha = await createOlderCluster('upgrade-path', FROM, { config: configureForUse, pauseMs: 400 });
     await putToUse(ha.cluster);
   }, 1_200_000);
   afterAll(() => ha?.[Symbol.asyncDispose]());

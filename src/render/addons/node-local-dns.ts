@@ -4,6 +4,7 @@ import { EVERYWHERE, namespaced, serviceAccount, workload } from './parts.ts';
 
 const NAME = 'node-local-dns';
 const UPSTREAM = 'kube-dns-upstream';
+/** The image of Kubernetes 1.36. A new tag replaces every node's DNS cache at the next `apply`, and clusters without internet would first need that image. */
 export const NODE_LOCAL_DNS_IMAGE = 'registry.k8s.io/dns/k8s-dns-node-cache:1.26.7';
 
 export interface DnsCache {

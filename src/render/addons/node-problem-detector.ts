@@ -5,8 +5,8 @@ const NAME = 'node-problem-detector';
 export const NODE_PROBLEM_DETECTOR_IMAGE = 'registry.k8s.io/node-problem-detector/node-problem-detector:v1.34.0';
 
 /**
- * Returns the objects of node-problem-detector. Source: the manifest in Kubernetes' cluster/addons. Here the detector watches only the kernel's log, which every
- * distribution has in the same place, and it logs to its pod and not to a file that nobody rotates.
+ * Returns the objects of node-problem-detector. Source: the manifest in cluster/addons of Kubernetes 1.36. Here the detector watches only the kernel's log, which
+ * every distribution has in the same place, and it logs to its pod and not to a file that nobody rotates.
  */
 export function nodeProblemDetectorObjects(): readonly KubeObject[] {
   const container = {
