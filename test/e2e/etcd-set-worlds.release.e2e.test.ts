@@ -117,16 +117,14 @@ describe('an etcd on Kubernetes', () => {
     const to = [{ kind: 's3', endpoint, bucket: 'etcd', prefix: 'pods' }];
     const set = await createSet(cluster, 'stored', { ...noTls, backup: { image: BACKUP_TOOLS, schedule: '6h', to } });
     await set.keelsonEnds(0, ['apply', '--yes']);
-    const backUp = (job: string) => ctl('create', 'job', '--from=cronjob/stored-backup', job);
-    await backUp('refused');
+    // Each `apply` that changes the backups starts one.
     const told = async () => (await set.start(['status', '-o', 'json']).done).stdout;
     await expect.poll(told, { timeout: 120_000, interval: 1_000 }).toContain('there are no credentials');
-    await ctl('delete', 'job', 'refused');
     const env = { AWS_ACCESS_KEY_ID: account.id, AWS_SECRET_ACCESS_KEY: account.secret };
     await cluster.keelsonEnds(0, ['backup', 'access', '-f', set.file], { env });
     await set.keelsonEnds(0, ['apply', '--yes']);
-    await backUp('taken');
-    await ctl('wait', '--for=condition=Complete', 'job/taken', '--timeout=180s');
+    const succeeded = () => ctl('get', 'jobs', '-o', 'jsonpath={.items[*].status.conditions[*].type}');
+    await expect.poll(succeeded, { timeout: 180_000, interval: 1_000 }).toContain('Complete');
     const { backup } = await set.document(0, ['status']);
     const { backups } = await set.document(0, ['backup', 'list']);
     expect(backups.map(({ name }: ClusterYaml) => name)).toEqual([backup.name]);
