@@ -2233,7 +2233,8 @@ export const errorCodes = {
   interrupted: {
     exit: 130,
     when: 'The run was interrupted by a signal.',
-    action: 'Run the same command again: apply, reboot, restore, reset and bundle create continue where they stopped.',
+    action:
+      'Run the same command again: apply, prepare, reboot, restore, reset and bundle create continue where they stopped.',
   },
 } as const satisfies Record<string, CodeEntry>;
 

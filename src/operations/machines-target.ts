@@ -1,4 +1,5 @@
 import { nodesOf } from '../desired/nodes.ts';
+import { inventoryIn } from '../facts/inventory.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
 import { hostId } from '../model/ids.ts';
@@ -133,6 +134,10 @@ async function planIntent(
   const made =
     onWait === undefined ? await make() : await planWithMembersBack(make, { clock: ports.clock, note: onWait, signal });
   const { view } = made;
+  if (intent.kind === 'prepare' && made.result.ok && inventoryIn(view) === undefined)
+    throw new KeelsonError('usage', 'keelson prepare is for the upgrade of a cluster, but no apply has finished yet', {
+      action: 'Run keelson apply to create the cluster.',
+    });
   const { result, found } = await checkUpgrade(made, intent, ports, signal, policy);
   const { held = [] } = 'held' in intent ? intent : {};
   // A machine that the user has excluded is not reported as unreachable.

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ensureBundle } from '../../lab/bundle/index.ts';
 import { defaultEtcdVersion, olderKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { stopOnTheWayTo } from '../../src/desired/etcd-versions.ts';
 import { tell } from './ha-cluster.ts';
@@ -43,6 +44,16 @@ describe('a control plane and two workers of an older version, in use', () => {
     expect(await processes()).toEqual(before);
     for (const version of [olderKubernetesVersion, NEWEST]) expect(await pinned()).toContain(`/kube-proxy:${version}`);
     expect((await cluster.document(0, ['prepare', '--dry-run'])).steps).toEqual([]);
+  });
+
+  it('get their images pinned again after an apply with the old version', { timeout: 900_000 }, async () => {
+    const older = await ensureBundle({ content: 'cluster', kubernetesVersion: olderKubernetesVersion });
+    await wantNewest(cluster, older.dir, olderKubernetesVersion);
+    await cluster.keelsonEnds(0, ['apply', '--yes']);
+    expect(await pinned()).not.toContain(NEWEST);
+    await wantNewest(cluster);
+    await cluster.keelsonEnds(0, ['prepare', '--yes'], { timeoutMs: 800_000 });
+    expect(await pinned()).toContain(`/kube-proxy:${NEWEST}`);
   });
 
   it('get the new one by a single apply, and pods go on', { timeout: 1_500_000 }, async () => {

@@ -3,6 +3,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isContainerdDown } from '../../state/bundle-runtime.ts';
 import { isKnown } from '../../state/last-applied.ts';
+import { changeOn } from '../../state/workers-behind.ts';
 import { hopParams } from '../../steps/upgrade/hop.ts';
 import { upgradePrepared, upgradeStaged } from '../../steps/upgrade/upgrade-prepared.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
@@ -35,11 +36,19 @@ export function prepareCandidates(view: View): readonly Candidate[] {
 
 export function prepareWarnings(view: View): readonly Finding[] {
   const action = 'Start containerd there, and run keelson prepare again. Or leave the machine to keelson apply.';
-  return withSoftware(view)
+  const skipped = withSoftware(view)
     .filter((on) => isContainerdDown(view, on))
     .map((host) =>
       finding('check.runtime', 'warning', `keelson prepare skips ${host}: containerd does not run`, { host, action }),
     );
+  return [...skipped, ...sameVersion(view)];
+}
+
+/** Warns a user who has forgotten to edit cluster.yaml, and would take "nothing to do" for a finished preparation. */
+function sameVersion(view: View): readonly Finding[] {
+  if (withSoftware(view).some((on) => changeOn(view, on) !== null)) return [];
+  const message = `no upgrade is prepared: cluster.yaml names ${view.desired.config.spec.kubernetesVersion}, which the machines already run`;
+  return [finding('usage', 'warning', message, { action: 'Set spec.kubernetesVersion to the new version first.' })];
 }
 
 /** Returns the machines of the cluster that get binaries and images from keelson. A new machine gets them when it joins. */

@@ -6,6 +6,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isUnknown } from '../../model/kubernetes/minors.ts';
 import { compareVersions } from '../../model/version.ts';
+import { pinImages } from '../../ports/commands/software/software.ts';
 import { tryArguments, tryServer } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestMounts, manifestVersion } from '../../render/manifest.ts';
@@ -21,9 +22,10 @@ import {
 import { mustReadLog } from '../etcd/try-member.ts';
 import { socketAnnotationChanges } from '../kubernetes/kubeadm/socket-annotation.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
+import { must } from '../lib/must.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { sourceFiles } from '../machine/packages.ts';
-import { importImages, missingImages, sendBundleFile } from '../machine/software.ts';
+import { bundledImages, importImages, missingImages, sendBundleFile } from '../machine/software.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { tryKubeadmOnNode } from './kubeadm-trial.ts';
 import { kubeletMustRead, mustRead } from './must-read.ts';
@@ -119,6 +121,9 @@ async function bringAndTry(world: World, view: View, on: HostId, to: string, mar
   // The marker file is created first. If the upgrade is abandoned during this step, the marker tells the next apply that files have to be cleaned up.
   if (!isThere(factOf(view, on, 'files'), paths.upgradePrepared)) await record(world, [marker]);
   for (const bundle of intermediateBundles(view, on, to)) await importImages(world, view, on, bundle);
+  // An abandoned upgrade has left the new images on the machine without their pins, so no import has pinned them now.
+  if (view.desired.software.source === 'bundle' && factOf(view, on, 'images') !== null)
+    await must(world, pinImages(socketPath(view.desired.criSocket), 'also', bundledImages(view)));
   if (view.desired.software.source === 'packages') await fetchNextPackages(world, view, on, to);
   for (const program of waitingPrograms(view, to))
     await sendBundleFile(world, view, program, `copying ${program.path.split('/').at(-1)}`);

@@ -9,7 +9,7 @@ import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { applyFile, clusterFile, planFile } from '../sim/tuned.ts';
 import { otherVersions } from '../sim/versions.ts';
-import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
+import { newCluster, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
 
 const FROM = 'v1.35.4';
 const TO = 'v1.36.3';
@@ -134,4 +134,18 @@ it('a new machine that fails the preflight checks does not stop prepare, which l
   Object.assign(sim.machines.get(hostId('worker-1')) ?? {}, { clockSkewMs: 400_000 });
   expect((await prepare(sim, next.shape)).end).toBe('done');
   expect(await applyFile(sim, next)).toContain('check.clock');
+});
+
+it('prepare warns if cluster.yaml still has the old version', async () => {
+  const { shape } = clusterFile(FROM);
+  const { end, result } = await prepare(await runningCluster(shape, 1), shape);
+  expect([end, result?.warnings.map(({ message }) => message)]).toEqual([
+    'nothing-to-do',
+    [`no upgrade is prepared: cluster.yaml names ${FROM}, which the machines already run`],
+  ]);
+});
+
+it('prepare refuses machines that are no cluster yet', async () => {
+  const { shape } = clusterFile(FROM);
+  expect((await prepare(newCluster(shape, 1), shape)).end).toMatch(/usage.*no apply has finished yet/);
 });
