@@ -2,6 +2,7 @@ import { orAborted } from '../model/abort.ts';
 import type { HostId } from '../model/ids.ts';
 import { shellFile } from '../model/shell-file.ts';
 import { type Artefact, type CommandResult, PEER_PORT } from '../ports/host.ts';
+import { stopped } from './uplink.ts';
 
 const scripts = {
   hold: shellFile(import.meta.url, './peer-hold.sh'),
@@ -120,6 +121,7 @@ export function createPeers(): Peers {
     files.set(artefact.sha256, file);
     const isSource = (other: HostId): boolean => record.canReceive(host) && record.canSend(other);
     for (let isPlaced = false; !isPlaced; ) {
+      if (artefact.idle?.aborted) throw stopped(artefact);
       for (const one of file.holders) if (one.sends === 0 && !record.canSend(one.host)) release(file, one, signal);
       const holders = [...file.holders].filter((one) => isSource(one.host)).toSorted((a, b) => a.sends - b.sends);
       const holder = holders.find(({ sends }) => sends < MOST_SENDS);

@@ -206,6 +206,20 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
       expect(notes[1]).toMatch(/^\d+ of 34 MB, about \d+ s left$/);
     });
 
+    test('by the first Ctrl-C ends after a piece, and the next run resumes it', async () => {
+      bytesPerMs = 500;
+      const [first, waiting, ctrlC] = [await machine(1), await machine(2), new AbortController()];
+      const more = { idle: ctrlC.signal, note: () => ctrlC.abort() };
+      const puts = [first, waiting].map((one) =>
+        one.put({ ...more, peerAddress: one.address }).catch((error) => error),
+      );
+      const errors = await Promise.all(puts);
+      expect(errors).toMatchObject(Array(2).fill({ code: 'interrupted', cause: ctrlC.signal.reason }));
+      expect(sent).toBeLessThan(content.length / 2);
+      for (const n of [1, 2]) await (await machine(n, '20261122t101500z-aaaaaa')).put();
+      expect(notes.filter((note) => note.startsWith('resumes at '))).toHaveLength(1);
+    });
+
     test('begins again if a power cut has emptied what had arrived', async () => {
       const next = await interrupted();
       writeFileSync(join(dirname(next.path), next.files()[0] ?? ''), Buffer.alloc(5 * PIECE_BYTES));

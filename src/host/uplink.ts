@@ -1,6 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { createGzip } from 'node:zlib';
 import pLimit from 'p-limit';
+import { KeelsonError } from '../model/errors.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Artefact } from '../ports/host.ts';
 import { readerOf } from './artefact-reader.ts';
@@ -58,6 +59,10 @@ export function createUplink(clock: Clock): Uplink {
       return { offset, bytes, coding: 'plain', input: await reader.read(offset, bytes) };
     }
     for (let before: Promise<unknown> = Promise.resolve(); ; ) {
+      if (artefact.idle?.aborted) {
+        await before;
+        throw stopped(artefact);
+      }
       const share = Math.max(LEAST_BYTES, Math.ceil(PIECE_BYTES / uploads));
       while (isSlow() && compressed.length < AHEAD && next < artefact.sizeBytes)
         compressed.push(awaitedLater(take(share).then((plain) => threads(compress, plain))));
@@ -84,6 +89,11 @@ export function createUplink(clock: Clock): Uplink {
       uploads -= 1;
     });
   };
+}
+
+/** Returns the error of a transfer that its `idle` signal has stopped. */
+export function stopped({ idle }: Artefact): KeelsonError {
+  return new KeelsonError('interrupted', 'interrupted during a transfer', { cause: idle?.reason });
 }
 
 /** Prevents an unhandled rejection. The promise throws its error when it is awaited, unless an earlier piece has failed and ended the upload. */

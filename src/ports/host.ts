@@ -45,6 +45,8 @@ export interface Artefact {
   peerAddress?: string | undefined;
   /** Called with progress messages during a long transfer. */
   note?: (text: string) => void;
+  /** When this is aborted, the transfer stops at a point from which a later run can resume it. */
+  idle?: AbortSignal;
 }
 
 /** The TCP port on which a machine listens for a moment, to get a file from another machine. 10270 is taken by keelson's metrics. */

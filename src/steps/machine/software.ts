@@ -54,7 +54,8 @@ export async function sendBundleFile(world: World, { desired }: View, file: Arte
   const isShared = machines.length > 1 && config.spec.software.peerTransfer !== false;
   const peerAddress = isShared ? machines.find(({ id }) => id === world.host.id)?.address : undefined;
   world.note(label);
-  await world.host.putArtefact({ ...file, peerAddress, note: (text) => world.note(`${label}: ${text}`) }, world.signal);
+  const note = (text: string): void => world.note(`${label}: ${text}`);
+  await world.host.putArtefact({ ...file, peerAddress, note, idle: world.idle }, world.signal);
 }
 
 /**
