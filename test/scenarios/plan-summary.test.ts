@@ -119,3 +119,11 @@ it('the HTML report hides the values of arguments that are named like secrets', 
   const page = textOf(planPage({ ...report, changes: fieldChanges(given('old-one'), given('new-one')) }, undefined));
   expect(page).toContain('etcd.extraArgs[auth-token] [redacted] [redacted]');
 });
+
+it('the upgrade of a cluster with a bundle names no package repository', async () => {
+  const old = { ...shapeOf('stacked-1+1', 'bundle'), version: 'v1.35.4' };
+  const sim = await runningCluster(old, 1);
+  const text = shown(await sim.clock.drive(preview(targetOf(sim, { ...old, version: 'v1.36.3' }))));
+  expect(text).toContain('~ kubernetesVersion');
+  expect(text).not.toContain('software.repository');
+});

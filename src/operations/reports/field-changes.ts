@@ -26,7 +26,10 @@ export async function changesSinceApply(view: View, vault: Vault): Promise<reado
   const applied = await vault.appliedConfig();
   // The stored configuration may be missing or outdated, because earlier versions of keelson write only the inventory to the vault.
   if (applied === null || digestOf(applied) !== digest) return undefined;
-  return fieldChanges(applied, JSON.parse(JSON.stringify(view.desired.config)) as ClusterConfig);
+  const changes = fieldChanges(applied, JSON.parse(JSON.stringify(view.desired.config)) as ClusterConfig);
+  // The default repository changes with the Kubernetes version, but only packages come from it.
+  if (view.desired.config.spec.software.source === 'packages') return changes;
+  return changes.filter(({ path }) => !path.join('.').startsWith('spec.software.repository'));
 }
 
 export function fieldChanges(before: unknown, after: unknown, path: readonly string[] = []): FieldChange[] {
