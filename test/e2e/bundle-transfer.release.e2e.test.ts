@@ -3,6 +3,7 @@ import { parse, stringify } from 'yaml';
 import type { Machine } from '../../lab/index.ts';
 import { pinImages } from '../../src/ports/commands/software/software.ts';
 import { createTestCluster, type TestCluster } from './harness.ts';
+import { ended } from './keelson-process.ts';
 import { sh } from './plain-kubeadm.ts';
 
 const MANIFEST = '/etc/kubernetes/manifests/etcd.yaml';
@@ -62,4 +63,23 @@ describe('five bare machines that get a bundle', () => {
     await expect.poll(reclaims, { timeout: 120_000, interval: 500 }).toBeGreaterThan(await reclaims());
     expect(await images()).toContain(etcd);
   });
+});
+
+it('the first Ctrl-C ends a transfer, and the next apply goes on', { timeout: 600_000 }, async () => {
+  const machines = [0, 1, 2].map((n) => ({ name: `etcd-${n}` }));
+  await using cluster = await createTestCluster({ name: 'e2e-transfer-stopped', source: 'bundle', machines });
+  await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
+  let isSent = false;
+  const running = cluster.start(['apply', '--yes'], {
+    onLine: (line) => {
+      if (isSent || !/note: .*\(1 of \d+\)/.test(line)) return;
+      isSent = true;
+      running.kill('SIGINT');
+    },
+  });
+  const { stderr } = ended(await running.done, 130);
+  expect(stderr).not.toMatch(/note: .*\((\d+) of \1\)/);
+  expect((await cluster.document(0, ['lock'])).holder).toBeNull();
+  await cluster.keelsonEnds(0, ['apply', '--yes']);
+  await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
 });
