@@ -47,8 +47,6 @@ export async function startKubectl(
   const command = ['-c', WHILE_ASKED, 'sh', folder, 'kubectl', ...args, ...options];
   const child = spawn(shell, command, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
   const kill = (): void => void child.stdin.destroy();
-  process.once('exit', kill);
-  child.once('exit', () => process.removeListener('exit', kill));
   try {
     const ready = await firstOutput(child);
     // Neither the process nor its pipes keep keelson's process alive.

@@ -49,6 +49,8 @@ describe('an etcd on Kubernetes with the CA in the vault', () => {
   async function pass(): Promise<void> {
     const { stdout, stderr } = await set.keelsonEnds(0, ['rotate', 'all', '--yes']);
     process.stdout.write(`${stdout}${stderr}`);
+    // Node writes its own warnings, such as that of too many listeners, with this prefix.
+    expect(stderr).not.toContain('(node:');
   }
 
   it('gets a new CA while a client writes, and then refuses the old certificate', async () => {
