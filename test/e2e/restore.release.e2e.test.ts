@@ -6,7 +6,7 @@ import { createNodes, kubectl, withVirtualIp } from './nodes.ts';
 
 /** A restore takes four minutes on a busy computer, and then its pod test follows. */
 const RESTORE = { timeoutMs: 600_000 };
-/** One case has three restores. */
+/** The longest case runs three restores. */
 const LONG = { timeout: 1_800_000 };
 const CONTROL_PLANES = ['cp-0', 'cp-1', 'cp-2'];
 

@@ -47,7 +47,7 @@ export function prepareWarnings(view: View): readonly Finding[] {
 /** Warns a user who has forgotten to edit cluster.yaml, and would take "nothing to do" for a finished preparation. */
 function sameVersion(view: View): readonly Finding[] {
   if (withSoftware(view).some((on) => changeOn(view, on) !== null)) return [];
-  const message = `no upgrade is prepared: cluster.yaml names ${view.desired.config.spec.kubernetesVersion}, which the machines already run`;
+  const message = `no upgrade is prepared: cluster.yaml names ${view.desired.config.spec.kubernetesVersion}, which all reachable machines already run`;
   return [finding('usage', 'warning', message, { action: 'Set spec.kubernetesVersion to the new version first.' })];
 }
 

@@ -121,7 +121,7 @@ async function bringAndTry(world: World, view: View, on: HostId, to: string, mar
   // The marker file is created first. If the upgrade is abandoned during this step, the marker tells the next apply that files have to be cleaned up.
   if (!isThere(factOf(view, on, 'files'), paths.upgradePrepared)) await record(world, [marker]);
   for (const bundle of intermediateBundles(view, on, to)) await importImages(world, view, on, bundle);
-  // An abandoned upgrade has left the new images on the machine without their pins, so no import has pinned them now.
+  // An abandoned upgrade leaves the new images on the machine, and unpins them. They are not imported again, so this step pins them.
   if (view.desired.software.source === 'bundle' && factOf(view, on, 'images') !== null)
     await must(world, pinImages(socketPath(view.desired.criSocket), 'also', bundledImages(view)));
   if (view.desired.software.source === 'packages') await fetchNextPackages(world, view, on, to);

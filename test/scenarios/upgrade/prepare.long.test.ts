@@ -141,7 +141,7 @@ it('prepare warns if cluster.yaml still has the old version', async () => {
   const { end, result } = await prepare(await runningCluster(shape, 1), shape);
   expect([end, result?.warnings.map(({ message }) => message)]).toEqual([
     'nothing-to-do',
-    [`no upgrade is prepared: cluster.yaml names ${FROM}, which the machines already run`],
+    [`no upgrade is prepared: cluster.yaml names ${FROM}, which all reachable machines already run`],
   ]);
 });
 
