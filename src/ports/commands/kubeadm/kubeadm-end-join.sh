@@ -3,6 +3,7 @@
 # Arguments: three for kubeadm, then the address of the machine's API server.
 . ../lib/kubeadm-config.sh
 . ../lib/kubeadm-files.sh
+. ../lib/server-ready.sh
 
 # Restarts the kubelet as soon as the machine's API server is ready. The kubelet requests its certificate from that server, and backs off for 2, 4, 8 and 16 s
 # while the server starts. The restart resets the back-off, so the kubelet sends its request at once. Containers keep running.
@@ -10,10 +11,7 @@ restart_kubelet_in_time() {
   tries=0
   while [ $tries -lt 400 ]; do
     tries=$((tries + 1))
-    case $(printf 'GET /readyz HTTP/1.0\r\n\r\n' | timeout 3 openssl s_client -connect "$1" -quiet 2>/dev/null | head -n 1) in
-      # A server that refuses anonymous requests (401, 403) is also ready.
-      *' 200'* | *' 40'[13]*) exec systemctl restart kubelet.service ;;
-    esac
+    if server_is_ready "$1"; then exec systemctl restart kubelet.service; fi
     sleep 0.3
   done
 }

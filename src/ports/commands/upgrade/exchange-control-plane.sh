@@ -25,6 +25,7 @@ unfinished=${KEELSON_UNFINISHED:-/var/lib/keelson/unfinished-command}
 . ../lib/static-pod.sh
 . ../lib/kubelet-flags.sh
 . ../lib/new-programs.sh
+. ../lib/server-ready.sh
 
 # Checks that all manifests exist before anything is stopped.
 for component in kube-apiserver kube-controller-manager kube-scheduler; do
@@ -66,16 +67,8 @@ for component in etcd kube-apiserver; do
 done
 systemctl start kubelet.service
 
-is_ready() {
-  answer=$(printf 'GET /readyz HTTP/1.0\r\n\r\n' | timeout 3 openssl s_client -connect "$server" -quiet 2>/dev/null | head -n 1)
-  case $answer in
-    # A server that refuses anonymous requests (401, 403) also counts as ready.
-    *" 200"* | *" 401"* | *" 403"*) return 0 ;;
-  esac
-  return 1
-}
 looks=0
-until is_ready || [ $looks -ge 600 ]; do
+until server_is_ready "$server" || [ $looks -ge 600 ]; do
   looks=$((looks + 1))
   sleep 0.1
 done
