@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream';
-import type { TLSSocket } from 'node:tls';
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import type { HostId } from '../model/ids.ts';
+import { rememberedByIdentity } from '../model/remembered.ts';
 import { reveal } from '../model/reveal.ts';
 import * as tls from '../net/tls.ts';
 import type { KubeCredentials } from './credentials.ts';
@@ -25,12 +26,22 @@ export async function openTls(
   credentials: KubeCredentials | null,
   signal: AbortSignal,
 ): Promise<TLSSocket> {
-  const trust =
-    credentials === null
-      ? { rejectUnauthorized: false }
-      : { ca: credentials.ca, cert: credentials.cert, key: reveal(credentials.key) };
+  const trust = credentials === null ? { rejectUnauthorized: false } : { secureContext: contextFor(host, credentials) };
   const options = { ...trust, servername: SERVER_NAME, ALPNProtocols: ['http/1.1'] };
   const opened = await tls.openTls((s) => dial(host, s), options, signal);
   if (opened.is === 'open') return opened.socket;
   throw opened.at === 'dial' ? dialFault(host, opened.error) : handshakeFault(host, opened.error);
+}
+
+/** Connections share their context, because OpenSSL is slow to parse credentials. */
+const contextOf = rememberedByIdentity(({ ca, cert, key }: KubeCredentials) =>
+  createSecureContext({ ca, cert, key: reveal(key), minVersion: 'TLSv1.2' }),
+);
+
+function contextFor(host: HostId, credentials: KubeCredentials): SecureContext {
+  try {
+    return contextOf(credentials);
+  } catch (error) {
+    throw handshakeFault(host, error);
+  }
 }

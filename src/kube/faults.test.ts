@@ -91,6 +91,14 @@ describe('connections', () => {
     expect(new Set(server.seen.map(({ connection }) => connection)).size).toBe(1);
   });
 
+  it('are kept from one reading of the cluster to the next', async () => {
+    const api = open();
+    for (let turn = 0; turn < 3; turn++) await Promise.all(Array.from({ length: 40 }, () => api.get(call, node)));
+    expect(new Set(server.seen.map(({ connection }) => connection)).size).toBe(40);
+    server.cutAll();
+    expect(await api.get(call, node)).toMatchObject({ is: 'ok' });
+  });
+
   it('are made to each control plane that is asked', async () => {
     const asked: string[] = [];
     const api = open({

@@ -42,9 +42,10 @@ interface Kept {
 
 /**
  * The number of idle connections that stay open for each control plane. Consecutive calls use the same connection. Concurrent calls use different ones, so that
- * no call waits for another call's slow answer.
+ * no call waits for another call's slow answer. One reading of the cluster makes some forty calls at once, and a step that waits repeats it. Each new
+ * connection would cost two round trips and a TLS handshake.
  */
-const MAX_IDLE = 4;
+const MAX_IDLE = 48;
 
 export function createLinks({ dial, credentials, clock }: LinksOptions): Links {
   const anew = () => (credentials === 'none' ? null : currentCredentials(credentials, clock));
