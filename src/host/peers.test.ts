@@ -16,6 +16,7 @@ function fleet() {
       {
         host: hostId(name),
         address: '',
+        present: 0,
         artefact: { source: file, path: `/${file}`, mode: '600', sha256: file, sizeBytes: 1 },
         ask: async (_script, args) => {
           await turn();
@@ -28,6 +29,7 @@ function fleet() {
         },
         upload: async () => {
           uploaded.push(name);
+          return true;
         },
       },
       never,

@@ -2,7 +2,7 @@ import { orAborted } from '../model/abort.ts';
 import type { HostId } from '../model/ids.ts';
 import { shellFile } from '../model/shell-file.ts';
 import { type Artefact, type CommandResult, PEER_PORT } from '../ports/host.ts';
-import { stopped } from './uplink.ts';
+import { type GivesWay, stopped } from './uplink.ts';
 
 const scripts = {
   hold: shellFile(import.meta.url, './peer-hold.sh'),
@@ -30,6 +30,8 @@ export interface Delivery {
   readonly host: HostId;
   readonly address: string;
   readonly artefact: Artefact;
+  /** The bytes that an interrupted transfer has left on the machine. */
+  readonly present: number;
   /**
    * Runs a quick script on the machine. Later deliveries to other machines also call this function, to make this machine send them the file. Each delivery has
    * its own abort signal, so the signal is a parameter.
@@ -40,8 +42,8 @@ export interface Delivery {
    * `offset` on. Resolves with false if the sender has not started, or the file has not arrived intact.
    */
   readonly receive: (startSender: (offset: number) => Promise<boolean>) => Promise<boolean>;
-  /** Sends the file from this computer, and places it. */
-  readonly upload: () => Promise<void>;
+  /** Sends the file from this computer, and places it. Resolves with false if the upload has given way. */
+  readonly upload: (givesWay: GivesWay) => Promise<boolean>;
 }
 
 /** Delivers files to many machines. This computer sends each file once, and the machines pass it on. */
@@ -57,6 +59,8 @@ interface SharedFile {
   holders: Set<Holder>;
   /** The machines to which this computer is sending the file. */
   uploads: Set<HostId>;
+  /** The bytes that each machine has, if it has a part of the file. This computer serves the machine with the largest part, which need not be the first to ask. */
+  parts: Map<HostId, number>;
   /** Resolves when a transfer of the file ends. */
   ended: PromiseWithResolvers<void>;
 }
@@ -105,27 +109,25 @@ export function createPeers(): Peers {
     return hasArrived;
   }
 
-  async function upload(to: Delivery): Promise<true> {
-    await to.upload();
-    record.addUpload(to.host);
-    return true;
-  }
-
-  return async (delivery, signal) => {
+  async function deliver(file: SharedFile, delivery: Delivery, signal: AbortSignal): Promise<void> {
     const { host, artefact } = delivery;
-    const file = files.get(artefact.sha256) ?? {
-      holders: new Set(),
-      uploads: new Set(),
-      ended: Promise.withResolvers(),
-    };
-    files.set(artefact.sha256, file);
     const isSource = (other: HostId): boolean => record.canReceive(host) && record.canSend(other);
+    const ahead = (): HostId | undefined =>
+      [...file.parts].find(([other, bytes]) => bytes > (file.parts.get(host) ?? 0) && isSource(other))?.[0];
+    async function upload(): Promise<boolean> {
+      const isWhole = await delivery.upload((arrived) => {
+        file.parts.set(host, arrived);
+        return ahead() !== undefined;
+      });
+      if (isWhole) record.addUpload(host);
+      return isWhole;
+    }
     for (let isPlaced = false; !isPlaced; ) {
       if (artefact.idle?.aborted) throw stopped(artefact);
       for (const one of file.holders) if (one.sends === 0 && !record.canSend(one.host)) release(file, one, signal);
       const holders = [...file.holders].filter((one) => isSource(one.host)).toSorted((a, b) => a.sends - b.sends);
       const holder = holders.find(({ sends }) => sends < MOST_SENDS);
-      const awaited = holders[0]?.host ?? [...file.uploads].find(isSource);
+      const awaited = holders[0]?.host ?? [...file.uploads].find(isSource) ?? ahead();
       if (holder === undefined && awaited !== undefined) {
         const timer = setTimeout(() => artefact.note?.(`waiting for it from ${awaited}`), NOTE_AFTER_MS);
         await orAborted(file.ended.promise, signal).finally(() => clearTimeout(timer));
@@ -134,16 +136,38 @@ export function createPeers(): Peers {
       if (holder === undefined) file.uploads.add(host);
       else holder.sends += 1;
       try {
-        isPlaced = await (holder === undefined ? upload(delivery) : pass(file, holder, delivery, signal));
+        isPlaced = await (holder === undefined ? upload() : pass(file, holder, delivery, signal));
         if (isPlaced && record.canSend(host)) await hold(file, delivery, signal);
       } finally {
         if (holder === undefined) file.uploads.delete(host);
         else holder.sends -= 1;
-        file.ended.resolve();
-        file.ended = Promise.withResolvers();
+        wake(file);
       }
     }
+  }
+
+  return async (delivery, signal) => {
+    const { host, artefact, present } = delivery;
+    const file = files.get(artefact.sha256) ?? {
+      holders: new Set(),
+      uploads: new Set(),
+      parts: new Map(),
+      ended: Promise.withResolvers(),
+    };
+    files.set(artefact.sha256, file);
+    if (present > 0) file.parts.set(host, present);
+    try {
+      await deliver(file, delivery, signal);
+    } finally {
+      if (file.parts.delete(host)) wake(file);
+    }
   };
+}
+
+/** Lets the machines that wait for the file look again. */
+function wake(file: SharedFile): void {
+  file.ended.resolve();
+  file.ended = Promise.withResolvers();
 }
 
 /** Lets the machine pass on the file that it has just received to other machines, unless `MOST_HOLDERS` machines already do so. */

@@ -12,7 +12,7 @@ import { checkMode, checkPath, parentsOf } from './path.ts';
 import { type Delivery, peerSeconds } from './peers.ts';
 import { checkPlaced } from './placed.ts';
 import type { ShellRequest } from './remote-shell.ts';
-import { NOTE_EVERY_MS, PIECE_BYTES, type Piece, progressOf, type Uplink } from './uplink.ts';
+import { type GivesWay, NOTE_EVERY_MS, PIECE_BYTES, type Piece, progressOf, type Uplink } from './uplink.ts';
 
 const scripts = {
   look: shellFile(import.meta.url, './artefact-look.sh'),
@@ -49,8 +49,9 @@ export async function putArtefact(
   checkPath(path);
   checkMode(mode);
   const size = String(sizeBytes);
-  const seen = await calls.look('main', request(scripts.look, [stamps, path, mode, sha256, size]));
-  const state = seen.stdout.trim();
+  const temporary = temporaryFor(artefact, binding.run);
+  const seen = await calls.look('main', request(scripts.look, [stamps, path, mode, sha256, size, temporary]));
+  const [state, part] = seen.stdout.split('\n');
   if (state === 'same') return 'unchanged';
 
   if (state === 'hash') {
@@ -67,8 +68,8 @@ export async function putArtefact(
 
   if (artefact.content === undefined) await checkSource(artefact);
   const transfer = transferOf(host, artefact, binding, stamps, calls);
-  if (artefact.peerAddress === undefined) await transfer.upload();
-  else await calls.share({ host, address: artefact.peerAddress, artefact, ...transfer });
+  if (artefact.peerAddress === undefined) await transfer.upload(() => false);
+  else await calls.share({ host, address: artefact.peerAddress, artefact, present: Number(part) || 0, ...transfer });
   return 'written';
 }
 
@@ -111,13 +112,14 @@ function transferOf(
     return isIntact;
   }
 
-  async function upload(): Promise<void> {
+  async function upload(givesWay: GivesWay): Promise<boolean> {
     const offset = await begin();
-    const received = await calls.uplink(artefact, offset, send);
-    if (await finish(received)) return;
+    const received = await calls.uplink(artefact, offset, send, givesWay);
+    if (received === null) return false;
+    if (await finish(received)) return true;
     // A resumed upload may be corrupt because a power cut has damaged the part that was already there. `finish` has deleted the corrupt file, so this retry
     // starts at the first byte.
-    if (offset > 0) return upload();
+    if (offset > 0) return upload(givesWay);
     throw notIntact(host, artefact, received);
   }
 

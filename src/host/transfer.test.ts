@@ -297,6 +297,29 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
       expect([next.isWhole(), sent, notes]).toEqual([true, content.length, ['resumes at 20 of 34 MB']]);
     });
 
+    test.each([
+      { part: 'intact', most: content.length - 3 * PIECE_BYTES },
+      { part: 'emptied', most: 2 * content.length },
+    ])('resumes an $part part although another machine asks first', async ({ part, most }) => {
+      const [next, first] = [await interrupted(), await machine(2)];
+      if (part === 'emptied')
+        writeFileSync(join(dirname(next.path), next.files()[0] ?? ''), Buffer.alloc(5 * PIECE_BYTES));
+      // The first machine's first piece arrives only after the other machine has begun to wait.
+      const { run } = first.local;
+      const waiting = Promise.withResolvers<void>();
+      Object.assign(first.local, {
+        run: (async (use, requests, signal) => {
+          if (use === 'bulk') await waiting.promise;
+          return run(use, requests, signal);
+        }) satisfies Connection['run'],
+      });
+      const begun = first.share();
+      await expect.poll(() => sent).toBeGreaterThan(0);
+      await Promise.all([begun, next.put({ peerAddress: next.address, note: () => waiting.resolve() })]);
+      expect([first.isWhole(), next.isWhole()]).toEqual([true, true]);
+      expect(sent).toBeLessThanOrEqual(most);
+    });
+
     test('does not blame the sender if a power cut has emptied what had arrived', async () => {
       const [next, holder] = [await interrupted(), await machine(2)];
       writeFileSync(join(dirname(next.path), next.files()[0] ?? ''), Buffer.alloc(5 * PIECE_BYTES));

@@ -31,11 +31,19 @@ export interface Piece {
 
 type PlainPiece = Piece & { input: StreamedInput };
 
+/** Is told before each piece how many bytes the machine has got so far. Returns true to end the upload there. */
+export type GivesWay = (arrived: number) => boolean;
+
 /**
  * Sends a file from this computer, beginning at `offset`. Calls `send` for each piece in order, without waiting for the piece before it, so that the network
- * stays busy. Resolves with the result of the last piece.
+ * stays busy. Resolves with the result of the last piece, or with null if the upload has given way.
  */
-export type Uplink = <T>(artefact: Artefact, offset: number, send: (piece: Piece) => Promise<T>) => Promise<T>;
+export type Uplink = <T>(
+  artefact: Artefact,
+  offset: number,
+  send: (piece: Piece) => Promise<T>,
+  givesWay?: GivesWay,
+) => Promise<T | null>;
 
 /** Returns an uplink that compresses files once it has found the network to be slow. */
 export function createUplink(clock: Clock): Uplink {
@@ -48,7 +56,12 @@ export function createUplink(clock: Clock): Uplink {
   let uploads = 0;
   const threads = pLimit(AHEAD);
 
-  async function upload<T>(artefact: Artefact, begin: number, send: (piece: Piece) => Promise<T>): Promise<T> {
+  async function upload<T>(
+    artefact: Artefact,
+    begin: number,
+    send: (piece: Piece) => Promise<T>,
+    givesWay?: GivesWay,
+  ): Promise<T | null> {
     const progress = progressOf(artefact, begin, clock);
     await using reader = readerOf(artefact);
     const compressed: Promise<Piece>[] = [];
@@ -68,6 +81,7 @@ export function createUplink(clock: Clock): Uplink {
         compressed.push(awaitedLater(take(share).then((plain) => threads(compress, plain))));
       const piece = await (compressed.shift() ?? take(PIECE_BYTES));
       const { offset } = piece;
+      if (givesWay?.(offset)) return await before.then(() => null);
       const [sentAt, bytesBefore] = [clock.monotonicMs(), probedBytes];
       const sent = awaitedLater(send(piece));
       await before;
@@ -83,9 +97,9 @@ export function createUplink(clock: Clock): Uplink {
     }
   }
 
-  return (artefact, begin, send) => {
+  return (artefact, begin, send, givesWay) => {
     uploads += 1;
-    return upload(artefact, begin, send).finally(() => {
+    return upload(artefact, begin, send, givesWay).finally(() => {
       uploads -= 1;
     });
   };
