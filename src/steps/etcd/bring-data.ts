@@ -46,7 +46,8 @@ export async function bringData(
   const content = (): AsyncIterable<Uint8Array> => world.vault.backupDatabase(file);
   await mustBeThere(file, content());
   const artefact = { source: file, content, path: paths.snapshot, mode: '600', sha256, sizeBytes };
-  await world.host.putArtefact({ ...artefact, note: (text) => world.note(`backup: ${text}`) }, world.signal);
+  const note = (text: string): void => world.note(`backup: ${text}`);
+  await world.host.putArtefact({ ...artefact, note, idle: world.idle }, world.signal);
   const { dataDir } = desired.config.spec.etcd;
   const place = { socket: socketPath(desired.criSocket), image, dataDir, snapshot: paths.snapshot };
   const initialCluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');

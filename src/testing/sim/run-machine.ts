@@ -186,8 +186,10 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
         world.etcd.settle();
         return done;
       }),
-    putArtefact: (artefact) =>
-      fenced(`artefact ${artefact.path}`, (portion) => {
+    putArtefact: async (artefact) => {
+      if (artefact.idle?.aborted)
+        throw new KeelsonError('interrupted', 'interrupted during a transfer', { cause: artefact.idle.reason });
+      return fenced(`artefact ${artefact.path}`, (portion) => {
         const old = machine.files.get(artefact.path);
         if (
           old?.sha256 === artefact.sha256 &&
@@ -196,6 +198,7 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
           return 'unchanged' as const;
         if (portion > 0.5) machine.placeArtefact(artefact, now());
         return 'written' as const;
-      }),
+      });
+    },
   };
 }

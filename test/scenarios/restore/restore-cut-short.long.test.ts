@@ -34,6 +34,25 @@ async function cutShort(of: Shape, isMoment: (sim: SimCluster) => boolean): Prom
   return { sim, file };
 }
 
+it('the first Ctrl-C stops the copy of the backup, and etcd keeps serving', async () => {
+  const sim = await runningCluster(shape('3'), 1);
+  const file = await backUp(sim, shape('3'), own);
+  const [process, ctrlC] = [sim.process(), new AbortController()];
+  const { backupDatabase } = process.ports.vault;
+  Object.assign(process.ports.vault, {
+    backupDatabase: (path: string) => {
+      ctrlC.abort();
+      return backupDatabase(path);
+    },
+  });
+  const ended = await restore(sim, process, shape('3'), file, { ...own, cancel: ctrlC.signal });
+  expect(describeApplied(ended)).toMatch(/^interrupted: .*during a transfer/);
+  expect(sim.etcd.serving()).toHaveLength(3);
+  sim.stopClients();
+  sim.ending = true;
+  expect(describeApplied(await restore(sim, sim.process(), shape('3'), file, own))).toBe('done');
+});
+
 it.each(['1', '3'])(
   'apply waits for no member that may serve restored data, and says what to do (%s)',
   async (text) => {

@@ -17,7 +17,7 @@ import { makeIdentity } from '../../../src/vault/identity.ts';
 import { type Applied, apply, describeApplied, reported } from './apply.ts';
 import { restoreWith } from './restoring.ts';
 import { targetIn } from './target.ts';
-import { type Shape, subjectOf } from './world.ts';
+import { policy, type Shape, subjectOf } from './world.ts';
 
 const HOURS = 6 * 3_600_000;
 const never = new AbortController().signal;
@@ -51,6 +51,8 @@ export async function backUp(sim: SimCluster, shape: Shape, { folder, identityFi
 export interface RestoreOptions {
   identityFile: string;
   destroyed?: readonly string[];
+  /** The first Ctrl-C. */
+  cancel?: AbortSignal;
 }
 
 /** `keelson restore`, without the apply that follows. */
@@ -59,11 +61,11 @@ export async function restore(
   process: SimProcess,
   shape: Shape,
   file: string,
-  { identityFile, destroyed = [] }: RestoreOptions,
+  { identityFile, destroyed = [], cancel }: RestoreOptions,
 ): Promise<Applied> {
   // The file is a real one, and takes real time.
   const intent = await restoreIntent({ file, destroyed }, identityFile);
-  return sim.clock.drive(restoreWith(process, subjectOf(shape), intent), HOURS);
+  return sim.clock.drive(restoreWith(process, subjectOf(shape), intent, policy, cancel), HOURS);
 }
 
 /**

@@ -101,10 +101,12 @@ export function restoreWith(
   subject: Subject,
   intent: RestoreIntent,
   own: Policy = policy,
+  cancel = never,
 ): Promise<Applied> {
   const means = { policy: own, restoreIntent: async () => intent };
   const target = targetIn(process, subject, means, { reopen: leaveOutApply });
-  return reported(process, () => restore(target, { ...agreed, file: intent.backup.file, skipBackup: true }));
+  const signals = { cancel, stop: never };
+  return reported(process, () => restore(target, { ...agreed, signals, file: intent.backup.file, skipBackup: true }));
 }
 
 /** The words with which an operator tells `keelson restore` which backup to take. */
