@@ -30,6 +30,7 @@ interface Rollout {
  */
 export async function dnsRolledOut(world: World, view: View, call: KubeCall, before: KubeObject): Promise<void> {
   let last = before;
+  world.note('waiting for the new CoreDNS');
   const late = await waitUntil(world, { withinMs: ROLLED_MS, everyMs: 500, mayStop: true }, async () => {
     const got = await world.kube.get(call, DNS);
     if (got.is === 'absent') return null;

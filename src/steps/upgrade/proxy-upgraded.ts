@@ -176,6 +176,7 @@ async function setImage(api: Api, image: string, before: Before): Promise<void> 
 /** Returns the number of Services that the machine does not reach before the rollout. */
 async function alreadyFailing(world: World, view: View): Promise<number> {
   let failed = Number.MAX_SAFE_INTEGER;
+  world.note('testing Services before the rollout of kube-proxy');
   await waitUntil(world, { withinMs: ALREADY_MS, everyMs: 1_000, mayStop: true }, async () => {
     failed = Math.min(failed, (await unreachedServices(world, view))?.length ?? failed);
     return failed === 0 ? null : 'Services fail before the rollout of kube-proxy';
