@@ -44,7 +44,7 @@ export function createAsking(options: LinksOptions & CallLimits, userAgent: () =
   const closing = new AbortController();
 
   async function exchange({ on }: KubeCall, request: Request, { signal, reached }: CallDeadline): Promise<Answer> {
-    // The loop terminates, because each retry closes one reused connection, and a request on a new connection is not retried.
+    // The loop terminates, because a failure closes all idle connections, and a request on a new connection is not retried.
     for (;;) {
       const link = await links.acquire(on, signal, reached);
       const exchanged = await send(

@@ -99,6 +99,15 @@ describe('connections', () => {
     expect(await api.get(call, node)).toMatchObject({ is: 'ok' });
   });
 
+  it('do not repeat a broken answer once for each that is kept', async () => {
+    const api = open();
+    await Promise.all(Array.from({ length: 10 }, () => api.get(call, node)));
+    server.seen.length = 0;
+    server.answer('cut');
+    await expect(api.get(call, node)).rejects.toMatchObject({ code: 'kube.unreachable' });
+    expect(server.seen).toHaveLength(2);
+  });
+
   it('are made to each control plane that is asked', async () => {
     const asked: string[] = [];
     const api = open({

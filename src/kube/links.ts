@@ -65,7 +65,11 @@ export function createLinks({ dial, credentials, clock }: LinksOptions): Links {
       send: link.send,
       isOpen: link.isOpen,
       isUsed,
-      close: () => end(link),
+      close: () => {
+        // The idle connections to this server may have the same fault, and each would cost a further try or timeout.
+        for (const one of [kept, ...(idle.get(host) ?? [])]) end(one.link);
+        idle.delete(host);
+      },
       release: () => {
         const others = usable(host);
         if (closed || !link.isOpen() || others.length >= MAX_IDLE) return end(link);
