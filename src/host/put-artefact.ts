@@ -69,7 +69,14 @@ export async function putArtefact(
   if (artefact.content === undefined) await checkSource(artefact);
   const transfer = transferOf(host, artefact, binding, stamps, calls);
   if (artefact.peerAddress === undefined) await transfer.upload(() => false);
-  else await calls.share({ host, address: artefact.peerAddress, artefact, present: Number(part) || 0, ...transfer });
+  else
+    await calls.share({
+      host,
+      address: artefact.peerAddress,
+      artefact,
+      present: resumesAt(part, artefact),
+      ...transfer,
+    });
   return 'written';
 }
 
@@ -91,8 +98,7 @@ function transferOf(
       request(scripts.begin, [path, temporary, mode, size, run, parentsOf(path).join('\n')]),
     );
     checkPlaced(host, begun);
-    const present = Math.min(Number(begun.stdout) || 0, sizeBytes - 1);
-    return present > 0 ? present - (present % PIECE_BYTES) : 0;
+    return resumesAt(begun.stdout, artefact);
   }
 
   async function send({ offset, bytes, coding, input }: Piece): Promise<CommandResult> {
@@ -139,6 +145,12 @@ function transferOf(
   }
 
   return { upload, receive };
+}
+
+/** Returns the offset at which a transfer resumes, given the size of its partial file. */
+function resumesAt(size: string | undefined, { sizeBytes }: Artefact): number {
+  const present = Math.min(Number(size) || 0, sizeBytes - 1);
+  return present > 0 ? present - (present % PIECE_BYTES) : 0;
 }
 
 /** Settles as `arriving` does. Until then, tells `progress` the size of the temporary file every few seconds. */
