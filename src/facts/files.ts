@@ -222,7 +222,7 @@ const decoded = remembered((base64) => {
   return new TextDecoder().decode(out);
 }, 200);
 
-function parseEntries(output: string): DirectoryEntry[] {
+export function parseEntries(output: string): DirectoryEntry[] {
   return lines(output).map((line) => {
     const [type = '', mode = '', owner = '', ...path] = line.split('|');
     return { type: TYPES[type] ?? 'other', mode, owner, path: path.join('|') };

@@ -1,7 +1,9 @@
 import { paths } from '../../desired/paths.ts';
+import { readPartialCopy } from '../../facts/partial-copy.ts';
 import { gatherDiskSpace } from '../../facts/preflight/disk-space.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { ifAnswered } from '../../ports/answer.ts';
 import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
 import type { MadePlan } from '../run/run.ts';
 import type { BackupContext } from './create.ts';
@@ -21,6 +23,8 @@ export async function withDiskSpace(
   const hosts = new Map([...ports.machines].map(([id, machine]) => [id, machine.read]));
   const room = await gatherDiskSpace(view, hosts, ports.clock, signal);
   const first = result.plan.steps.find(({ kind }) => kind === etcdDataBrought.kind)?.on;
+  const receiver = first === undefined ? undefined : hosts.get(first);
+  const copied = (receiver && (await ifAnswered(readPartialCopy(receiver, signal)))) ?? 0;
   const { dataDir } = view.desired.config.spec.etcd;
   const refusals = [...room].flatMap(([host, { disks }]): Finding[] => {
     const data = view.facts.hosts.get(host)?.etcdData;
@@ -28,7 +32,7 @@ export async function withDiskSpace(
     if (disks.is !== 'known' || (data?.is === 'known' && data.value.restored !== undefined)) return [];
     const disk = disks.value.get(dataDir);
     const sendsHere = host === first && disks.value.get(paths.stateDirectory)?.mount === disk?.mount;
-    const need = LOG_BYTES + bytes * (sendsHere ? 2 : 1);
+    const need = LOG_BYTES + bytes + (sendsHere ? bytes - copied : 0);
     return disk === undefined || disk.availableBytes >= need
       ? []
       : [noDiskSpace(host, disk.mount, disk.availableBytes, need)];

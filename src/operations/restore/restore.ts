@@ -1,6 +1,9 @@
+import { posix } from 'node:path';
+import { paths } from '../../desired/paths.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { hostId } from '../../model/ids.ts';
 import type { PlanResult } from '../../plan/types.ts';
+import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
 import { apply } from '../apply.ts';
 import type { SavedBefore } from '../backup/before-restore.ts';
 import { stopsIn } from '../backup/restore.ts';
@@ -59,8 +62,10 @@ export async function restore(target: Target, request: RestoreTargetRequest): Pr
 async function restoreFile({ plan, machines }: Restorer, file: string, job: Job): Promise<RunReport | null> {
   const { target, destroyed, note, reading, signals } = job;
   const planned = await reading(plan({ file, destroyed }, signals.cancel));
-  if (planned.is === 'rebuild')
-    return machines !== undefined && (await beginRebuild(planned, job)) ? applyRest(machines, job) : null;
+  if (planned.is === 'rebuild') {
+    if (machines === undefined || !(await beginRebuild(planned, job))) return null;
+    return applyRest(machines, job, `The cluster is not rebuilt yet, so keep ${planned.seed.file}.`);
+  }
   const { report } = planned;
   const shown = job.skipBackup === true ? { ...report, result: withoutSaving(report.result) } : report;
   const consequence = `This replaces everything that the ${target.kind} holds.`;
@@ -93,17 +98,21 @@ function run(planned: PlannedRun, after: Pick<OneRun, 'more' | 'next'>, job: Job
 
 /** Restores the data on one member. An error also says whether etcd is stopped, and how to continue or undo the restore. */
 async function restoreMember(planned: PlannedBackup, job: Job): Promise<void> {
-  const stopping = stopsIn(planOf(planned.report.result));
-  let isStopped = false;
+  const plan = planOf(planned.report.result);
+  const stopping = stopsIn(plan);
+  const copy = plan.steps.find(({ kind }) => kind === etcdDataBrought.kind);
+  let [isStopped, hasCopied] = [false, false];
   const event: Job['event'] = (one) => {
     isStopped ||= one.type === 'step.started' && stopping.has(one.step);
+    hasCopied ||= one.type === 'step.started' && one.step === copy?.id;
     job.event?.(one);
   };
   await run(planned, { more: true }, { ...job, event }).catch((error: unknown) => {
     if (!(error instanceof KeelsonError)) throw error;
+    const part = ` If you abandon the restore, delete ${posix.dirname(paths.snapshot)} on ${copy?.on}: it may hold an unencrypted part of the backup.`;
     const now = isStopped
       ? `etcd stays stopped until a restore has finished. Run the same command again, or ${job.commandLine('restore --undo')}, which brings back the old data.`
-      : 'Nothing was stopped: the cluster keeps running.';
+      : `Nothing was stopped: the cluster keeps running.${hasCopied ? part : ''}`;
     throw new KeelsonError(error.code, error.message, { ...error.details, action: `${error.action} ${now}` });
   });
 }
@@ -128,14 +137,19 @@ async function beginRebuild({ plan, seed, former, warnings, begin }: PlannedRebu
 
 /**
  * Runs `apply` after a restore. The restore leaves etcd with only one member, and this apply adds the others. So it runs without asking the user to confirm.
+ * `state` tells a user who interrupts it where the restore stands.
  */
-async function applyRest({ reopen }: MachinesRestorer, job: Job): Promise<RunReport | null> {
+async function applyRest(
+  { reopen }: MachinesRestorer,
+  job: Job,
+  state = 'The data is restored.',
+): Promise<RunReport | null> {
   try {
     await using target = await reopen();
     return await apply(sparingWorkers(target), { ...job, skipBackup: false, confirm: async () => true });
   } catch (error) {
     if (!(error instanceof KeelsonError) || error.code !== 'interrupted') throw error;
-    const action = `The data is restored. To continue, run ${job.commandLine('apply')}.`;
+    const action = `${state} To continue, run ${job.commandLine('apply')}.`;
     throw new KeelsonError(error.code, error.message, { ...error.details, action });
   }
 }

@@ -1,12 +1,15 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { hostId } from '../../../src/model/ids.ts';
+import { restoreIntent } from '../../../src/operations/backup/restore.ts';
+import { restore as restoreTarget } from '../../../src/operations/restore/restore.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
-import { describeApplied, planOf } from '../sim/apply.ts';
+import { describeApplied, planOf, reported } from '../sim/apply.ts';
 import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Backups, backUp, backups, putBack, restore } from '../sim/restore.ts';
-import { configOf, type Shape, shapeOf } from '../sim/world.ts';
+import { contextOf, targetIn } from '../sim/target.ts';
+import { configOf, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
 
 // A restore is killed, and somebody goes on with apply.
 
@@ -34,9 +37,8 @@ async function cutShort(of: Shape, isMoment: (sim: SimCluster) => boolean): Prom
   return { sim, file };
 }
 
-it('the first Ctrl-C stops the copy of the backup, and etcd keeps serving', async () => {
-  const sim = await runningCluster(shape('3'), 1);
-  const file = await backUp(sim, shape('3'), own);
+/** Returns a process whose user presses Ctrl-C when the copy of the backup begins. */
+function interruptedAtCopy(sim: SimCluster) {
   const [process, ctrlC] = [sim.process(), new AbortController()];
   const { backupDatabase } = process.ports.vault;
   Object.assign(process.ports.vault, {
@@ -45,8 +47,38 @@ it('the first Ctrl-C stops the copy of the backup, and etcd keeps serving', asyn
       return backupDatabase(path);
     },
   });
-  const ended = await restore(sim, process, shape('3'), file, { ...own, cancel: ctrlC.signal });
+  return { process, cancel: ctrlC.signal };
+}
+
+it('an interrupted rebuild says that it still needs the backup, and apply finishes it', async () => {
+  const sim = await runningCluster(shape('3'), 1);
+  const file = await backUp(sim, shape('3'), own);
+  sim.stopClients();
+  sim.ending = true;
+  for (const host of sim.machines.keys()) {
+    sim.replace(host);
+    sim.powerOn(host);
+  }
+  const intent = await restoreIntent({ file, destroyed: [] }, own.identityFile);
+  const [{ process, cancel }, subject] = [interruptedAtCopy(sim), subjectOf(shape('3'))];
+  const reopen = async () => contextOf(process, subject);
+  const target = targetIn(process, subject, { restoreIntent: async () => intent }, { reopen });
+  const yes = async () => true;
+  const request = { file, confirm: yes, name: yes, signals: { cancel, stop: new AbortController().signal } };
+  expect(await sim.clock.drive(reported(process, () => restoreTarget(target, request)))).toHaveProperty(
+    'error.action',
+    `The cluster is not rebuilt yet, so keep ${file}. To continue, run keelson apply.`,
+  );
+  expect(await applyOnce(sim, shape('3'))).toBe('done');
+});
+
+it('the first Ctrl-C stops the copy of the backup, and etcd keeps serving', async () => {
+  const sim = await runningCluster(shape('3'), 1);
+  const file = await backUp(sim, shape('3'), own);
+  const { process, cancel } = interruptedAtCopy(sim);
+  const ended = await restore(sim, process, shape('3'), file, { ...own, cancel });
   expect(describeApplied(ended)).toMatch(/^interrupted: .*during a transfer/);
+  expect(ended).toHaveProperty('error.action', expect.stringContaining('delete /var/lib/keelson/restore on etcd-0'));
   expect(sim.etcd.serving()).toHaveLength(3);
   sim.stopClients();
   sim.ending = true;

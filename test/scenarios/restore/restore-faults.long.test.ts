@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Finding } from '../../../src/model/finding.ts';
 import { type HostId, hostId } from '../../../src/model/ids.ts';
 import { lastSaved } from '../../../src/operations/backup/before-restore.ts';
+import { restoreIntent } from '../../../src/operations/backup/restore.ts';
 import { clearData } from '../../../src/ports/commands/reset/reset.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
@@ -58,6 +59,18 @@ describe.each(['1', '3', 'stacked-3+1'])('a restore of a healthy cluster (%s)', 
     expect(codeOf(ended)).toBe('restore.no-room');
     expect(ended).toMatchObject({ error: { details: { host: full.id } } });
     expect([look(), sim.etcd.serving()]).toEqual([before, members]);
+  });
+
+  it('needs no disk space for the part of the backup that an interrupted copy has left', async () => {
+    const { sim, file, members } = await since(shape);
+    const first = sim.machines.get(members[0] ?? hostId(''));
+    if (first === undefined) throw new Error('there is no member');
+    const { backup } = await restoreIntent({ file, destroyed: [] }, own.identityFile);
+    first.freeBytes = 128 * 2 ** 20 + 2 * backup.bytes - 10;
+    expect(codeOf(await restore(sim, sim.process(), shape, file, own))).toBe('restore.no-room');
+    first.putFile('/var/lib/keelson/restore/.keelson-part-run-name', 'x'.repeat(4096), '600', 0);
+    sim.ending = true;
+    expect(await restore(sim, sim.process(), shape, file, own)).toMatchObject({ is: 'done' });
   });
 
   it('stops nothing when the backup cannot be restored on the first member, however often it is tried', async () => {
