@@ -141,6 +141,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
         server: `${urlHost(address)}:${port}`,
         serverEndsMs: delayMs ?? SERVER_ENDS_MS,
         goneFlags: goneKubeletFlags(to),
+        patience: world.patience,
       }),
     );
     const texts = manifestFiles(made);

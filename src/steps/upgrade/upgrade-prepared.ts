@@ -173,7 +173,7 @@ async function prepareManifests(world: World, view: View, on: HostId, to: string
     await mustRead(world, on, `${name} ${to}`, tryArguments(socket, image, argv));
     // The API server is also started as a test, because it validates many settings only at startup.
     if (name === 'kube-apiserver')
-      await mustRead(world, on, `${name} ${to}`, tryServer(socket, image, manifestMounts(text), argv));
+      await mustRead(world, on, `${name} ${to}`, tryServer(socket, image, manifestMounts(text), argv, world.patience));
   }
   const image = made.etcd === null ? null : manifestImage(made.etcd);
   if (made.etcd === null || image === null) return;

@@ -41,7 +41,7 @@ export const upgradeHandlers = {
     return refused === null ? ok(`Kubernetes ${version}\n`) : said(1, refused);
   },
   'try-server': (m, c) => {
-    const [, , mounts = '', , ...argv] = args(c);
+    const [, , mounts = '', , , ...argv] = args(c);
     const [, folder, inside = ''] = /^(\/etc\/keelson\/files\/[^|]+)\|([^|]+)/m.exec(mounts) ?? [];
     const files = argv.flatMap((word) => (folder === undefined ? [] : (word.split(`=${inside}/`)[1] ?? [])));
     // A simulated API server accepts any file that has a kind.

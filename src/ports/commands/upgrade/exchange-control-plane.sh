@@ -1,12 +1,13 @@
 #!/bin/sh
 # Replaces the kubelet and all static pods of a control plane with a new version, in a single outage.
-# Arguments: FOLDER UNITS FINISH PROGRAMS SERVER ROUNDS GONE_FLAGS
+# Arguments: FOLDER UNITS FINISH PROGRAMS SERVER ROUNDS GONE_FLAGS SECONDS
 #   FOLDER      holds the new programs and manifests
 #   FINISH      the script that completes the exchange after an interruption
 #   PROGRAMS    `NAME=PATH` for each program, where PATH is its installed location
 #   SERVER      the machine's own API server, as `address:port`
 #   ROUNDS      the number of polling rounds of let_go after which the API server is killed
 #   GONE_FLAGS  flags that the new kubelet no longer has
+#   SECONDS     how long the controller manager and the scheduler wait for the new API server
 
 # The script ignores these signals. When its unit is stopped, systemd waits for the script until the unit's timeout.
 trap '' TERM INT HUP
@@ -18,6 +19,7 @@ programs=$4
 server=$5
 rounds=$6
 gone_flags=$7
+seconds=$8
 manifests=/etc/kubernetes/manifests
 unfinished=${KEELSON_UNFINISHED:-/var/lib/keelson/unfinished-command}
 . ../lib/unfinished.sh
@@ -26,6 +28,7 @@ unfinished=${KEELSON_UNFINISHED:-/var/lib/keelson/unfinished-command}
 . ../lib/kubelet-flags.sh
 . ../lib/new-programs.sh
 . ../lib/server-ready.sh
+. ../lib/deadline.sh
 
 # Checks that all manifests exist before anything is stopped.
 for component in kube-apiserver kube-controller-manager kube-scheduler; do
@@ -67,9 +70,8 @@ for component in etcd kube-apiserver; do
 done
 systemctl start kubelet.service
 
-looks=0
-until server_is_ready "$server" || [ $looks -ge 600 ]; do
-  looks=$((looks + 1))
+set_deadline "$seconds"
+until server_is_ready "$server" || is_late; do
   sleep 0.1
 done
 for component in kube-controller-manager kube-scheduler; do

@@ -53,9 +53,16 @@ function prepare(): void {
 }
 
 const programs = () => [{ name: 'kubelet', path: at('usr/kubelet') }];
-const ofControlPlane = (): WriteCommand =>
+const ofControlPlane = (patience = 1): WriteCommand =>
   exchangeControlPlane(
-    { folder: at('next'), programs: programs(), server: '10.0.0.1:6443', serverEndsMs: 5_000, goneFlags: GONE },
+    {
+      folder: at('next'),
+      programs: programs(),
+      server: '10.0.0.1:6443',
+      serverEndsMs: 5_000,
+      goneFlags: GONE,
+      patience,
+    },
     at('units'),
   );
 
@@ -114,6 +121,13 @@ describe.runIf(canRun)('the exchange of a control plane', () => {
     expectKubeletReady();
     expect(read('systemctl')).toBe('stop kubelet.service\nstart kubelet.service\n');
     expect([readdirSync(at('state')), readdirSync(at('next'))]).toEqual([[], ['kubelet']]);
+  });
+
+  it('starts the other components when the API server is not ready within the timeouts', () => {
+    put('bin/openssl', `#!/bin/sh\necho >>${at('polls')}\n`, 0o755);
+    expect(run(ofControlPlane(0.01).argv)).toMatchObject({ status: 0, stderr: '' });
+    expect(manifests()).toEqual(all('new\n'));
+    expect(read('polls').length).toBeLessThan(30);
   });
 
   it('ends nothing when a program or a manifest is missing', () => {

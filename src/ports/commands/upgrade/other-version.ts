@@ -13,6 +13,8 @@ export function withProgramsOf(folder: string, { builder, argv, stdin, timeoutMs
 }
 
 const TRY_MS = 120_000;
+/** How long an API server on an ordinary machine may take to read its settings, and to become ready. `patience` multiplies both for slow machines. */
+const SERVER_SECONDS = { reads: 35, isReady: 100 };
 
 /**
  * Checks whether a program in an image accepts its arguments. `--version` is added, so the program exits at once. It still fails on unknown flags, unknown
@@ -35,6 +37,7 @@ export function tryServer(
   image: string,
   mounts: readonly ManifestMount[],
   argv: readonly string[],
+  patience = 1,
 ): WriteCommand {
   const volumes = mounts.map(({ hostPath, mountPath, readOnly }) =>
     [hostPath, mountPath, readOnly ? 'ro' : 'rw'].join('|'),
@@ -47,6 +50,7 @@ export function tryServer(
       socket,
       image,
       volumes.join('\n'),
+      String(Math.ceil(SERVER_SECONDS.reads * patience)),
       ...readingAdmission(words),
     ]),
     { mayBeLong: true, timeoutMs: TRY_MS },
@@ -99,6 +103,7 @@ export interface OtherControlPlane {
   /** How long the API server keeps serving after it was told to stop, so that clients and load balancers can move to other servers. */
   serverEndsMs: number;
   goneFlags: readonly string[];
+  patience?: number | undefined;
 }
 
 /** The timeout for replacing the kubelet and the static pods during an upgrade. It is enough for a slow machine to stop and start all components. */
@@ -110,16 +115,17 @@ const EXCHANGE_MS = 300_000;
  */
 export function exchangeControlPlane(of: OtherControlPlane, units = UNITS): WriteCommand {
   const text = shellFile(import.meta.url, './exchange-control-plane.sh');
-  const { folder, server, serverEndsMs, programs, goneFlags } = of;
+  const { folder, server, serverEndsMs, programs, goneFlags, patience = 1 } = of;
   const placed = programs.map(({ name, path }) => `${name}=${path}`).join(' ');
   // After an interruption the recovery script completes the upgrade instead of rolling it back, because the new version has been tested and its files are
   // ready.
   const args = [units, folder, placed].map(quote).join(' ');
   const finish = `set -- ${args}\n${shellFile(import.meta.url, './finish-exchange.sh')}\n`;
   const rounds = killRound(serverEndsMs);
+  const seconds = String(Math.ceil(SERVER_SECONDS.isReady * patience));
   return writeCommand(
     'exchange-control-plane',
-    script(text, [folder, units, finish, placed, server, rounds, goneFlags.join(' ')]),
+    script(text, [folder, units, finish, placed, server, rounds, goneFlags.join(' '), seconds]),
     { mayBeLong: true, timeoutMs: EXCHANGE_MS + serverEndsMs },
   );
 }

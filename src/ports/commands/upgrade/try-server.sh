@@ -1,12 +1,15 @@
 #!/bin/sh
 # Starts an API server for a few seconds in an isolated network, without etcd and clients. The server reads its files and checks its settings before it waits
 # for etcd. The script fails only if the server exits with an error message that the missing network cannot explain.
-# Arguments: SOCKET IMAGE MOUNTS PROGRAM ARGUMENT...
-#   MOUNTS  a line `HOST_PATH|CONTAINER_PATH|ro` or `...|rw` for each volume
+# Arguments: SOCKET IMAGE MOUNTS SECONDS PROGRAM ARGUMENT...
+#   MOUNTS   a line `HOST_PATH|CONTAINER_PATH|ro` or `...|rw` for each volume
+#   SECONDS  the time after which a server that still runs counts as started
 socket=$1
 image=$2
 mounts=$3
-shift 3
+seconds=$4
+shift 4
+. ../lib/deadline.sh
 name=keelson-try-$$
 folder=$(mktemp -d) || exit 74
 client() {
@@ -30,10 +33,9 @@ END
 waits_for_etcd() {
   sed -n 's/.*\[\(Channel [^]]*\)\].*failed to connect to.*/\1/p' "$folder/said" 2>/dev/null | awk '++seen[$0] == 3 { found = 1 } END { exit !found }'
 }
-rounds=0
-until [ -e "$folder/ended" ] || [ $rounds -ge 150 ]; do
+set_deadline "$seconds"
+until [ -e "$folder/ended" ] || is_late; do
   ! waits_for_etcd || exit 0
-  rounds=$((rounds + 1))
   sleep 0.2
 done
 # Of a message with several lines only the first is kept. The server quotes the whole of a file that lacks `kind` or `apiVersion`, and the file may hold secrets.

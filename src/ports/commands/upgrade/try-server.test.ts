@@ -12,7 +12,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 /** Tries an API server. `run` is what `ctr run` does in its place. */
-function tries(run: string): { status: number | null; said: string; asked: string } {
+function tries(run: string, patience = 1): { status: number | null; said: string; asked: string } {
   const [killed, asked] = [join(folder, 'killed'), join(folder, 'asked')];
   const ctr = `#!/bin/sh
 case "$*" in
@@ -29,7 +29,13 @@ esac
     { hostPath: folder, mountPath: '/pki', readOnly: true },
     { hostPath: `${folder}/none`, mountPath: '/none', readOnly: false },
   ];
-  const { argv } = tryServer('/run/c.sock', 'image', mounts, ['kube-apiserver', '--bind-address=10.0.0.1', '--v=2']);
+  const { argv } = tryServer(
+    '/run/c.sock',
+    'image',
+    mounts,
+    ['kube-apiserver', '--bind-address=10.0.0.1', '--v=2'],
+    patience,
+  );
   const [program, ...words] = argv;
   const env = { ...process.env, PATH: `${folder}:${process.env.PATH}` };
   const { status, stdout } = spawnSync(program, words, { encoding: 'utf8', env });
@@ -54,6 +60,11 @@ it('a server that waits for etcd has accepted everything, and is ended', () => {
 it('a server that refuses a setting says which', () => {
   const line = 'E1223 05:54:21.566771       1 run.go:72] "command failed" err="the expiration must be longer"';
   expect(tries(`echo '${line}' >&2; exit 1`)).toMatchObject({ status: 1, said: line });
+});
+
+it('the wait for a slow server follows the timeouts', () => {
+  const refusesLate = `for n in $(seq 400); do [ ! -e ${folder}/killed ] || exit; sleep 0.05; done; echo 'Error: no such file'`;
+  expect(tries(refusesLate, 0.01)).toMatchObject({ status: 0, said: '' });
 });
 
 it('a file that the server quotes is not passed on', () => {

@@ -27,7 +27,7 @@ export async function mustAccept(
   const [socket, argv] = [socketPath(desired.criSocket), manifestCommand(manifest)];
   const command =
     component === 'kube-apiserver'
-      ? tryServer(socket, image, manifestMounts(manifest), argv)
+      ? tryServer(socket, image, manifestMounts(manifest), argv, world.patience)
       : tryArguments(socket, image, argv);
   const { exitCode, stdout } = await world.host.run(command, world.signal);
   if (exitCode === 0 || !REFUSES.test(stdout)) return;
