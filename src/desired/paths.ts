@@ -78,6 +78,7 @@ export const paths = {
   cniPlugins: '/opt/cni/bin',
   stateDirectory: '/var/lib/keelson',
   artefactStamps: '/var/lib/keelson/artefacts',
+  restoreDirectory: '/var/lib/keelson/restore',
   /** The snapshot from which etcd's data is restored. It is removed after the restore. */
   snapshot: '/var/lib/keelson/restore/etcd.db',
   backupFolder: '/etc/keelson/backup',

@@ -118,7 +118,11 @@ export const etcdDataProbe = defineProbe<DataDirectoryFact>({
   commands: (desired) => [
     inspectFiles([desired.config.spec.etcd.dataDir]),
     // `member` comes first, because the output is limited in length, and must contain the write-ahead log even if the directory has many other files.
-    listDirectories([`${desired.config.spec.etcd.dataDir}/member`, desired.config.spec.etcd.dataDir]),
+    listDirectories([
+      `${desired.config.spec.etcd.dataDir}/member`,
+      desired.config.spec.etcd.dataDir,
+      paths.restoreDirectory,
+    ]),
     diskSpace([desired.config.spec.etcd.dataDir]),
   ],
   parse: ([stat, list, disk], desired) => {
@@ -127,10 +131,14 @@ export const etcdDataProbe = defineProbe<DataDirectoryFact>({
     const directory = desired.config.spec.etcd.dataDir;
     const fact = parseInspected(stat.stdout).get(directory);
     const room = fullDisk(disksIn(disk?.stdout ?? '').get(directory));
-    if (fact === undefined || fact.is === 'absent') return { is: 'absent', ...room };
+    const listed = parseEntries(list.stdout).map(({ path }) => path);
+    const copied = listed.filter((path) => path.startsWith(`${paths.restoreDirectory}/`));
+    const outside = { ...room, ...(copied.length === 0 ? {} : { copied }) };
+    if (fact === undefined || fact.is === 'absent') return { is: 'absent', ...outside };
     if (fact.is !== 'directory') return { is: 'foreign', entries: [directory] };
-    const names = parseEntries(list.stdout)
-      .map((entry) => entry.path.slice(directory.length + 1))
+    const names = listed
+      .filter((path) => !copied.includes(path))
+      .map((path) => path.slice(directory.length + 1))
       .filter((name) => name !== 'lost+found');
     const top = names.filter((name) => !name.includes('/'));
     const strange = top.filter((name) => name !== 'member' && !name.startsWith('.etcd'));
@@ -145,7 +153,7 @@ export const etcdDataProbe = defineProbe<DataDirectoryFact>({
       ...(restored === undefined || restored.length === 0 ? {} : { restored }),
       ...(insteadOf === undefined ? {} : { insteadOf }),
       ...(top.includes(SURVIVOR_COPY) ? { survivor: true as const } : {}),
-      ...room,
+      ...outside,
     };
     if (names.includes('member/wal'))
       return { is: 'data', ...state, ...(strange.length === 0 ? {} : { besides: strange }) };
@@ -222,7 +230,7 @@ const decoded = remembered((base64) => {
   return new TextDecoder().decode(out);
 }, 200);
 
-export function parseEntries(output: string): DirectoryEntry[] {
+function parseEntries(output: string): DirectoryEntry[] {
   return lines(output).map((line) => {
     const [type = '', mode = '', owner = '', ...path] = line.split('|');
     return { type: TYPES[type] ?? 'other', mode, owner, path: path.join('|') };

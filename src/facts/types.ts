@@ -168,6 +168,8 @@ interface Kept {
   survivor?: true;
   /** The file system of the directory. Set only when it has no space for another file of etcd's write-ahead log. */
   full?: DiskFact;
+  /** The paths of the unencrypted backup, or of its parts, that an interrupted restore has copied to the machine. */
+  copied?: readonly string[];
 }
 
 export type DataDirectoryFact = Kept & DataFact;

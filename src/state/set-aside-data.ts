@@ -13,6 +13,11 @@ export function keptOn(view: View, host: HostId): readonly string[] {
   return dataOn(view, host)?.kept ?? [];
 }
 
+/** Returns the files of a backup that an interrupted restore has left on the machine. */
+export function copiedTo(view: View, host: HostId): readonly string[] {
+  return dataOn(view, host)?.copied ?? [];
+}
+
 /** A restore moves the old etcd data aside. Returns the etcd cluster id of each such data directory on the machine. */
 export function clustersAside(view: View, host: HostId): readonly string[] {
   return keptOn(view, host).map((name) => name.replace(/-\d+$/, ''));

@@ -4,6 +4,7 @@ import { gatherDiskSpace } from '../../facts/preflight/disk-space.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ifAnswered } from '../../ports/answer.ts';
+import { copiedTo } from '../../state/set-aside-data.ts';
 import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
 import type { MadePlan } from '../run/run.ts';
 import type { BackupContext } from './create.ts';
@@ -24,7 +25,8 @@ export async function withDiskSpace(
   const room = await gatherDiskSpace(view, hosts, ports.clock, signal);
   const first = result.plan.steps.find(({ kind }) => kind === etcdDataBrought.kind)?.on;
   const receiver = first === undefined ? undefined : hosts.get(first);
-  const copied = (receiver && (await ifAnswered(readPartialCopy(receiver, signal)))) ?? 0;
+  const files = first === undefined ? [] : copiedTo(view, first);
+  const copied = (receiver && (await ifAnswered(readPartialCopy(receiver, files, signal)))) ?? 0;
   const { dataDir } = view.desired.config.spec.etcd;
   const refusals = [...room].flatMap(([host, { disks }]): Finding[] => {
     const data = view.facts.hosts.get(host)?.etcdData;

@@ -1,4 +1,3 @@
-import { posix } from 'node:path';
 import { paths } from '../../desired/paths.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { hostId } from '../../model/ids.ts';
@@ -109,7 +108,7 @@ async function restoreMember(planned: PlannedBackup, job: Job): Promise<void> {
   };
   await run(planned, { more: true }, { ...job, event }).catch((error: unknown) => {
     if (!(error instanceof KeelsonError)) throw error;
-    const part = ` If you abandon the restore, delete ${posix.dirname(paths.snapshot)} on ${copy?.on}: it may hold an unencrypted part of the backup.`;
+    const part = ` If you abandon the restore, delete ${paths.restoreDirectory} on ${copy?.on}: it may hold an unencrypted part of the backup.`;
     const now = isStopped
       ? `etcd stays stopped until a restore has finished. Run the same command again, or ${job.commandLine('restore --undo')}, which brings back the old data.`
       : `Nothing was stopped: the cluster keeps running.${hasCopied ? part : ''}`;

@@ -11,7 +11,7 @@ import { wantedEtcd } from '../../state/etcd-change.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 import { isToJoin } from '../../state/new-member.ts';
-import { canPutBack, hasUnused, keptOn } from '../../state/set-aside-data.ts';
+import { canPutBack, copiedTo, hasUnused, keptOn } from '../../state/set-aside-data.ts';
 import { standingControlPlanes } from '../../state/upgrade.ts';
 import { encryptionGivenUp } from '../../steps/encryption/encryption-moved.ts';
 import { etcdCertificates } from '../../steps/etcd/etcd-certificates.ts';
@@ -125,7 +125,7 @@ export function putBackCandidates(view: View): readonly Candidate[] {
 export function discardCandidates(view: View): readonly Candidate[] {
   const { found, add } = candidateList();
   for (const { host } of view.desired.members)
-    if (keptOn(view, host).length > 0 || hasUnused(view, host))
+    if (keptOn(view, host).length > 0 || hasUnused(view, host) || copiedTo(view, host).length > 0)
       add(oldDataRemoved, host, [], 'nobody needs it any more');
   return found;
 }

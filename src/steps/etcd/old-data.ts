@@ -1,9 +1,10 @@
+import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { BEFORE_RESTORE, putBack, RESTORED } from '../../ports/commands/etcd/restore.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { factOf } from '../../state/fact.ts';
-import { canPutBack, keptOn } from '../../state/set-aside-data.ts';
+import { canPutBack, copiedTo, keptOn } from '../../state/set-aside-data.ts';
 import { needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -11,7 +12,7 @@ import { defineStep } from '../lib/types.ts';
 import { placeMember } from './etcd-member.ts';
 
 /**
- * Deletes the old etcd data that was moved aside during earlier restores. Also deletes restored data that was never used because its restore was interrupted.
+ * Deletes the old etcd data that was moved aside during earlier restores. Also deletes what an interrupted restore has left: unused data, and its copy of the backup.
  */
 export const oldDataRemoved = defineStep({
   kind: 'etcd-old-data-removed',
@@ -30,7 +31,8 @@ export const oldDataRemoved = defineStep({
 function oldFolders(view: View, on: HostId): readonly string[] {
   const kept = keptOn(view, on).map((name) => `${BEFORE_RESTORE}${name}`);
   const unused = (factOf(view, on, 'etcdData').restored ?? []).map((name) => `${RESTORED}${name}`);
-  return [...kept, ...unused].map((name) => `${view.desired.config.spec.etcd.dataDir}/${name}`);
+  const data = [...kept, ...unused].map((name) => `${view.desired.config.spec.etcd.dataDir}/${name}`);
+  return copiedTo(view, on).length > 0 ? [...data, paths.restoreDirectory] : data;
 }
 
 /**

@@ -4,7 +4,7 @@ import { restoreIntent } from '../../../src/operations/backup/restore.ts';
 import { restore as restoreTarget } from '../../../src/operations/restore/restore.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
-import { describeApplied, planOf, reported } from '../sim/apply.ts';
+import { apply, describeApplied, planOf, reported } from '../sim/apply.ts';
 import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Backups, backUp, backups, putBack, restore } from '../sim/restore.ts';
@@ -70,6 +70,15 @@ it('an interrupted rebuild says that it still needs the backup, and apply finish
     `The cluster is not rebuilt yet, so keep ${file}. To continue, run keelson apply.`,
   );
   expect(await applyOnce(sim, shape('3'))).toBe('done');
+});
+
+it.each(['.keelson-part-run-name', 'etcd.db'])('--discard-old removes the %s of an abandoned restore', async (name) => {
+  const sim = await runningCluster(shape('3'), 1);
+  const [machine, path] = [sim.machines.get(hostId('etcd-0')), `/var/lib/keelson/restore/${name}`];
+  machine?.putFile(path, 'secrets', '600', 0);
+  const discarded = apply(sim.process(), shape('3'), { intent: { kind: 'discard-old' } });
+  expect(await sim.clock.drive(discarded)).toMatchObject({ is: 'done' });
+  expect([machine?.files.has(path), sim.etcd.serving().length]).toEqual([false, 3]);
 });
 
 it('the first Ctrl-C stops the copy of the backup, and etcd keeps serving', async () => {
