@@ -4,8 +4,12 @@ import { KILLED, type Ran, type Running } from './keelson-process.ts';
 import { type Strike, strikeWhile } from './kubeadm-strikes.ts';
 
 /** Runs `apply --yes`, and kills it without warning as soon as an event fits. By then the run may already be further. */
-export function applyKilledAt(cluster: TestCluster, fits: (event: EventLine) => boolean): Running {
-  const running = cluster.start(['apply', '--yes', '-o', 'json'], {
+export function applyKilledAt(
+  cluster: TestCluster,
+  fits: (event: EventLine) => boolean,
+  command: readonly string[] = ['apply'],
+): Running {
+  const running = cluster.start([...command, '--yes', '-o', 'json'], {
     timeoutMs: 600_000,
     onLine: (line) => {
       const event = parseEvent(line);

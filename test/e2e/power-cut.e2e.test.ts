@@ -2,14 +2,11 @@ import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { TestCluster } from './harness.ts';
-import { KILLED } from './keelson-process.ts';
 import { applyKilledAt } from './killed-apply.ts';
 import { createNodes, kubectl } from './nodes.ts';
+import { cutAfter, disk, emptyFiles, unpackedPrograms } from './power-cut.ts';
 
 const LONG = { timeout: 600_000 };
-
-const disk = { sizeMiB: 8192, holds: 'root' } as const;
-const EMPTY_FILES = 'find /etc/kubernetes /var/lib/kubelet/pki /var/lib/kubelet/*.* -type f -empty ! -name ".*"';
 
 // containerd, kubeadm and the kubelet do not sync what they write. The cases follow one another in one installation.
 describe('machines that lose in a power cut what was not synced', () => {
@@ -24,24 +21,11 @@ describe('machines that lose in a power cut what was not synced', () => {
   });
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
-  /** Runs `apply` until a step of this kind is done, and cuts the power. */
-  async function cutAfter(kind: string, machine = cp()): Promise<void> {
-    let id: string | undefined;
-    const { exitCode, stderr } = await applyKilledAt(cluster, ({ type, step, outcome, plan }) => {
-      id ??= plan?.steps.find((one) => one.kind === kind)?.id;
-      return type === 'step.finished' && step === id && outcome === 'changed';
-    }).done;
-    expect(exitCode, stderr).toBe(KILLED);
-    await machine.powerOff();
-  }
-
   it('keep the programs of the images that were just imported', LONG, async () => {
-    await cutAfter('bundle-images');
-    const snapshots = '/var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/snapshots';
-    const programs = ['(', '-name', 'pause', '-o', '-name', 'etcd', '-o', '-name', 'kube-*', ')'];
-    const { stdout } = await cp().exec(['find', snapshots, '-type', 'f', ...programs, '-printf', '%f %s\\n']);
-    expect(stdout).toMatch(/^kube-apiserver \d+$/m);
-    expect(stdout).not.toMatch(/ 0$/m);
+    await cutAfter(cluster, 'bundle-images', cp());
+    const programs = await unpackedPrograms(cp());
+    expect(programs).toMatch(/^kube-apiserver \d+$/m);
+    expect(programs).not.toMatch(/ 0$/m);
     await cp().boot();
   });
 
@@ -57,8 +41,8 @@ describe('machines that lose in a power cut what was not synced', () => {
   });
 
   it('repeat that init, and keep its files through the next cut', LONG, async () => {
-    await cutAfter('kubeadm-init');
-    expect((await cp().exec(['sh', '-c', EMPTY_FILES])).stdout).toBe('');
+    await cutAfter(cluster, 'kubeadm-init', cp());
+    expect(await emptyFiles(cp())).toBe('');
     await cp().boot();
   });
 
@@ -75,8 +59,8 @@ describe('machines that lose in a power cut what was not synced', () => {
       spec.hosts.push({ name: worker.name, address: worker.address, roles: ['worker'] }),
     );
     await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
-    await cutAfter('worker-join', worker);
-    expect((await worker.exec(['sh', '-c', EMPTY_FILES])).stdout).toBe('');
+    await cutAfter(cluster, 'worker-join', worker);
+    expect(await emptyFiles(worker)).toBe('');
     await worker.boot();
     const { steps } = await cluster.document(0, ['plan']);
     expect(steps).not.toContainEqual(expect.objectContaining({ kind: 'worker-join' }));

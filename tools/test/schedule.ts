@@ -6,6 +6,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/upgrade-faults.release.e2e.test.ts': 25,
   'test/e2e/cilium.release.e2e.test.ts': 35,
   'test/e2e/first-application.release.e2e.test.ts': 12,
+  'test/e2e/power-cut-later.release.e2e.test.ts': 10,
   'test/e2e/groups.release.e2e.test.ts': 5,
   'test/e2e/own-kernel.release.e2e.test.ts': 60,
   'test/e2e/upgrade-path.release.e2e.test.ts': 15,

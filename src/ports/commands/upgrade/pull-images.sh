@@ -11,6 +11,4 @@ for image do
     printf '%s: %s\n' "$image" "$(printf %s "$said" | tail -n 1 | cut -c 1-500)" >&2
     exit 71
   }
-  # containerd does not sync what it unpacks, and would call an image of empty files complete after a power cut.
-  sync -f /var/lib/containerd 2>/dev/null || sync
 done
