@@ -29,7 +29,7 @@ const RULES_POLL = { from: 500, to: 2000 };
 export async function prepare<V>(step: StepRun<V>, ctx: RunContext<V>): Promise<Prepared<V>> {
   const refs = await refsToRead(step, ctx);
   if (refs.length === 0) return fromKnown(step, ctx);
-  let graceMs = RULES_GRACE_MS;
+  let graceMs = RULES_GRACE_MS * (ctx.deps.limits.patience ?? 1);
   for (;;) {
     const looked = await look(step, ctx, refs, graceMs);
     if (looked.is !== 'gone' && looked.is !== 'late') return looked;

@@ -280,7 +280,7 @@ export const errorCodes = {
     exit: 1,
     when: 'The login shell on a machine does not run commands, for example because a start-up file exits or waits for input, or because the machine is very slow.',
     action:
-      'Run ssh HOST true by hand. If that fails, correct the start-up files of the shell. If it is only slow, raise spec.timeouts.connect.',
+      'Run ssh HOST true by hand. If that fails, correct the start-up files of the shell. If it is only slow, raise spec.timeouts.connect; without a cluster.yaml, raise ConnectTimeout in your ssh_config.',
   },
   'host.timeout': {
     exit: 1,
@@ -1009,7 +1009,7 @@ export const errorCodes = {
     exit: 3,
     when: 'A machine cannot reach another one on a port of etcd, an API server, a kubelet or the pod network.',
     action:
-      'Open the port that the message names, in both directions. etcd needs its peer and client ports between its machines. Every node must reach each API server, and control planes must reach each kubelet (10250). flannel needs UDP port 8472 between all nodes. If the port is open and a machine is only slow, raise spec.timeouts.connect.',
+      'Open the port that the message names, in both directions. etcd needs its peer and client ports between its machines. Every node must reach each API server, and control planes must reach each kubelet (10250). flannel needs UDP port 8472 between all nodes. If the port is open and a machine is only slow, raise spec.timeouts.connect; without a cluster.yaml, raise ConnectTimeout in your ssh_config.',
   },
   'check.clock': {
     exit: 3,

@@ -6,7 +6,7 @@ import { makePrivateFolder } from '../../files/private-folder.ts';
 import { keysKnownToUser, type ScannedHost, scanHostKeys } from '../../host/host-keys.ts';
 import { recordHostKeys } from '../../host/known-hosts.ts';
 import { type ConnectedMachine, openMachines } from '../../host/machines.ts';
-import { withUsualLogin } from '../../host/ssh-config.ts';
+import { usualConnectMs, withUsualLogin } from '../../host/ssh-config.ts';
 import type { SshTarget } from '../../host/ssh-target.ts';
 import { createKubeApi } from '../../kube/api.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -45,7 +45,6 @@ export interface OpenReach extends Reach, AsyncDisposable {
 }
 
 const CONNECT_MS = 5_000;
-const LIMITS = { timeoutMs: 5_000, wayMs: 10_000 };
 const HOST = /^(?:([\w][\w.@\\-]*)@)?(?:\[([\da-f:.]+)\]|([\da-f]*:[\da-f]*:[\da-f:.]*)|(\w[\w.-]*))(?::(\d{1,5}))?$/i;
 
 function parseHost(text: string): Omit<SshTarget, 'id'> {
@@ -64,6 +63,9 @@ function parseHost(text: string): Omit<SshTarget, 'id'> {
  */
 export async function openReach({ hosts, allow, askPassword, ...ssh }: Login): Promise<OpenReach> {
   const given = await Promise.all(hosts.map((host) => withUsualLogin(parseHost(host))));
+  // There is no `spec.timeouts` yet, so the user's ssh_config raises the limits for slow machines.
+  const connectMs = Math.max(CONNECT_MS, ...(await Promise.all(given.map(({ address }) => usualConnectMs(address)))));
+  const limits = { timeoutMs: connectMs, wayMs: 2 * connectMs };
   if (ssh.identityFile !== undefined) ssh.identityFile = resolvePath(ssh.identityFile, process.cwd());
   const folder = await makePrivateFolder();
   const knownHostsFile = join(folder, 'known_hosts');
@@ -89,7 +91,7 @@ export async function openReach({ hosts, allow, askPassword, ...ssh }: Login): P
     targetOf,
     logIn: async (machines, named, signal) => {
       const targets = machines.map(({ id, address }) => targetOf(address, id));
-      const options = { hosts: targets, knownHostsFile, timeouts: { connectMs: CONNECT_MS } };
+      const options = { hosts: targets, knownHostsFile, timeouts: { connectMs }, patience: connectMs / CONNECT_MS };
       const scanned = await scanHostKeys(options, signal);
       const failed = new Map(
         scanned.flatMap(({ host, result }) => (result.is === 'failed' ? [[host, result.error]] : [])),
@@ -125,7 +127,7 @@ export async function openReach({ hosts, allow, askPassword, ...ssh }: Login): P
           credentials: async () => credentials,
           clock: systemClock,
           operator: operatorName(),
-          ...LIMITS,
+          ...limits,
         }),
       ),
     etcd: ({ credentials }, places) => {
@@ -136,7 +138,7 @@ export async function openReach({ hosts, allow, askPassword, ...ssh }: Login): P
         createEtcdAdmin({
           dial: (endpoint, signal) => dialMember([...places.keys()], machine)(endpoint, signal),
           credentials: async () => credentials,
-          ...LIMITS,
+          ...limits,
         }),
       );
     },

@@ -1,4 +1,5 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
+import { patienceOf } from '../../config/patience.ts';
 import { components } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import { KUBELET } from '../../desired/units.ts';
@@ -56,7 +57,7 @@ export async function planWithMembersBack<M extends { result: PlanResult; view: 
     until: async () => {
       const tookMs = clock.monotonicMs() - begin;
       if (tookMs > 0) made = await make();
-      const state = comingBack(made, tookMs);
+      const state = comingBack(made, tookMs / patienceOf(made.view.desired.config).starts);
       return state === null ? { is: 'met', value: null } : { is: 'waiting', state };
     },
     everyMs: POLL,
@@ -68,7 +69,10 @@ export async function planWithMembersBack<M extends { result: PlanResult; view: 
   return made;
 }
 
-/** Describes what keelson should wait for before it plans again. Returns null if the plan is usable, or if waiting would not help. */
+/**
+ * Describes what keelson should wait for before it plans again. Returns null if the plan is usable, or if waiting would not help. `tookMs` is the time so far,
+ * scaled to an ordinary machine.
+ */
 function comingBack({ result, view }: { result: PlanResult; view: View }, tookMs: number): string | null {
   if (isBooting({ result, view })) return 'a machine boots';
   if (result.ok || !result.refusals.every((r) => PASSING.has(r.code))) return null;

@@ -75,6 +75,13 @@ describe('applyManifests', () => {
     expect(did).toEqual(['force Namespace', 'force DaemonSet']);
   });
 
+  it('does not count the time that a slow server takes to accept the definitions', async () => {
+    const [clock, { api }] = [manualClock(), fakeServer({ looks: 3 })];
+    const apply: KubeApi['apply'] = (...request) => clock.sleep(4000, call.signal).then(() => api.apply(...request));
+    const applied = applyManifests({ ...api, apply }, call, all, { clock, establishMs: 5000 });
+    expect(await clock.drive(applied)).toMatchObject({ is: 'ok' });
+  });
+
   it('gives up on a kind that is never established, or never served', async () => {
     const clock = manualClock();
     const never = fakeServer({ looks: 1000 });

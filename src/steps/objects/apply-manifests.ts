@@ -12,7 +12,7 @@ export type ManifestsApplied =
 
 export interface ApplyOptions {
   clock: Clock;
-  /** How long to wait until the server serves all kinds that the manifests define. */
+  /** How long to wait until the server serves all kinds that the manifests define, from the last definition on. */
   establishMs: number;
   /** Whether to take over fields that other managers own. */
   force?: boolean;
@@ -36,7 +36,7 @@ export async function applyManifests(
   manifests: readonly KubeManifest[],
   { clock, establishMs, force = false, retry }: ApplyOptions,
 ): Promise<ManifestsApplied> {
-  const end = clock.monotonicMs() + establishMs;
+  let end = 0;
   const definitions = manifests.filter(({ object }) => rankOf(object) === DEFINITION);
   const objects: KubeObject[] = [];
   let made = 0;
@@ -45,6 +45,7 @@ export async function applyManifests(
   for (const manifest of inApplyOrder(manifests)) {
     const { object } = manifest;
     if (!established && rankOf(object) > DEFINITION) {
+      end = clock.monotonicMs() + establishMs;
       for (const definition of definitions) {
         const state = await untilEstablished(definition);
         if (state !== null) return { is: 'late', manifest: definition, state };

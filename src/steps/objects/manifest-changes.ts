@@ -54,7 +54,7 @@ export async function mustApply(
   };
   const applied = await applyManifests(world.kube, call, manifests, {
     clock: world.clock,
-    establishMs: ESTABLISH_MS,
+    establishMs: ESTABLISH_MS * (world.patience ?? 1),
     force: true,
     retry,
   });

@@ -109,14 +109,18 @@ function wantedText(view: View, text: string): string {
 }
 
 async function rolled(world: World, view: View, call: KubeCall): Promise<void> {
-  const { clock } = world;
-  let [end, looked, least] = [clock.monotonicMs() + ROLLED_MS, clock.monotonicMs(), Number.POSITIVE_INFINITY];
+  const { clock, patience = 1 } = world;
+  let [end, looked, least] = [
+    clock.monotonicMs() + ROLLED_MS * patience,
+    clock.monotonicMs(),
+    Number.POSITIVE_INFINITY,
+  ];
   world.note('waiting for kube-proxy on every node');
   for (;;) {
     const fact = await asked(world, call);
     if (fact?.pending === 0) return;
     const now = clock.monotonicMs();
-    if (fact !== null && fact.pending < least) [least, end] = [fact.pending, now + ROLLED_MS];
+    if (fact !== null && fact.pending < least) [least, end] = [fact.pending, now + ROLLED_MS * patience];
     if (now >= looked + LOOK_MS) {
       looked = now;
       const troubles = await podTroubles(world, view.desired, call.on, 'all');

@@ -42,7 +42,7 @@ export function watchPods(
     }
     next = now + LOOK_MS;
     lastingSince = troubles.some(({ lasting }) => lasting) ? (lastingSince ?? now) : null;
-    const tooLong = lastingSince !== null && now >= lastingSince + LASTING_MS;
+    const tooLong = lastingSince !== null && now >= lastingSince + LASTING_MS * (world.patience ?? 1);
     return { troubles, hopeless: tooLong || troubles.some(({ certain }) => certain) };
   };
 }
