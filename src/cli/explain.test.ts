@@ -34,6 +34,7 @@ describe('explain', () => {
     expect(both).toMatchObject({ kind: 'FieldExplanation', fields: [{ file: 'cluster.yaml' }, { file: 'etcd.yaml' }] });
     const { err } = await run(['explain', 'spec.etcd.maintenence']);
     expect(err).toContain('Did you mean spec.etcd.maintenance?');
+    expect((await run(['explain', 'memberHealthy'])).err).toContain('timeouts.memberHealthy?');
   });
   it('asks what was meant', async () => {
     const { code, err } = await run(['explain', 'safety.quorm']);

@@ -47,10 +47,12 @@ async function explainFields(session: Session, asked: string): Promise<void> {
   if (found.length === 0) {
     // Suggests only paths with the same number of parts. Otherwise `spec.etcd` would match any misspelt field below it, because `nearest` accepts a prefix.
     const depth = (path: string): number => path.split('.').length;
-    const near = nearest(
-      asked,
-      [...codes, ...fieldPaths()].filter((path) => depth(path) === depth(asked)),
-    );
+    const near =
+      fieldPaths().find((path) => path.endsWith(`.${asked}`)) ??
+      nearest(
+        asked,
+        [...codes, ...fieldPaths()].filter((path) => depth(path) === depth(asked)),
+      );
     throw new KeelsonError('usage', `${JSON.stringify(asked)} is neither an error code nor a field`, {
       action:
         near === undefined

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { formatIp, parseIp } from '../../model/ip.ts';
+import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
 import { nearest } from '../../model/nearest.ts';
 import type { ConfigCode } from '../yaml/problem.ts';
 import { said } from '../yaml/problem-text.ts';
@@ -91,7 +92,7 @@ export const serviceAccount = text(
 export const kubernetesVersion = text(
   /^v?(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/,
   'is not an exact Kubernetes version',
-  'write all three numbers of a release, such as v1.36.3',
+  `write the three numbers of a final release, such as ${DEFAULT_VERSION}`,
   20,
 )
   // Adds a missing leading v, because users copy versions from packages and images, which have none.
