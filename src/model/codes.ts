@@ -1009,7 +1009,7 @@ export const errorCodes = {
     exit: 3,
     when: 'A machine cannot reach another one on a port of etcd, an API server, a kubelet or the pod network.',
     action:
-      'Open the port that the message names, in both directions. etcd needs its peer and client ports between its machines. Every node must reach each API server, and control planes must reach each kubelet (10250). flannel needs UDP port 8472 between all nodes. If the port is open and a machine is only slow, raise spec.timeouts.connect; without a cluster.yaml, raise ConnectTimeout in your ssh_config.',
+      'Open the port that the message names, in both directions. etcd needs its peer and client ports between its machines. Every node must reach each API server, and control planes must reach each kubelet (10250). flannel needs UDP port 8472 between all nodes. If the port is open and a machine is only slow, raise spec.timeouts.connect.',
   },
   'check.clock': {
     exit: 3,

@@ -47,7 +47,25 @@ export async function gatherPreflight(
     }
     return [host, await askHost(view, connection, between, sources, signal)];
   });
-  return new Map(await Promise.all(asked));
+  const all = await Promise.all(asked);
+  if (all.every(([, { overlay }]) => silentIn(overlay).length === 0)) return new Map(all);
+  // The probes before may have delayed one machine until the others stopped listening. So all repeat the exchange, and now begin together.
+  const repeated = all.map(async ([id, facts]): Promise<[HostId, PreflightFacts]> => {
+    const host = sources.hosts.get(id);
+    if (host === undefined || facts.overlay.is !== 'known') return [id, facts];
+    const again = reader(view.desired, id, sources.clock);
+    const read = again.add(between.overlay);
+    const overlay = await again.send(host, signal).then(read, () => facts.overlay);
+    signal.throwIfAborted();
+    const isBetter =
+      overlay.is === 'known' && overlay.value !== null && silentIn(overlay).length < silentIn(facts.overlay).length;
+    return [id, isBetter ? { ...facts, overlay } : facts];
+  });
+  return new Map(await Promise.all(repeated));
+}
+
+function silentIn(overlay: PreflightFacts['overlay']): readonly string[] {
+  return overlay.is === 'known' ? (overlay.value?.silent ?? []) : [];
 }
 
 /**

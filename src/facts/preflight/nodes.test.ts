@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { hostId } from '../../model/ids.ts';
-import type { CommandResult } from '../../ports/host.ts';
+import type { CommandResult, ReadHost } from '../../ports/host.ts';
+import { manualClock } from '../../testing/manual-clock.ts';
 import { CLUSTER_HOSTS, controlPlaneNode, STACKED } from '../../testing/views/nodes.ts';
 import { type Scene, scene } from '../../testing/views/scene.ts';
 import type { Probe } from '../probe.ts';
 import { fitnessProbe } from './fitness.ts';
+import { gatherPreflight, NOT_ASKED } from './gather.ts';
 import { overlayProbe } from './overlay.ts';
 import { waysProbe } from './reachability.ts';
 
@@ -128,6 +130,28 @@ describe('packets of pods', () => {
     const joined = viewOf({ facts: { 'cp-0': { node } } });
     expect(called(joined, 'cp-0')).toEqual([]);
     expect(called(joined, 'worker-0')).toEqual(['10.77.0.21', '10.77.0.22']);
+  });
+  it.each([
+    ['arrive at once, and are sent once', ['heard'], []],
+    ['of a machine that began too late arrive in a second exchange', ['silent', 'heard'], []],
+    ['count as blocked after two exchanges', ['silent', 'silent'], ['10.77.0.21']],
+  ])('%s', async (_what, states, silent) => {
+    let exchanges = 0;
+    const answer = (builder: string) =>
+      builder === 'exchange-datagrams' ? `heard|10.77.0.20\n${states[exchanges++]}|10.77.0.21\n` : '';
+    const host: ReadHost = {
+      id: hostId('cp-0'),
+      runAll: async (commands) => commands.map(({ builder }) => ({ exitCode: 0, stdout: answer(builder), stderr: '' })),
+    };
+    const sources = {
+      hosts: new Map([[host.id, host]]),
+      clock: manualClock(),
+      forwarding: async () => NOT_ASKED,
+      quick: true,
+    };
+    const facts = await gatherPreflight(viewOf(), sources, new AbortController().signal);
+    expect(facts.get(host.id)?.overlay).toMatchObject({ value: { silent } });
+    expect(exchanges).toBe(states.length);
   });
   it('prove nothing where a machine does not hear itself', () => {
     const read = (out: string) => parse(overlayProbe(viewOf(), all), 'cp-0', out);
