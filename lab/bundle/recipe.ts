@@ -128,7 +128,7 @@ export interface Recipe {
 export const etcdRecipe = { goModules, goPrograms, debianPrograms, images } satisfies Recipe;
 
 /**
- * The releases that stand in for etcd versions that kubeadm names but whose Go modules cannot all be had. The manifest of the bundle names the version
+ * The releases that stand in for etcd versions that kubeadm or keelson names but whose Go modules cannot all be had. The manifest of the bundle names the version
  * that is really inside.
  */
 const etcdStandIns: Readonly<Record<string, string>> = {
@@ -136,6 +136,7 @@ const etcdStandIns: Readonly<Record<string, string>> = {
   '3.5.16': '3.5.35',
   '3.5.21': '3.5.35',
   '3.5.24': '3.5.35',
+  '3.5.32': '3.5.35',
   '3.6.6': '3.6.5',
   '3.6.7': '3.6.5',
 };
@@ -148,7 +149,7 @@ export function withEtcdStop(recipe: Recipe, kubernetesVersion: string): Recipe 
   const ofStop = (name: string): string => `${name}-stop`;
   const modules = rows.map((row): [string, GoModule] => [
     ofStop(row.module),
-    { path: row.package, version: `v${stop}`, versionVariables: [] },
+    { path: row.package, version: `v${etcdStandIns[stop] ?? stop}`, versionVariables: [] },
   ]);
   const image: ImageRecipe = {
     name: ofStop('etcd'),
