@@ -45,7 +45,7 @@ async function explainFields(session: Session, asked: string): Promise<void> {
   const { explainField, fieldPaths } = await import('../../operations/explain-field.ts');
   const found = explainField(asked);
   if (found.length === 0) {
-    // Suggests only paths with the same number of parts. Otherwise `spec.etcd` would match any misspelt field below it, because `nearest` accepts a prefix.
+    // Suggests a path with this ending, or else with as many parts. Otherwise `spec.etcd` would match any misspelt field below it, as `nearest` accepts a prefix.
     const depth = (path: string): number => path.split('.').length;
     const near =
       fieldPaths().find((path) => path.endsWith(`.${asked}`)) ??

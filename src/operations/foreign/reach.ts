@@ -91,7 +91,12 @@ export async function openReach({ hosts, allow, askPassword, ...ssh }: Login): P
     targetOf,
     logIn: async (machines, named, signal) => {
       const targets = machines.map(({ id, address }) => targetOf(address, id));
-      const options = { hosts: targets, knownHostsFile, timeouts: { connectMs }, patience: connectMs / CONNECT_MS };
+      const options = {
+        hosts: targets,
+        knownHostsFile,
+        timeouts: { connectMs },
+        patience: Math.ceil(connectMs / CONNECT_MS),
+      };
       const scanned = await scanHostKeys(options, signal);
       const failed = new Map(
         scanned.flatMap(({ host, result }) => (result.is === 'failed' ? [[host, result.error]] : [])),
