@@ -31,11 +31,9 @@ export const upgradeRemoved = defineStep({
       : { is: 'needed', changes: [{ summary: `remove the copies in ${paths.upgradeFolder}` }] };
   },
   apply: async (_params, world, view) => {
-    const images = bundledImages(view);
-    // Unpins the images that the bundle no longer has. A failure is ignored, because a containerd that is down must not block the cleanup. The next image
-    // import then unpins them.
-    if (images.length > 0)
-      await world.host.run(pinImages(socketPath(view.desired.criSocket), 'only', images), world.signal);
+    // Unpins the images of an earlier bundle or restore. A failure is ignored, because a containerd that is down must not block the cleanup. The next import
+    // or upgrade then unpins them.
+    await world.host.run(pinImages(socketPath(view.desired.criSocket), 'only', bundledImages(view)), world.signal);
     await must(world, removeUpgrade(paths.upgradeFolder));
   },
 });
