@@ -79,10 +79,10 @@ describe('an upgrade of a cluster in use, in trouble', () => {
 
   it('is refused for a full disk', async () => {
     // This is too little for the upgrade, and enough for the kubelet, which would evict the pods.
-    await ha.machine('worker-0').fillDisk({ leaveKiB: 1500 * 1024 });
+    await ha.machine('worker-0').fillDisk({ leaveKiB: 600 * 1024 });
     const message = await failure();
     await ha.machine('worker-0').freeDisk();
-    expect(message).toMatch(/error\[check\.disk-space\].*on worker-0 has [\d.]+ GiB free/);
+    expect(message).toMatch(/error\[check\.disk-space\].*on worker-0 has [\d.]+ MiB free/);
     expect(await upgraded()).toEqual([]);
   });
 

@@ -1,11 +1,18 @@
 import { AUDIT_VOLUME } from '../../config/fields/component-files.ts';
+import { textsOf } from '../../config/kubelet/settings.ts';
+import type { Bundle } from '../../desired/bundle.ts';
+import { kubeletOf } from '../../desired/kubelet.ts';
 import { paths } from '../../desired/paths.ts';
 import { CONFIG_DIRECTORY, folderOf, KUBELET_DIRECTORY, RUNTIME_DIRECTORY } from '../../facts/preflight/disks.ts';
 import type { DiskFact } from '../../facts/preflight/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { readQuantity } from '../../model/quantity.ts';
 import { size } from '../../model/text.ts';
+import { minorOf } from '../../model/version.ts';
+import { imagesOf } from '../../state/bundle-images.ts';
 import { etcdQuota } from '../../state/etcd-space.ts';
+import { intermediateMinors } from '../../state/upgrade.ts';
 import { changeOn } from '../../state/workers-behind.ts';
 import { list, said } from '../text.ts';
 import { ofEachHost, ofEachKubelet, type Subject } from './types.ts';
@@ -25,7 +32,8 @@ interface Room {
 const WAITING = /\/(?:kubeadm|kubelet|kubectl)$/;
 
 /** Returns the free disk space that the installation, and later the running cluster, need in each directory. */
-export function rooms({ id, view, member, node, facts }: Subject): Room[] {
+function rooms(subject: Subject): Room[] {
+  const { id, view, member, node, facts } = subject;
   const { dataDir } = view.desired.config.spec.etcd;
   const { software } = view.desired;
   const endpoint = view.facts.etcd.is === 'known' ? view.facts.etcd.value.endpoints.get(id) : undefined;
@@ -46,31 +54,43 @@ export function rooms({ id, view, member, node, facts }: Subject): Room[] {
     { path: CONFIG_DIRECTORY, need: 10 * MiB, want: 10 * MiB, what: 'configuration' },
     { path: '/run', need: 10 * MiB, want: 10 * MiB, what: 'running commands' },
   ];
-  if (software.source !== 'bundle') {
-    // The images of a control plane take about 1 GiB when unpacked.
-    const all = node?.role === 'control-plane' ? 1500 * MiB : 300 * MiB;
-    const has = facts.images === undefined || (facts.images ?? []).length > 0;
-    const need = has && changeOn(view, id) === null ? 50 * MiB : all;
-    return [...found, { path: RUNTIME_DIRECTORY, need, want: need, what: 'images' }];
-  }
+  if (software.source === 'bundle') return [...found, ...bundleRooms(subject, software.bundle, software.way ?? [])];
+  // The images of a control plane take about 1 GiB when unpacked.
+  const all = node?.role === 'control-plane' ? 1500 * MiB : 300 * MiB;
+  const has = facts.images === undefined || (facts.images ?? []).length > 0;
   const change = changeOn(view, id);
-  if (change !== null && facts.files?.text.get(paths.upgradePrepared)?.includes(`${change.to} `) !== true) {
-    const waiting = software.bundle.manifest.files.filter(({ install }) => WAITING.test(install));
-    const bytes = sum(waiting.map((f) => f.sizeBytes));
+  const need = has && (change === null || isPrepared(subject, change.to)) ? 50 * MiB : all;
+  return [...found, { path: RUNTIME_DIRECTORY, need, want: need, what: 'images' }];
+}
+
+function isPrepared({ facts }: Subject, version: string): boolean {
+  return facts.files?.text.get(paths.upgradePrepared)?.includes(`${version} `) === true;
+}
+
+/** Returns the disk space for the files that the machine still lacks. `way` holds the bundles of intermediate versions. */
+function bundleRooms(subject: Subject, bundle: Bundle, way: readonly Bundle[]): Room[] {
+  const { id, view, node, facts } = subject;
+  const change = changeOn(view, id);
+  const minors = change === null ? [] : intermediateMinors(view, change);
+  const bundles = [bundle, ...way.filter(({ manifest }) => minors.includes(minorOf(manifest.kubernetesVersion)))];
+  const found: Room[] = [];
+  // A worker skips the binaries of intermediate versions, but runs their kube-proxy and CoreDNS.
+  for (const { manifest } of node?.role === 'control-plane' ? bundles : [bundle]) {
+    if (change === null || isPrepared(subject, manifest.kubernetesVersion)) continue;
+    const bytes = sum(manifest.files.filter(({ install }) => WAITING.test(install)).map((f) => f.sizeBytes));
     found.push({ path: paths.stateDirectory, need: bytes, want: bytes, what: 'binaries that wait for the upgrade' });
   }
   const placed = facts.artefacts ?? new Map<string, string>();
   const folders = Map.groupBy(
-    software.bundle.manifest.files.filter((f) => placed.get(f.install) !== f.sha256),
+    bundle.manifest.files.filter((f) => placed.get(f.install) !== f.sha256),
     (f) => folderOf(f.install),
   );
   for (const [path, files] of folders) {
     const bytes = sum(files.map((f) => f.sizeBytes));
     found.push({ path, need: bytes + 50 * MiB, want: bytes + 50 * MiB, what: 'programs' });
   }
-  const images = sum(
-    software.bundle.manifest.images.filter((i) => !facts.images?.includes(i.name)).map((i) => i.sizeBytes),
-  );
+  const missing = bundles.flatMap((one) => imagesOf(view, id, one)).filter(({ name }) => !facts.images?.includes(name));
+  const images = sum([...new Map(missing.map(({ name, sizeBytes }) => [name, sizeBytes])).values()]);
   // During its import an image exists three times: as an archive, as compressed content and unpacked.
   found.push({ path: paths.stateDirectory, need: images + 10 * MiB, want: images + 10 * MiB, what: 'image archives' });
   found.push({ path: RUNTIME_DIRECTORY, need: 2 * images + 50 * MiB, want: 2 * images + 50 * MiB, what: 'images' });
@@ -81,10 +101,15 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, n) => total + n, 0);
 }
 
-/** The kubelet's thresholds for free disk space. With less than 15 % free, the kubelet removes unused images. With less than 10 % free, it evicts pods. */
+/** The kubelet's default eviction thresholds for free disk space. */
 const THRESHOLDS = [
-  { path: KUBELET_DIRECTORY, free: 0.1, effect: 'the kubelet reports disk pressure' },
-  { path: RUNTIME_DIRECTORY, free: 0.15, effect: 'a kubelet with default settings removes images that no pod uses' },
+  { path: KUBELET_DIRECTORY, signal: 'nodefs.available', free: 0.1, effect: 'the kubelet reports disk pressure' },
+  {
+    path: RUNTIME_DIRECTORY,
+    signal: 'imagefs.available',
+    free: 0.15,
+    effect: 'a kubelet with default settings removes unused images, and evicts pods',
+  },
 ] as const;
 const INODES_FREE = 0.05;
 
@@ -100,6 +125,12 @@ export const diskSpace = ofEachKubelet('check.disk-space', (subject, say) => {
     const want = sum(here.map((r) => r.want));
     const free = `${mount} on ${id} has ${size(disk.availableBytes)} free`;
     if (disk.availableBytes < need) return say('error', `${free}; ${size(need)} are needed${parts(here, 'need')}`);
+    const threshold = node === null || changeOn(view, id) === null ? 0 : evictionThreshold(subject, disk);
+    if (disk.availableBytes >= threshold && disk.availableBytes - need < threshold)
+      return say(
+        'warning',
+        `${free}; the upgrade takes up to ${size(need)}, and the kubelet evicts pods below ${size(threshold)}`,
+      );
     if (disk.availableBytes < want)
       return say('warning', `${free}; ${size(want)} may be needed later${parts(here, 'want')}`);
     return null;
@@ -122,6 +153,20 @@ export const diskSpace = ofEachKubelet('check.disk-space', (subject, say) => {
   const log = audit !== undefined && node?.role === 'control-plane' ? auditSpaceFinding(id, audit.space, disks) : null;
   return [...tight, log, ...full, ...inodes];
 });
+
+/** Returns the free bytes of a disk below which the kubelet evicts pods, with the `evictionHard` of cluster.yaml. */
+function evictionThreshold({ id, view, preflight }: Subject, disk: DiskFact): number {
+  const { evictionHard, mergeDefaultEvictionSettings } = kubeletOf(view.desired, id);
+  const given = new Map(textsOf(evictionHard));
+  const hasDefaults = given.size === 0 || mergeDefaultEvictionSettings === true;
+  const here = THRESHOLDS.filter(({ path }) => preflight.disks?.get(path)?.mount === disk.mount);
+  const thresholds = here.map(({ signal, free }) => {
+    const text = given.get(signal);
+    if (text === undefined) return hasDefaults ? free * disk.sizeBytes : 0;
+    return text.endsWith('%') ? (Number.parseFloat(text) / 100) * disk.sizeBytes : readQuantity(text);
+  });
+  return Math.max(0, ...thresholds);
+}
 
 /**
  * Finds an audit log that may fill its disk. The log's present size is unknown, so this is an error only if `space`, its size limit, is close to the size of

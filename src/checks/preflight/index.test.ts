@@ -542,9 +542,9 @@ const cases: readonly Case[] = [
       },
     },
     says: [
-      'warning etcd-0: /images on etcd-0 is 14 % free; below 15 % a kubelet with default settings removes images that no pod uses',
+      'warning etcd-0: /images on etcd-0 is 14 % free; below 15 % a kubelet with default settings removes unused images, and evicts pods',
       'warning etcd-1: / on etcd-1 is 9 % free; below 10 % the kubelet reports disk pressure',
-      'warning etcd-1: / on etcd-1 is 9 % free; below 15 % a kubelet with default settings removes images that no pod uses',
+      'warning etcd-1: / on etcd-1 is 9 % free; below 15 % a kubelet with default settings removes unused images, and evicts pods',
     ],
     good: { preflight: { 'etcd-0': { disks: disks({ all: { availableBytes: 16 * GiB } }) } } },
   },

@@ -3,11 +3,12 @@ import { socketPath } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
+import { nodeImages } from '../../state/bundle-images.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { factOf } from '../../state/fact.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
-import { importImages, nodeImages } from '../machine/software.ts';
+import { importImages } from '../machine/software.ts';
 
 /**
  * Provides the image of the cluster's current kube-proxy to a machine that joins during an upgrade. The bundle of the new version lacks this image. The machine

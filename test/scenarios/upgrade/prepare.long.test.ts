@@ -7,12 +7,14 @@ import { control } from '../../../src/testing/sim/systemd.ts';
 import { apply, describeApplied } from '../sim/apply.ts';
 import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
-import { applyFile, clusterFile, planFile } from '../sim/tuned.ts';
+import { applyFile, type ClusterFile, clusterFile, planFile } from '../sim/tuned.ts';
 import { otherVersions } from '../sim/versions.ts';
 import { newCluster, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
 
 const FROM = 'v1.35.4';
 const TO = 'v1.36.3';
+/** The size of a simulated machine's disk. */
+const DISK_BYTES = 102.4e9;
 
 /** Runs `keelson prepare`. Returns its end, and the plan that it has shown. */
 async function prepare(sim: SimCluster, shape: Shape) {
@@ -148,4 +150,49 @@ it('prepare warns if cluster.yaml still has the old version', async () => {
 it('prepare refuses machines that are no cluster yet', async () => {
   const { shape } = clusterFile(FROM);
   expect((await prepare(newCluster(shape, 1), shape)).end).toMatch(/usage.*no apply has finished yet/);
+});
+
+/** Gives a machine this much free disk space, and returns what the plan says about it. */
+async function aboutDisk(sim: SimCluster, file: ClusterFile, host: string, freeBytes: number): Promise<string> {
+  Object.assign(sim.machines.get(hostId(host)) ?? {}, { freeBytes });
+  const found = (await planFile(sim, file)).findings.filter(
+    (one) => one.code === 'check.disk-space' && one.host === host,
+  );
+  return found.map(({ severity, message }) => `${severity}: ${message}`).join('\n');
+}
+
+it.each([
+  [{}, 0.15 * DISK_BYTES],
+  [{ evictionHard: { 'nodefs.available': '30%' } }, 0.3 * DISK_BYTES],
+  [{ evictionHard: { 'imagefs.available': '20G' } }, 20e9],
+  [{ evictionHard: { 'nodefs.available': '1G' }, mergeDefaultEvictionSettings: true }, 0.15 * DISK_BYTES],
+])('the plan warns if the new files would make a kubelet with %j evict pods', async (kubelet, threshold) => {
+  const sim = await runningCluster(clusterFile(FROM).shape, 1);
+  const next = clusterFile(TO, { spec: { kubelet } });
+  expect(await aboutDisk(sim, next, 'worker-0', threshold + 50e6)).toMatch(/^warning: .* evicts pods below/);
+  expect(await aboutDisk(sim, next, 'worker-0', threshold + 2e9)).toBe('');
+});
+
+it.each([
+  ['bundle', 'worker-0', 350e6],
+  ['packages', 'cp-0', 1300e6],
+] as const)('with %s, %s needs no space for what prepare has brought', async (source, host, free) => {
+  const fileOf = (version: string) => clusterFile(version, shapeOf('stacked-1+1', source));
+  const sim = await runningCluster(fileOf(FROM).shape, 1);
+  expect(await aboutDisk(sim, fileOf(TO), host, free)).toContain('error');
+  expect(await aboutDisk(sim, fileOf(TO), host, DISK_BYTES / 2)).toBe('');
+  expect((await prepare(sim, fileOf(TO).shape)).end).toBe('done');
+  expect(await aboutDisk(sim, fileOf(TO), host, free)).not.toContain('error');
+});
+
+it.each([
+  ['cp-0', 2],
+  ['worker-0', 1],
+])('the disk of %s must hold the files of intermediate versions', async (host, copies) => {
+  const sim = await runningCluster(clusterFile('v1.34.2').shape, 1);
+  const one = await aboutDisk(sim, clusterFile(FROM), host, 1e6);
+  const two = await aboutDisk(sim, clusterFile(TO, { through: [FROM] }), host, 1e6);
+  const mib = (text: string, what: string) => Number(new RegExp(`([\\d.]+) MiB for ${what}`).exec(text)?.[1]);
+  expect(mib(two, 'images')).toBeGreaterThan(mib(one, 'images'));
+  expect(mib(two, 'binaries') / mib(one, 'binaries')).toBeCloseTo(copies, 1);
 });
