@@ -4,6 +4,7 @@ import { createTestCluster } from './harness.ts';
 import { ended } from './keelson-process.ts';
 import { sh } from './plain-kubeadm.ts';
 
+const IMAGES = 'ctr -n k8s.io images';
 const UNTIL = { timeout: 240_000, interval: 500 };
 
 it('a restore keeps etcd’s preinstalled image from a kubelet under disk pressure', { timeout: 900_000 }, async () => {
@@ -15,6 +16,8 @@ it('a restore keeps etcd’s preinstalled image from a kubelet under disk pressu
     spec.kubelet.imageMinimumGCAge = '1s';
   });
   await cluster.keelsonEnds(0, ['apply', '--yes']);
+  const byHand = cluster.machine('etcd-2');
+  await sh(byHand, `for image in $(${IMAGES} ls -q); do ${IMAGES} label $image io.cri-containerd.pinned=pinned; done`);
   const backup = join(cluster.folder, 'lab.backup');
   await cluster.keelsonEnds(0, ['backup', 'create', '--out', backup]);
 
@@ -34,8 +37,11 @@ it('a restore keeps etcd’s preinstalled image from a kubelet under disk pressu
   await expect.poll(() => sh(machine, 'ctr -n k8s.io containers ls -q'), UNTIL).toBe('');
   const reclaims = () => sh(machine, 'journalctl -q -u kubelet | grep -c "attempting to reclaim" || true').then(Number);
   await expect.poll(reclaims, UNTIL).toBeGreaterThan((await reclaims()) + 1);
-  expect(await sh(machine, 'ctr -n k8s.io images ls -q')).toContain('/etcd:');
+  expect(await sh(machine, `${IMAGES} ls -q`)).toContain('/etcd:');
 
   await cluster.keelsonEnds(0, restore);
   await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
+  // The next upgrade removes only the pins that have this label.
+  expect(await sh(machine, `${IMAGES} ls`)).toContain('keelson.dev/pinned');
+  expect(await sh(byHand, `${IMAGES} ls`)).not.toContain('keelson.dev/pinned');
 });

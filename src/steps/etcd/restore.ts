@@ -1,4 +1,4 @@
-import { paths, socketPath } from '../../desired/paths.ts';
+import { paths } from '../../desired/paths.ts';
 import { clientEndpoint } from '../../facts/etcd.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -7,12 +7,12 @@ import { BEFORE_RESTORE, INSTEAD_OF, putAside, RESTORED } from '../../ports/comm
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { endComponent } from '../../ports/commands/kubeadm/replace-static-pod.ts';
 import { endStaticPod } from '../../ports/commands/reset/reset.ts';
-import { pinImages } from '../../ports/commands/software/software.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { factOf } from '../../state/fact.ts';
 import { hasManifest } from '../../state/member-health.ts';
 import { needed } from '../lib/compare.ts';
+import { keepImages } from '../lib/keep-images.ts';
 import { must } from '../lib/must.ts';
 import { textParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
@@ -57,7 +57,8 @@ export const restoreStop = defineStep<StopParams, StopParams>({
   },
   apply: async ({ from, restore }, world, view, on) => {
     const { dataDir } = view.desired.config.spec.etcd;
-    await keepImages(world, view, on);
+    // A kubelet under disk pressure removes an image seconds after its pod ends, and the machine may reach no registry.
+    await keepImages(world, view, stoppedImages(view, on));
     if (runsApiServer(view, on)) await must(world, endComponent('kube-apiserver', paths.apiServerManifest));
     if (hasManifest(view, on) || factOf(view, on, 'etcdProcess').is === 'running')
       await must(world, endStaticPod(paths.manifest, dataDir));
@@ -67,15 +68,9 @@ export const restoreStop = defineStep<StopParams, StopParams>({
   },
 });
 
-/**
- * Pins the images of etcd and the API server. A kubelet under disk pressure removes them seconds after their pods end, and the machine may reach no registry.
- * A failure is ignored, because a machine without `ctr` can still be restored.
- */
-async function keepImages(world: World, view: View, on: HostId): Promise<void> {
+function stoppedImages(view: View, on: HostId): readonly string[] {
   const { text } = factOf(view, on, 'files');
-  const images = [paths.manifest, paths.apiServerManifest].flatMap((path) => manifestImage(text.get(path) ?? '') ?? []);
-  if (images.length > 0)
-    await world.host.run(pinImages(socketPath(view.desired.criSocket), 'also', images), world.signal);
+  return [paths.manifest, paths.apiServerManifest].flatMap((path) => manifestImage(text.get(path) ?? '') ?? []);
 }
 
 /** Returns the directories with data that other restores have prepared but never used. */

@@ -4,6 +4,7 @@ import type { HostId } from '../../model/ids.ts';
 import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestImage } from '../../render/manifest.ts';
+import { keepImages } from '../lib/keep-images.ts';
 import { must } from '../lib/must.ts';
 import { importImages, missingImages } from '../machine/software.ts';
 import { manifestFiles, type NewManifests } from './new-manifests.ts';
@@ -16,6 +17,7 @@ export async function pullNewImages(world: World, view: View, made: NewManifests
   const images = [...texts.flatMap((text) => manifestImage(text) ?? []), proxyImage(view, to)];
   world.note(`pulling ${images.length === 1 ? 'an image' : `${images.length} images`}`);
   await must(world, pullImages(socketPath(view.desired.criSocket), images));
+  await keepImages(world, view, images);
 }
 
 /**

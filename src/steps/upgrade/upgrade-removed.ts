@@ -31,7 +31,7 @@ export const upgradeRemoved = defineStep({
       : { is: 'needed', changes: [{ summary: `remove the copies in ${paths.upgradeFolder}` }] };
   },
   apply: async (_params, world, view) => {
-    // Unpins the images of an earlier bundle or restore. A failure is ignored, because a containerd that is down must not block the cleanup. The next import
+    // Unpins the old version's images. A failure is ignored, because a containerd that is down must not block the cleanup. The next import
     // or upgrade then unpins them.
     await world.host.run(pinImages(socketPath(view.desired.criSocket), 'only', bundledImages(view)), world.signal);
     await must(world, removeUpgrade(paths.upgradeFolder));

@@ -8,9 +8,11 @@ client() {
   ctr --address "$socket" -n k8s.io "$@"
 }
 pinned=$(client images ls -q 'labels."keelson.dev/pinned"==true') || exit
+# An image that somebody else has pinned does not get keelson's label, so keelson never unpins it.
+safe=$(client images ls -q 'labels."io.cri-containerd.pinned"==pinned') || exit
 for image in $(client images ls -q); do
   case " $* " in *" $image "*) ;; *) continue ;; esac
-  printf '%s\n' "$pinned" | grep -qxF -e "$image" ||
+  printf '%s\n' "$safe" | grep -qxF -e "$image" ||
     client images label "$image" io.cri-containerd.pinned=pinned keelson.dev/pinned=true >/dev/null || exit
 done
 [ "$mode" = only ] || exit 0
