@@ -32,12 +32,7 @@ export async function prepare(target: Target, request: PrepareRequest): Promise<
     await refuseLocked(planned.locked, (await target.operator('prepare')).isDead, signals.cancel);
     request.plan?.(planned.report);
     if (!(await request.confirm(plan))) return null;
-    report = await runAndReport(
-      target,
-      { command: 'prepare', run: planned.run(plan), next: 'apply' },
-      signals,
-      request,
-    );
+    report = await runAndReport(target, { command: 'prepare', run: planned.run(plan), next: 'plan' }, signals, request);
   }
   if (planned.leftOut().length > 0) throw notAll(planned.leftOut());
   return report;

@@ -71,6 +71,12 @@ export function hasOldKubelet(view: View, on: HostId): boolean {
   return !isSameMinor(`v${installed}`, view.desired.config.spec.kubernetesVersion);
 }
 
+/** Whether `prepare` or `apply` has brought the files of this Kubernetes version to the machine. */
+export function isPreparedFor({ facts }: View, on: HostId, version: string): boolean {
+  const files = facts.hosts.get(on)?.files;
+  return files?.is === 'known' && files.value.text.get(paths.upgradePrepared)?.includes(`${version} `) === true;
+}
+
 /**
  * Whether an `apply` has begun to prepare the machine for an upgrade, according to the machine's marker file. Lines that begin with `staged` do not count,
  * because `keelson prepare` writes them.

@@ -40,7 +40,8 @@ describe('a control plane and two workers of an older version, in use', () => {
     await wantNewest(cluster);
     const processes = () => ofAll(cluster.machines(), processesOf);
     const before = await processes();
-    await cluster.keelsonEnds(0, ['prepare', '--yes'], { timeoutMs: 800_000 });
+    const { stderr } = await cluster.keelsonEnds(0, ['prepare', '--yes'], { timeoutMs: 800_000 });
+    expect(stderr).toContain('Any keelson apply with this cluster.yaml begins the upgrade');
     expect(await processes()).toEqual(before);
     for (const version of [olderKubernetesVersion, NEWEST]) expect(await pinned()).toContain(`/kube-proxy:${version}`);
     expect((await cluster.document(0, ['prepare', '--dry-run'])).steps).toEqual([]);

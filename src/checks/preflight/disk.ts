@@ -13,7 +13,7 @@ import { minorOf } from '../../model/version.ts';
 import { imagesOf } from '../../state/bundle-images.ts';
 import { etcdQuota } from '../../state/etcd-space.ts';
 import { intermediateMinors } from '../../state/upgrade.ts';
-import { changeOn } from '../../state/workers-behind.ts';
+import { changeOn, isPreparedFor } from '../../state/workers-behind.ts';
 import { list, said } from '../text.ts';
 import { ofEachHost, ofEachKubelet, type Subject } from './types.ts';
 
@@ -59,24 +59,19 @@ function rooms(subject: Subject): Room[] {
   const all = node?.role === 'control-plane' ? 1500 * MiB : 300 * MiB;
   const has = facts.images === undefined || (facts.images ?? []).length > 0;
   const change = changeOn(view, id);
-  const need = has && (change === null || isPrepared(subject, change.to)) ? 50 * MiB : all;
+  const need = has && (change === null || isPreparedFor(view, id, change.to)) ? 50 * MiB : all;
   return [...found, { path: RUNTIME_DIRECTORY, need, want: need, what: 'images' }];
 }
 
-function isPrepared({ facts }: Subject, version: string): boolean {
-  return facts.files?.text.get(paths.upgradePrepared)?.includes(`${version} `) === true;
-}
-
 /** Returns the disk space for the files that the machine still lacks. `way` holds the bundles of intermediate versions. */
-function bundleRooms(subject: Subject, bundle: Bundle, way: readonly Bundle[]): Room[] {
-  const { id, view, node, facts } = subject;
+function bundleRooms({ id, view, node, facts }: Subject, bundle: Bundle, way: readonly Bundle[]): Room[] {
   const change = changeOn(view, id);
   const minors = change === null ? [] : intermediateMinors(view, change);
   const bundles = [bundle, ...way.filter(({ manifest }) => minors.includes(minorOf(manifest.kubernetesVersion)))];
   const found: Room[] = [];
   // A worker skips the binaries of intermediate versions, but runs their kube-proxy and CoreDNS.
   for (const { manifest } of node?.role === 'control-plane' ? bundles : [bundle]) {
-    if (change === null || isPrepared(subject, manifest.kubernetesVersion)) continue;
+    if (change === null || isPreparedFor(view, id, manifest.kubernetesVersion)) continue;
     const bytes = sum(manifest.files.filter(({ install }) => WAITING.test(install)).map((f) => f.sizeBytes));
     found.push({ path: paths.stateDirectory, need: bytes, want: bytes, what: 'binaries that wait for the upgrade' });
   }

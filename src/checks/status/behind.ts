@@ -1,13 +1,15 @@
 import { finding } from '../../model/finding.ts';
+import { hostId } from '../../model/ids.ts';
 import { compareVersions, parseVersion } from '../../model/version.ts';
+import { isPreparedFor } from '../../state/workers-behind.ts';
 import { list, said } from '../text.ts';
 import { ofCluster } from './nodes.ts';
 
 const MOST_NAMES = 8;
 
 /** Finds machines whose API server or kubelet is older than the version in cluster.yaml. Makes one finding for each old version. */
-export const behind = ofCluster(({ view: { desired } }, { servers, nodes }) => {
-  const wanted = desired.config.spec.kubernetesVersion;
+export const behind = ofCluster(({ view }, { servers, nodes }) => {
+  const wanted = view.desired.config.spec.kubernetesVersion;
   const running = [...servers, ...nodes.map(({ host, kubeletVersion: version }) => ({ host, version }))];
   const hostsOf = new Map<string, Set<string>>();
   for (const { host, version } of running)
@@ -15,6 +17,12 @@ export const behind = ofCluster(({ view: { desired } }, { servers, nodes }) => {
       hostsOf.set(version, (hostsOf.get(version) ?? new Set<string>()).add(host));
   return [...hostsOf].map(([version, hosts]) => {
     const who = `${list([...hosts], MOST_NAMES)} still ${hosts.size === 1 ? 'runs' : 'run'}`;
-    return finding('status.behind', 'info', `${who} Kubernetes ${said(version)}; cluster.yaml names ${wanted}`);
+    const prepared = [...hosts].filter((host) => isPreparedFor(view, hostId(host), wanted)).length;
+    const progress = prepared === 0 ? '' : `, which is prepared on ${prepared} of ${hosts.size}`;
+    return finding(
+      'status.behind',
+      'info',
+      `${who} Kubernetes ${said(version)}; cluster.yaml names ${wanted}${progress}`,
+    );
   });
 });

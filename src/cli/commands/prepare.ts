@@ -11,5 +11,8 @@ export const prepare: Handler = async (session, _arguments, options) =>
     if (options.dryRun === true)
       return showDryRun(session, await operations.previewPrepare(target, { ...tells, signal: signals.cancel }));
     const confirm = () => session.confirm(`Prepare the machines of ${target.name}?`);
-    return (await operations.prepare(target, { ...tells, confirm, signals })) === null ? 1 : 0;
+    const report = await operations.prepare(target, { ...tells, confirm, signals });
+    if (report?.outcome === 'done')
+      session.tell('Nothing was restarted. Any keelson apply with this cluster.yaml begins the upgrade.');
+    return report === null ? 1 : 0;
   });

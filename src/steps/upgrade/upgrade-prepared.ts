@@ -105,6 +105,8 @@ function changesUntil(line: string, view: View, on: HostId, hop: VersionChange):
   const { source } = view.desired.software;
   const tried = isServer ? 'kubelet, API server, controller manager and scheduler' : 'kubelet';
   const isStaged = source === 'bundle' && linesIn(view, on).some((one) => one.startsWith(`staged ${hop.to} `));
+  const bytes = isStaged ? 0 : waitingPrograms(view, hop.to).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const size = bytes === 0 ? '' : ` (${Math.ceil(bytes / 1e6)} MB with kubectl)`;
   return [
     ...images.map(({ name, sizeBytes }) => ({ summary: `import ${name} (${Math.ceil(sizeBytes / 1e6)} MB)` })),
     ...(source === 'packages' ? sourceFiles(view, on, hop.to) : []).flatMap((file) =>
@@ -112,7 +114,11 @@ function changesUntil(line: string, view: View, on: HostId, hop: VersionChange):
     ),
     ...(source === 'preinstalled'
       ? []
-      : [{ summary: `${isStaged ? 'check' : 'place'} kubeadm and kubelet ${hop.to} next to the current binaries` }]),
+      : [
+          {
+            summary: `${isStaged ? 'check' : 'place'} kubeadm and kubelet ${hop.to} next to the current binaries${size}`,
+          },
+        ]),
     { summary: `test the current settings with the new ${tried}` },
   ];
 }

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { PlanReport } from '../../../src/operations/reports/plan-report.ts';
+import { readStatus } from '../../../src/operations/status/status.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { control } from '../../../src/testing/sim/systemd.ts';
 import { apply, describeApplied } from '../sim/apply.ts';
@@ -79,6 +80,9 @@ it('prepare goes on without a worker that is down, and names it', async () => {
   await sim.clock.advance(120_000);
   expect((await prepare(sim, next.shape)).end).toMatch(/host\.unreachable.*worker-1/);
   expect(sim.machines.get(hostId('worker-0'))?.files.has(paths.upgradePrepared)).toBe(true);
+  const status = readStatus({ subject: next.subject, ports: sim.process().ports }, new AbortController().signal);
+  const behind = (await sim.clock.drive(status)).findings.find(({ code }) => code === 'status.behind');
+  expect(behind?.message).toContain(`names ${TO}, which is prepared on 2 of 3`);
 });
 
 it('apply removes the prepared binaries when cluster.yaml has the old version again', async () => {
