@@ -51,9 +51,7 @@ export async function giveAccess(cluster: TestCluster): Promise<void> {
   await cluster.machine('nas').writeFile('/srv/keeper/.ssh/authorized_keys', keys);
 }
 
-/** Returns the codes of the findings, except those about free disk space: the machines share this computer's disk, which may be nearly full. */
-export const codesOf = (status: ClusterYaml): string[] =>
-  status.findings.map(({ code }: ClusterYaml) => code).filter((code: string) => code !== 'check.disk-space');
+export const codesOf = (status: ClusterYaml): string[] => status.findings.map(({ code }: ClusterYaml) => code);
 
 /** Makes and installs such a cluster, whose first backup has reached both targets. */
 export async function createBackedUpCluster(name: string): Promise<TestCluster> {
