@@ -365,8 +365,11 @@ describe('many machines', () => {
   });
 
   test('are left alone when the first login has shown that the jump host refuses it', async () => {
-    const jump = await startSshd(await ensureBase(() => {}));
+    const jump = await startSshd(await ensureBase(() => {}), ['LogLevel VERBOSE']);
+    // sshd logs this line before it answers. It logs the end of a connection at some time after the client has exited.
+    const connections = () => jump.log().match(/^Connection from /gm)?.length ?? 0;
     try {
+      const before = connections();
       appendFileSync(knownHostsFile, `${jump.knownHostsLine().replace('127.0.0.1', 'localhost')}\n`);
       const ids = Array.from({ length: 12 }, (_, n) => hostId(`h${n}`));
       const machines = await open(ids.map((id) => target(id, { proxyJump: `root@localhost:${jump.port}` })));
@@ -376,7 +379,7 @@ describe('many machines', () => {
           code: 'host.auth',
           message: `the jump host localhost, on the way to h${n}, refuses the login`,
         });
-      expect(jump.log().match(/Connection (?:closed|reset) by authenticating user/g)).toHaveLength(1);
+      expect(connections() - before).toBe(1);
     } finally {
       await jump.stop();
     }
