@@ -2,8 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { reportOf } from '../../operations/reports/run-report.ts';
 import { recorder } from '../io.ts';
 import { runEvents } from '../testing/reports.ts';
+import { runPage } from './html/run.ts';
 import { liveProgress } from './human/live.ts';
 import { frame } from './human/live-frame.ts';
+import { runLines, summaryLines } from './human/runs.ts';
 import { plainStyle } from './human/style.ts';
 import { width } from './human/text.ts';
 import { jsonProgress } from './json/progress.ts';
@@ -29,6 +31,25 @@ it('plain: counts one step as one', () => {
   const one = { ...started, plan: { ...started.plan, steps: started.plan.steps.slice(0, 1) } };
   plainProgress({ write: out.write, now }).event(one);
   expect(out.text()).toContain('apply lab, 1 step, by');
+});
+
+it('a step that Ctrl-C has stopped is shown as interrupted, and not as failed', () => {
+  const error = { code: 'interrupted', message: 'stopped during a transfer', action: 'Run it again.' } as const;
+  const events = runEvents().map((event) => {
+    if (event.type === 'run.finished') return { ...event, error, outcome: 'cancelled' as const };
+    return 'error' in event ? { ...event, error } : event;
+  });
+  const out = recorder();
+  const progress = plainProgress({ write: out.write, now });
+  for (const event of events) progress.event(event);
+  const report = reportOf(events);
+  const options = { style: plainStyle, columns: 140, verbose: false, next: [], damage: [], at: '' };
+  expect(out.text()).toContain('Z interrupted: ');
+  expect(summaryLines(report, options)[0]).toContain('1 interrupted');
+  expect(runLines(report, options).join('\n')).toMatch(/ interrupted +\d/);
+  expect(runPage(report, options)).toContain('1 interrupted');
+  for (const shown of [out.text(), ...summaryLines(report, options), ...runLines(report, options)])
+    expect(shown).not.toContain('failed');
 });
 
 it('json: each event is one line, unchanged', () => {

@@ -156,6 +156,13 @@ export function runsOf({ earlier = [], writes: _writes, ...last }: RunReport): N
   return [...earlier, last].filter(({ run }) => run !== null);
 }
 
+export type ShownState = StepReport['state'] | 'interrupted';
+
+/** Returns a step's state for people. Journals and JSON say `failed` for a step that Ctrl-C or `--timeout` has stopped, although nothing is wrong with it. */
+export function shownState({ state, error }: Pick<StepReport, 'state' | 'error'>): ShownState {
+  return state === 'failed' && error?.code === 'interrupted' ? 'interrupted' : state;
+}
+
 export function isEnded({ state }: StepReport): boolean {
   return state !== 'waiting' && state !== 'running';
 }

@@ -1,5 +1,10 @@
 import type { ErrorJson } from '../../../model/errors.ts';
-import type { RunReport, StepReport } from '../../../operations/reports/run-report.ts';
+import {
+  type RunReport,
+  type ShownState,
+  type StepReport,
+  shownState,
+} from '../../../operations/reports/run-report.ts';
 import { nameOf } from '../human/live-frame.ts';
 import { outcomeText, processLines, stateText, took } from '../human/runs.ts';
 import { count, harmless, stopwatch } from '../human/text.ts';
@@ -23,7 +28,7 @@ export function runPage(report: RunReport, { damage, verbose, at }: RunPageOptio
   const { run, command, cluster, user, operator, startedAt, endedAt, planDigest, steps, notes } = report;
   const outcome = toned((style) => outcomeText(report, style));
   const tally = Object.entries(TALLY).flatMap(([state, words]) => {
-    const some = steps.filter((step) => step.state === state).length;
+    const some = steps.filter((step) => shownState(step) === state).length;
     return some === 0 ? [] : [`${some} ${words}`];
   });
   const summary = `${count(steps.length, 'step')}: ${tally.join(', ')}.`;
@@ -54,10 +59,11 @@ const TALLY = {
   changed: 'changed something',
   'already-right': 'already right',
   failed: 'failed',
+  interrupted: 'interrupted',
   unknown: 'with an unknown result',
   running: 'without an end',
   waiting: 'not started',
-} as const satisfies Record<StepReport['state'], string>;
+} as const satisfies Record<ShownState, string>;
 
 /** Returns the errors of the steps, and the run's own error unless it repeats one of them. */
 function failuresOf({ steps, error }: RunReport): Html[] {

@@ -1,5 +1,11 @@
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { isEnded, type RunReport, type StepReport, tookMs } from '../../../operations/reports/run-report.ts';
+import {
+  isEnded,
+  type RunReport,
+  type StepReport,
+  shownState,
+  tookMs,
+} from '../../../operations/reports/run-report.ts';
 import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { PlannedStep } from '../../../plan/types.ts';
 import type { Style } from './style.ts';
@@ -20,7 +26,7 @@ export interface FrameOptions {
 }
 
 const SPINNER = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'] as const;
-const MARK = { changed: '✔', 'already-right': '=', failed: '✖', unknown: '?' } as const;
+const MARK = { changed: '✔', 'already-right': '=', failed: '✖', interrupted: '!', unknown: '?' } as const;
 
 export function nameOf(on: HostId): string {
   return on === OPERATOR ? 'operator' : on;
@@ -40,10 +46,11 @@ function titleOf({ on, title }: StepReport): string {
 
 /** Returns the line about a finished step, which stays above the live display. */
 export function endedLine(step: StepReport, report: RunReport, style: Style): string {
-  const state = step.state as keyof typeof MARK;
-  const paint = state === 'changed' ? style.green : state === 'already-right' ? style.dim : style.red;
+  const state = shownState(step) as keyof typeof MARK;
+  const alarm = state === 'interrupted' ? style.yellow : style.red;
+  const paint = state === 'changed' ? style.green : state === 'already-right' ? style.dim : alarm;
   const took = tookMs(step);
-  const why = step.error === undefined ? '' : `: ${style.red(harmless(step.error.message))}`;
+  const why = step.error === undefined ? '' : `: ${alarm(harmless(step.error.message))}`;
   return `${paint(MARK[state])} ${style.cyan(padEnd(nameOf(step.on), nameWidth(report)))}  ${titleOf(step)}${why}${
     took === null ? '' : style.dim(`  ${duration(took)}`)
   }`;

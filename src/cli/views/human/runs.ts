@@ -3,7 +3,9 @@ import {
   type ListedRun,
   type RunReport,
   runsOf,
+  type ShownState,
   type StepReport,
+  shownState,
   tookMs,
 } from '../../../operations/reports/run-report.ts';
 import { nameOf } from './live-frame.ts';
@@ -105,11 +107,12 @@ export function summaryLines(given: RunReport, { style, next }: SummaryOptions):
   const runs = report.earlier === undefined ? [report] : runsOf(report);
   const steps = runs.flatMap((one) => one.steps);
   const whole = { startedAt: runs[0]?.startedAt ?? null, endedAt: runs.at(-1)?.endedAt ?? null };
-  const by = (state: StepReport['state']): number => steps.filter((s) => s.state === state).length;
+  const by = (state: ShownState): number => steps.filter((s) => shownState(s) === state).length;
   const parts = [
     `${count(by('changed'), 'step')} changed something`,
     ...(by('already-right') > 0 ? [`${by('already-right')} already right`] : []),
     ...(by('failed') > 0 ? [style.red(`${by('failed')} failed`)] : []),
+    ...(by('interrupted') > 0 ? [style.yellow(`${by('interrupted')} interrupted`)] : []),
     ...(by('unknown') + by('running') > 0 ? [style.red(`${by('unknown') + by('running')} not known`)] : []),
     ...(by('waiting') > 0 ? [`${by('waiting')} not started`] : []),
   ];
@@ -175,7 +178,9 @@ function endText({ outcome, process }: End, style: Style): string {
   return outcome === 'failed' ? style.red(outcome) : style.yellow(outcome);
 }
 
-export function stateText({ state }: StepReport, style: Style): string {
+export function stateText(step: StepReport, style: Style): string {
+  const state = shownState(step);
+  if (state === 'interrupted') return style.yellow(state);
   if (state === 'changed') return style.green(state);
   if (state === 'failed' || state === 'unknown') return style.red(state);
   return state === 'running' ? style.yellow('no end') : state === 'already-right' ? 'already right' : style.dim(state);

@@ -1,6 +1,6 @@
 import type { RunEvent } from '../../../model/events.ts';
 import { type HostId, OPERATOR, type StepId } from '../../../model/ids.ts';
-import { reporter } from '../../../operations/reports/run-report.ts';
+import { reporter, shownState } from '../../../operations/reports/run-report.ts';
 import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { PlannedStep } from '../../../plan/types.ts';
 import { count, duration, harmless, roughly } from '../human/text.ts';
@@ -59,7 +59,11 @@ function tell(event: RunEvent, step: { on: HostId; title: string; startedAt: str
     case 'step.note':
       return [who, `note: ${event.text}`];
     case 'step.finished':
-      if ('error' in event) return [who, `${event.outcome}: ${title}${took}: ${event.error.message}`];
+      if ('error' in event)
+        return [
+          who,
+          `${shownState({ state: event.outcome, error: event.error })}: ${title}${took}: ${event.error.message}`,
+        ];
       return [who, `${event.outcome === 'changed' ? 'done' : 'already right'}: ${title}${took}`];
     case 'run.note':
       return [who, event.text];
