@@ -72,13 +72,15 @@ it('the first Ctrl-C ends a transfer, and the next apply goes on', { timeout: 60
   let isSent = false;
   const running = cluster.start(['apply', '--yes'], {
     onLine: (line) => {
-      if (isSent || !/note: .*\(1 of \d+\)/.test(line)) return;
+      if (isSent || !/note: .*\(1 of \d+, \d+ MB to follow\)/.test(line)) return;
       isSent = true;
       running.kill('SIGINT');
     },
   });
   const { stderr } = ended(await running.done, 130);
   expect(stderr).not.toMatch(/note: .*\((\d+) of \1\)/);
+  expect(stderr).toMatch(/Z interrupted: place the bundle/);
+  expect(stderr).not.toContain('failed');
   expect((await cluster.document(0, ['lock'])).holder).toBeNull();
   await cluster.keelsonEnds(0, ['apply', '--yes']);
   await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);

@@ -5,6 +5,7 @@ import { type Drift, spoil } from '../../../test/scenarios/sim/drift.ts';
 import { runningCluster } from '../../../test/scenarios/sim/founded.ts';
 import { newCluster, type Shape } from '../../../test/scenarios/sim/world.ts';
 import { desire } from '../../desired/desire.ts';
+import { paths } from '../../desired/paths.ts';
 import { hostId } from '../../model/ids.ts';
 import type { PlannedStep } from '../../plan/types.ts';
 import type { SimCluster } from '../../testing/sim/cluster.ts';
@@ -121,6 +122,19 @@ describe('images of a bundle', () => {
     };
     expect(changes(false)).toEqual(['import registry.example.com/kube-apiserver:1 (1 MB)', expect.any(String)]);
     expect(changes(true)).toEqual(['import what is missing: containerd.service cannot tell before it runs']);
+  });
+
+  it('are resumed after an interrupted transfer, whose directory is only removed once all are there', () => {
+    const lastChange = (images: string[]) => {
+      const files = filesFact({ [paths.imageDirectory]: '' });
+      const view = nodesView(stackedConfig(), { hosts: { 'cp-1': { images, files, units: new Map() } } });
+      const software = { source: 'bundle', bundle: { directory: '/b', manifest: own } } as const;
+      const desired = desire(view.desired.config, openVault('founding'), software);
+      const check = bundleImages.bind({}, hostId('cp-1')).judge({ ...view, desired });
+      return check.is === 'needed' ? check.changes.at(-1)?.summary : undefined;
+    };
+    expect(lastChange([])).toMatch(/^resume the interrupted transfer/);
+    expect(lastChange(own.images.map(({ name }) => name))).toMatch(/^remove /);
   });
 
   it('are missed at once when the kubelet has removed them again', async () => {

@@ -57,6 +57,13 @@ export async function sendBundleFile(world: World, { desired }: View, file: Arte
   await world.host.putArtefact({ ...file, peerAddress, note, idle: world.idle }, world.signal);
 }
 
+/** Returns the end of a transfer's label: which of several files this is, and how much follows it. */
+export function positionIn(files: readonly { sizeBytes: number }[], n: number): string {
+  if (files.length === 1) return '';
+  const following = files.slice(n + 1).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  return ` (${n + 1} of ${files.length}${following === 0 ? '' : `, ${Math.ceil(following / 1e6)} MB to follow`})`;
+}
+
 /**
  * Defines a step that installs the bundle's programs that `takes` selects. The step restarts nothing. It still counts as disruptive for a running etcd member,
  * because services and containers use the new programs at their next start.
@@ -99,7 +106,7 @@ function placesPrograms(kind: string, what: string, takes: (program: string) => 
       const placed = factOf(view, on, 'artefacts');
       const missing = manifest.files.filter((f) => takes(f.name) && placed.get(f.install) !== f.sha256);
       for (const [n, file] of missing.entries()) {
-        const label = `${file.name} ${file.version} (${n + 1} of ${missing.length})`;
+        const label = `${file.name} ${file.version}${positionIn(missing, n)}`;
         await sendBundleFile(world, view, artefactOf(bundleOf(view), file), label);
       }
     },
@@ -205,7 +212,12 @@ export const bundleImages = defineStep({
       ...(unseen
         ? [{ summary: `import what is missing: ${CONTAINERD} cannot tell before it runs` }]
         : missing.map((image) => ({ summary: `import ${image.name} (${Math.ceil(image.sizeBytes / 1e6)} MB)` }))),
-      ...leftovers(view, on).map((path) => ({ summary: `remove ${path}, left by an interrupted run` })),
+      ...leftovers(view, on).map((path) => ({
+        summary:
+          path === paths.imageDirectory && missing.length > 0
+            ? `resume the interrupted transfer to ${path}, and then remove that directory`
+            : `remove ${path}, left by an interrupted run`,
+      })),
     ]);
   },
   apply: async (_params, world, view, on) => {
@@ -224,10 +236,12 @@ export async function importImages(world: World, view: View, on: HostId, bundle:
   await must(world, makeDirectory(paths.imageDirectory, '700'));
   // Each archive is transferred while containerd imports the one before it.
   let imports = async (): Promise<unknown> => undefined;
-  for (const { name, path: file, sha256, sizeBytes } of missingImages(view, on, bundle)) {
+  const missing = missingImages(view, on, bundle);
+  for (const [n, { name, path: file, sha256, sizeBytes }] of missing.entries()) {
     const path = `${paths.imageDirectory}/${sha256}.tar`;
     const artefact = { source: `${bundle.directory}/${file}`, path, mode: '600', sha256, sizeBytes };
-    const both = await Promise.allSettled([imports(), sendBundleFile(world, view, artefact, `importing ${name}`)]);
+    const label = `importing ${name}${positionIn(missing, n)}`;
+    const both = await Promise.allSettled([imports(), sendBundleFile(world, view, artefact, label)]);
     for (const ended of both) if (ended.status === 'rejected') throw ended.reason;
     imports = () => must(world, importImage(socket, name, path));
   }

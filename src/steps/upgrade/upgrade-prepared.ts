@@ -25,7 +25,7 @@ import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { sourceFiles } from '../machine/packages.ts';
-import { bundledImages, importImages, missingImages, sendBundleFile } from '../machine/software.ts';
+import { bundledImages, importImages, missingImages, positionIn, sendBundleFile } from '../machine/software.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { tryKubeadmOnNode } from './kubeadm-trial.ts';
 import { kubeletMustRead, mustRead } from './must-read.ts';
@@ -131,8 +131,9 @@ async function bringAndTry(world: World, view: View, on: HostId, to: string, mar
   if (view.desired.software.source === 'bundle' && factOf(view, on, 'images') !== null)
     await must(world, pinImages(socketPath(view.desired.criSocket), 'also', bundledImages(view)));
   if (view.desired.software.source === 'packages') await fetchNextPackages(world, view, on, to);
-  for (const program of waitingPrograms(view, to))
-    await sendBundleFile(world, view, program, `copying ${program.path.split('/').at(-1)}`);
+  const programs = waitingPrograms(view, to);
+  for (const [n, program] of programs.entries())
+    await sendBundleFile(world, view, program, `copying ${program.path.split('/').at(-1)}${positionIn(programs, n)}`);
   await prepareManifests(world, view, on, to);
 }
 
