@@ -138,12 +138,12 @@ async function planIntent(
     throw new KeelsonError('usage', 'keelson prepare is for the upgrade of a cluster, but no apply has finished yet', {
       action: 'Run keelson apply to create the cluster.',
     });
-  const { result, found } = await checkUpgrade(made, intent, ports, signal, policy);
+  const { result, found, skipped = [] } = await checkUpgrade(made, intent, ports, signal, policy);
   const { held = [] } = 'held' in intent ? intent : {};
   // A machine that the user has excluded is not reported as unreachable.
   const isUnreachable = ({ code, host }: Finding): boolean =>
     code.startsWith('host.') && !held.some((one) => one === host);
-  let away: readonly Finding[] = result.warnings.filter(isUnreachable);
+  let away: readonly Finding[] = oneOfEach([...result.warnings.filter(isUnreachable), ...skipped]);
   let kept = intent.kind === 'apply' || intent.kind === 'revoke' ? revokedGrants(view) : [];
   const revocation = {
     left: () => kept,

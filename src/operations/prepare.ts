@@ -15,7 +15,7 @@ const never = new AbortController().signal;
 
 /**
  * Brings the binaries and images of the version in cluster.yaml to the cluster's machines, and restarts nothing. Returns the report of the run, or null if the
- * plan was not confirmed. Rejects at the end if a worker was unreachable.
+ * plan was not confirmed. Rejects at the end if a machine was left out.
  */
 export async function prepare(target: Target, request: PrepareRequest): Promise<RunReport | null> {
   const { note = () => {}, reading = (work) => work, signals = { cancel: never, stop: never } } = request;

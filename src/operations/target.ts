@@ -121,7 +121,7 @@ export interface Planned {
   readonly saveFirst?: (signal: AbortSignal, note: (text: string) => void) => Promise<BackupReport | null>;
   /** Returns a function that plans again under the lock and runs the new plan. That plan may contain only steps that `approved` also has. */
   readonly run: (approved: Plan, maxGap?: MaxGap, lastControlPlane?: LastControlPlane) => RunOnce;
-  /** Returns a finding for each machine that was unreachable during planning or during the run. */
+  /** Returns a finding for each machine that was unreachable during planning or during the run, or that has no disk space for `prepare`. */
   readonly leftOut: () => readonly Finding[];
   /** Set if the cluster has permissions that cluster.yaml no longer grants. */
   readonly revocation?: {

@@ -22,8 +22,8 @@ export type Intent =
   | { kind: 'survivors'; work: 'begin' | 'end'; destroyed?: readonly HostId[] }
   /** Makes a backup now, on a machine, in the same way as a scheduled backup. */
   | { kind: 'back-up' }
-  /** Brings the binaries and images of the next apply to the machines, and restarts nothing. */
-  | { kind: 'prepare' }
+  /** Brings the binaries and images of the next apply to the machines, and restarts nothing. Machines in `held` are left out. */
+  | { kind: 'prepare'; held?: readonly HostId[] }
   /** Only revokes the permissions that cluster.yaml no longer grants. `apply` does this when its own plan is refused. */
   | { kind: 'revoke' }
   /** Reboots machines one by one. `which` selects them: machines whose distribution requests a reboot (`asked`), all machines, or the machines in `hosts` (`named`). Machines in `held` are left out. */

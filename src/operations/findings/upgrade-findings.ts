@@ -27,6 +27,8 @@ const OF_DRAINS: ReadonlySet<ErrorCode> = new Set(['drain.alone', 'drain.budget'
 export interface CheckedPlan {
   result: PlanResult;
   found: readonly Finding[];
+  /** The findings about machines that `prepare` leaves out. */
+  skipped?: readonly Finding[];
 }
 
 /**
@@ -42,12 +44,7 @@ export async function checkUpgrade(
   policy: Policy = standardPolicy,
 ): Promise<CheckedPlan> {
   const { result, view } = made;
-  if (intent.kind === 'prepare') {
-    // `prepare` only brings files to the machines, so only a lack of disk space blocks it. Other problems become warnings, because the user can fix them before
-    // the upgrade.
-    const later = result.ok ? await runChecks(made, { kind: 'apply' }, ports, signal) : [];
-    return { result, found: later.map((one) => (one.code === 'check.disk-space' ? one : asWarning(one))) };
-  }
+  if (intent.kind === 'prepare') return checkPreparation(made, ports, signal, policy);
   const found = intent.kind === 'apply' && isUpgradeMeant(result) ? await runChecks(made, intent, ports, signal) : [];
   const blocked = blockedBy(errorsIn(found), view);
   if (!result.ok || blocked === null) return { result, found };
@@ -61,6 +58,36 @@ export async function checkUpgrade(
     result: { ...result, plan: { ...rest.plan, later } },
     found: found.map(asWarning),
   };
+}
+
+/**
+ * Runs the checks before an upgrade for `prepare`. Their errors become warnings, because the user can fix them before the upgrade. A machine without disk space
+ * for the new files is left out. The plan is refused once only such machines are left.
+ */
+async function checkPreparation(
+  made: MadePlan,
+  ports: Asked,
+  signal: AbortSignal,
+  policy: Policy,
+): Promise<CheckedPlan> {
+  const { result, view } = made;
+  if (!result.ok) return { result, found: [] };
+  const { steps, basis } = result.plan;
+  const later = await runChecks(made, { kind: 'apply' }, ports, signal);
+  const full = errorsIn(later).filter(
+    ({ code, host }) => code === 'check.disk-space' && steps.some(({ on }) => on === host),
+  );
+  const others = later.filter((one) => !full.includes(one)).map(asWarning);
+  if (full.length === 0) return { result, found: others };
+  const held = [...new Set(full.flatMap(({ host }) => host ?? []))];
+  const rest = planner(view, { kind: 'prepare', held }, policy, basis.config, basis.at).result;
+  if (!rest.ok || rest.plan.steps.length === 0) return { result, found: [...full, ...others] };
+  const skipped = full.map((one) => ({
+    ...asWarning(one),
+    message: `keelson prepare skips ${one.host}: ${one.message}`,
+    action: `${one.action} Then run keelson prepare again.`,
+  }));
+  return { result: rest, found: [...skipped, ...others], skipped };
 }
 
 function asWarning(found: Finding): Finding {

@@ -73,7 +73,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
   },
   prepare: {
     refusals: applyRefusals.map((refuses) => (view: View) => refuses(view, { kind: 'apply' })),
-    stages: (view) => [{ view, candidates: prepareCandidates(view) }],
+    stages: (view, intent) => [{ view, candidates: prepareCandidates(view, intent) }],
     warnings: prepareWarnings,
   },
   reset: {

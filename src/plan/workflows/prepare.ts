@@ -7,6 +7,7 @@ import { changeOn } from '../../state/workers-behind.ts';
 import { hopParams } from '../../steps/upgrade/hop.ts';
 import { upgradePrepared, upgradeStaged } from '../../steps/upgrade/upgrade-prepared.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
+import type { IntentOf } from '../types.ts';
 import { giveFiles } from './apply/component-files.ts';
 import { applyCandidates } from './apply/index.ts';
 import { importInTurn } from './apply/upgrade.ts';
@@ -15,9 +16,9 @@ import { importInTurn } from './apply/upgrade.ts';
  * Lists the steps of `keelson prepare`. They put images and binaries on the machines in advance, as `apply` would do before it stops anything. No step restarts
  * anything.
  */
-export function prepareCandidates(view: View): readonly Candidate[] {
+export function prepareCandidates(view: View, { held = [] }: IntentOf<'prepare'>): readonly Candidate[] {
   const { found, add } = candidateList();
-  const hosts = withSoftware(view).filter((on) => !isContainerdDown(view, on));
+  const hosts = withSoftware(view).filter((on) => !isContainerdDown(view, on) && !held.includes(on));
   const imported = importInTurn(view, hosts, [], add);
   const hops = Map.groupBy(
     applyCandidates(view, [], new Set()).filter(({ kind }) => kind === upgradePrepared.kind),

@@ -85,6 +85,28 @@ it('prepare goes on without a worker that is down, and names it', async () => {
   expect(behind?.message).toContain(`names ${TO}, which is prepared on 2 of 3`);
 });
 
+it.each([
+  [['worker-1'], /check\.disk-space.*keelson prepare skips worker-1: .* are needed/],
+  [['cp-0', 'worker-0'], /check\.disk-space.*2 machines were left out: cp-0, worker-0/],
+])('prepare goes on without %j, whose disk is full, and fails at its end', async (full, error) => {
+  const [old, next] = [clusterFile(FROM, { text: 'stacked-1+2' }), clusterFile(TO, { text: 'stacked-1+2' })];
+  const sim = await runningCluster(old.shape, 1);
+  const setFree = (freeBytes: number) => {
+    for (const host of full) Object.assign(sim.machines.get(hostId(host)) ?? {}, { freeBytes });
+  };
+  const unprepared = () =>
+    [...sim.machines].filter(([, { files }]) => !files.has(paths.upgradePrepared)).map(([id]) => id);
+  setFree(1e6);
+  const { end, result } = await prepare(sim, next.shape);
+  expect(end).toMatch(error);
+  expect(result?.warnings.filter(({ message }) => message.includes('skips')).map(({ host }) => host)).toEqual(full);
+  expect(unprepared()).toEqual(full);
+  expect((await prepare(sim, next.shape)).end).toContain('check.disk-space');
+  setFree(DISK_BYTES / 2);
+  expect([(await prepare(sim, next.shape)).end, unprepared()]).toEqual(['done', []]);
+  expect([await applyFile(sim, next), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
+});
+
 it('apply removes the prepared binaries when cluster.yaml has the old version again', async () => {
   const [old, next] = [clusterFile(FROM), clusterFile(TO)];
   const sim = await runningCluster(old.shape, 1);
