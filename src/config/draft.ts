@@ -1,4 +1,4 @@
-import type { z } from 'zod';
+import type * as z from 'zod';
 import type { ClusterFile } from './schema.ts';
 import type { Path } from './yaml/path.ts';
 

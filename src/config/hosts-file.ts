@@ -1,5 +1,5 @@
 import { parseDocument } from 'yaml';
-import { z } from 'zod';
+import * as z from 'zod';
 import { type Fields, isMap, parseJson } from '../model/fields.ts';
 import { yaml11 } from '../model/yaml-words.ts';
 import { operatorPath } from './fields/grammar.ts';

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { EtcdClusterFile } from './etcd-cluster/schema.ts';
 import { HostsReference } from './hosts-file.ts';
 import { ClusterFile } from './schema.ts';

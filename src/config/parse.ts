@@ -1,5 +1,5 @@
 import { LineCounter } from 'yaml';
-import type { z } from 'zod';
+import type * as z from 'zod';
 import { isMap } from '../model/fields.ts';
 import { nearest } from '../model/nearest.ts';
 import { type ConfigDraft, draftOf } from './draft.ts';

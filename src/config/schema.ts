@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { DEFAULT_VERSION, NEWEST_MINOR, OLDEST_ADOPTED, OLDEST_MINOR } from '../model/kubernetes/minors.ts';
 import { Access, Namespace } from './fields/access.ts';
 import { Addons } from './fields/addons.ts';

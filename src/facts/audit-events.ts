@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import type { HostId } from '../model/ids.ts';
 import { OWN_USER, senderIn } from '../model/user-agent.ts';
 

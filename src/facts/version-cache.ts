@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { components } from '../desired/components.ts';
 import { parseJson } from '../model/fields.ts';
 import { type HostId, hostId } from '../model/ids.ts';

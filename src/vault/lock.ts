@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { z } from 'zod';
+import * as z from 'zod';
 import { processState, thisProcess } from '../files/local-process.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Clock } from '../ports/clock.ts';

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { encryptable } from '../model/encryptable.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { parseJson } from '../model/fields.ts';

@@ -1,4 +1,4 @@
-import type { z } from 'zod';
+import type * as z from 'zod';
 import type { Draft } from '../draft.ts';
 import { parseQuantity } from '../fields/quantity.ts';
 import { parseSchedule } from '../fields/schedule.ts';

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { nearest } from '../../model/nearest.ts';
 import { readGoYaml } from '../yaml/go-yaml.ts';
 import { formatPath } from '../yaml/path.ts';

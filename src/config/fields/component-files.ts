@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { said } from '../yaml/problem-text.ts';
 import { byteQuantity, operatorPath } from './grammar.ts';
 

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { said } from '../yaml/problem-text.ts';
 import { ComponentFiles } from './component-files.ts';
 import { extraArgsOf } from './extra-args.ts';

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { argumentName, flagName, flagValue, refuse } from './grammar.ts';
 import type { ControlPlaneComponentName } from './reserved-arguments.ts';
 

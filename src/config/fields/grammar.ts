@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { formatIp, parseIp } from '../../model/ip.ts';
 import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
 import { nearest } from '../../model/nearest.ts';

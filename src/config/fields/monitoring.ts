@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { serviceAccount } from './grammar.ts';
 
 /** The metrics port of each component. etcd's metrics port is set in `spec.etcd.ports`. */

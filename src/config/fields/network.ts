@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { ChartEntry } from './chart.ts';
 import { dnsDomain, imageReference, NO_POD_SUBNET, networkPrefix, operatorPath, podNetworkPrefix } from './grammar.ts';
 

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { said } from '../yaml/problem-text.ts';
 import { dnsLabel, kubeletFields, labelKey, labelValue, operatorPath, refuse, text } from './grammar.ts';
 import { clusterWideKubeletFields, requiredSysctls, reservedKubeletFlags } from './reserved-fields.ts';

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { accountName, operatorPath, proxyException, proxyUrl, registryName, registryUrl } from './grammar.ts';
 
 const user = accountName.optional();

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { labelKey, labelValue, refuse } from './grammar.ts';
 
 const Fields = z.strictObject({

@@ -1,4 +1,4 @@
-import type { z } from 'zod';
+import type * as z from 'zod';
 import { nearest } from '../../model/nearest.ts';
 import { type JsonSchema, parentsOf, schemaAt } from '../json-schema.ts';
 import { flow } from './flow.ts';

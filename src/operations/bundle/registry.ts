@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { sha256 } from '../../files/digest.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { parseJson } from '../../model/fields.ts';

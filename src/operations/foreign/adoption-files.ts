@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, rm, rmdir } from 'node:fs/promises';
 import { dirname, relative, resolve } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { makeFolder } from '../../files/owner.ts';
 import { replaceFile } from '../../files/replace.ts';
 import { KeelsonError } from '../../model/errors.ts';

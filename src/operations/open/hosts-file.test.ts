@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { z } from 'zod';
+import * as z from 'zod';
 import { fileValues } from '../../cli/completion/values.ts';
 import { run } from '../../cli/testing/run.ts';
 import { configDigest } from '../../config/digest.ts';

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { z } from 'zod';
+import * as z from 'zod';
 import { replaceFile } from '../../files/replace.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { parseJson } from '../../model/fields.ts';
