@@ -1027,7 +1027,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'prepare',
     summary: 'Bring the binaries and images of an upgrade to the machines, and restart nothing',
     details:
-      'Run it days before a maintenance window, after you have written the new version into cluster.yaml. Each node gets the new binaries next to its current ones, and the new images. The new components then try your settings, and the plan warns about whatever would stop the upgrade. keelson apply makes the upgrade later, and runs all checks again. When it is interrupted, the same command resumes.',
+      'Run it days before a maintenance window, after you have written the new version into cluster.yaml. Each node gets the new binaries next to its current ones, and the new images. The new components then try your settings, and the plan warns about whatever would stop the upgrade. Workers that are down and machines without disk space are left out. keelson apply makes the upgrade later, and runs all checks again. When it is interrupted, the same command resumes.',
     options: [{ flags: '--dry-run', description: 'show what the machines would get; change nothing' }],
     examples: [
       { says: 'Before the maintenance window', line: 'keelson prepare' },

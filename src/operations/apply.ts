@@ -217,16 +217,14 @@ async function whole(
   return report;
 }
 
-/** Returns the error for machines that were left out. */
+/** Returns the error for workers that were skipped because they were unreachable. */
 export function notAll(leftOut: readonly Finding[]): KeelsonError {
   const [first, ...others] = leftOut;
   if (first === undefined) throw new Error('nothing was left out');
   const { code, message, action, host } = first;
   if (others.length === 0) return new KeelsonError(code, message, { action, ...(host === undefined ? {} : { host }) });
   const names = leftOut.map((found) => found.host).join(', ');
-  const areUnreachable = leftOut.every((found) => found.code.startsWith('host.'));
-  const what = areUnreachable ? 'workers could not be reached' : 'machines were left out';
-  return new KeelsonError(code, `${leftOut.length} ${what}: ${names}`, { action });
+  return new KeelsonError(code, `${leftOut.length} workers could not be reached: ${names}`, { action });
 }
 
 export function isStale(error: unknown): error is KeelsonError {

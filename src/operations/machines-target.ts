@@ -143,7 +143,7 @@ async function planIntent(
   // A machine that the user has excluded is not reported as unreachable.
   const isUnreachable = ({ code, host }: Finding): boolean =>
     code.startsWith('host.') && !held.some((one) => one === host);
-  let away: readonly Finding[] = oneOfEach([...result.warnings.filter(isUnreachable), ...skipped]);
+  let away: readonly Finding[] = oneOfEach([...skipped, ...result.warnings.filter(isUnreachable)]);
   let kept = intent.kind === 'apply' || intent.kind === 'revoke' ? revokedGrants(view) : [];
   const revocation = {
     left: () => kept,

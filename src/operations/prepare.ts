@@ -34,7 +34,10 @@ export async function prepare(target: Target, request: PrepareRequest): Promise<
     if (!(await request.confirm(plan))) return null;
     report = await runAndReport(target, { command: 'prepare', run: planned.run(plan), next: 'plan' }, signals, request);
   }
-  if (planned.leftOut().length > 0) throw notAll(planned.leftOut());
+  const leftOut = planned.leftOut();
+  if (leftOut.some(({ code }) => code === 'check.disk-space'))
+    throw refused(leftOut.map((found) => ({ ...found, severity: 'error' })));
+  if (leftOut.length > 0) throw notAll(leftOut);
   return report;
 }
 

@@ -138,8 +138,10 @@ export async function runPlan(
   const { clock } = ports;
   const { cancel, stop } = request.signals;
   const lockable = [...ports.machines.values()].map((m) => m.lock);
-  const { lockOn } = request;
-  const locks = lockOn === undefined ? lockable : lockable.filter((l) => lockOn.includes(l.id));
+  const { lockOn, intent } = request;
+  // A worker that `prepare` leaves out may have no disk space even for the lock. A machine that counts for the majority is always locked.
+  const { held: full = [] } = intent.kind === 'prepare' ? intent : {};
+  const locks = lockable.filter(({ id, counts }) => lockOn?.includes(id) ?? (counts !== false || !full.includes(id)));
   const limits = limitsOf(subject.config);
   const cluster = subject.config.metadata.name;
   const { note, signals } = request;

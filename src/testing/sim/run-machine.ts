@@ -41,6 +41,11 @@ export function runMachine(machine: SimMachine, own: InProcess, world: HandlerWo
     (command) => {
       const state = command.builder === 'lock-state' || command.builder === 'lock-mark';
       const held = state ? {} : { heldMs: () => sim.heldMs(machine), onBusy: () => fail(BUSY) };
+      const writes = command.builder === 'lock-take' || command.builder === 'fence-raise';
+      if (writes && machine.freeBytes === 0)
+        return Promise.reject(
+          new KeelsonError('host.disk-full', `the lock command on ${id} ran out of disk space`, { host: id }),
+        );
       return reached(command.builder, () => handle(machine, command, world), held);
     },
     own.clock,

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { paths } from '../../../src/desired/paths.ts';
+import { asKeelsonError } from '../../../src/model/errors.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { PlanReport } from '../../../src/operations/reports/plan-report.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
@@ -17,7 +18,7 @@ const TO = 'v1.36.3';
 /** The size of a simulated machine's disk. */
 const DISK_BYTES = 102.4e9;
 
-/** Runs `keelson prepare`. Returns its end, and the plan that it has shown. */
+/** Runs `keelson prepare`. Returns its end, the plan that it has shown, and the machines that its error names. */
 async function prepare(sim: SimCluster, shape: Shape) {
   const { config, software } = subjectOf(shape);
   sim.reconfigure(config, software);
@@ -28,7 +29,9 @@ async function prepare(sim: SimCluster, shape: Shape) {
     },
   };
   const end = await sim.clock.drive(apply(sim.process(), shape, { intent: { kind: 'prepare' }, request }), 3_600_000);
-  return { end: end.is === 'failed' ? describeApplied(end) : end.is, result: shown?.result };
+  const error = end.is === 'failed' ? asKeelsonError(end.error).toJSON() : undefined;
+  const named = error?.findings?.map(({ code, host }) => [code, host]);
+  return { end: end.is === 'failed' ? describeApplied(end) : end.is, result: shown?.result, named };
 }
 
 /** Returns the start of each service, and the manifests of all static pods. */
@@ -86,9 +89,9 @@ it('prepare goes on without a worker that is down, and names it', async () => {
 });
 
 it.each([
-  [['worker-1'], /check\.disk-space.*keelson prepare skips worker-1: .* are needed/],
-  [['cp-0', 'worker-0'], /check\.disk-space.*2 machines were left out: cp-0, worker-0/],
-])('prepare goes on without %j, whose disk is full, and fails at its end', async (full, error) => {
+  [['worker-1'], 0],
+  [['cp-0', 'worker-0'], 1e6],
+])('prepare goes on without %j, whose disk has %d bytes free, and fails at its end', async (full, free) => {
   const [old, next] = [clusterFile(FROM, { text: 'stacked-1+2' }), clusterFile(TO, { text: 'stacked-1+2' })];
   const sim = await runningCluster(old.shape, 1);
   const setFree = (freeBytes: number) => {
@@ -96,15 +99,28 @@ it.each([
   };
   const unprepared = () =>
     [...sim.machines].filter(([, { files }]) => !files.has(paths.upgradePrepared)).map(([id]) => id);
-  setFree(1e6);
-  const { end, result } = await prepare(sim, next.shape);
-  expect(end).toMatch(error);
+  setFree(free);
+  const { end, result, named } = await prepare(sim, next.shape);
+  expect(end).toMatch(/check\.disk-space.*keelson prepare skips .* are needed/);
+  expect(named).toEqual(full.map((host) => ['check.disk-space', host]));
   expect(result?.warnings.filter(({ message }) => message.includes('skips')).map(({ host }) => host)).toEqual(full);
   expect(unprepared()).toEqual(full);
   expect((await prepare(sim, next.shape)).end).toContain('check.disk-space');
   setFree(DISK_BYTES / 2);
   expect([(await prepare(sim, next.shape)).end, unprepared()]).toEqual(['done', []]);
   expect([await applyFile(sim, next), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
+});
+
+it('prepare names both a worker whose disk is full and one that is down', async () => {
+  const [old, next] = [clusterFile(FROM, { text: 'stacked-1+2' }), clusterFile(TO, { text: 'stacked-1+2' })];
+  const sim = await runningCluster(old.shape, 1);
+  Object.assign(sim.machines.get(hostId('worker-1')) ?? {}, { freeBytes: 1e6 });
+  sim.powerOff(hostId('worker-0'));
+  await sim.clock.advance(120_000);
+  expect((await prepare(sim, next.shape)).named).toEqual([
+    ['check.disk-space', 'worker-1'],
+    ['host.unreachable', 'worker-0'],
+  ]);
 });
 
 it('apply removes the prepared binaries when cluster.yaml has the old version again', async () => {
