@@ -13,8 +13,6 @@ import type { Bench, Case, Suite } from './types.ts';
 
 /** The number of connections at a time. keelson allows itself as many, so that a default sshd takes them all. */
 const AT_A_TIME = 8;
-/** The highest number of rounds: each takes long, and most of it is the one machine's work. */
-const MOST_ROUNDS = 3;
 /** The file with what keelson asks a host, as a script. */
 const QUESTIONS = 'questions';
 const TIMEOUT_MS = 600_000;
@@ -41,7 +39,8 @@ export const fanOutSuite: Suite = {
       cases.push({ name: `keelson-${size}`, run: plan(bare, addresses, bench) });
       cases.push({ name: `xargs-${size}`, run: () => measured(xargs(bare, addresses), bare, slow(bench)) });
     }
-    await runRounds('fan-out', cases, bench, Math.min(bench.rounds, MOST_ROUNDS));
+    // A round takes several minutes, and the plan that has recorded the questions has warmed the caches.
+    await runRounds('fan-out', cases, bench, Math.ceil(bench.rounds / 4), 1);
   },
 };
 
