@@ -400,7 +400,8 @@ const Concurrency = z
     connects: wholeNumber(1, 100)
       .default(8)
       .meta({
-        description: 'SSH connects at a time. sshd’s default (MaxStartups 10:30:100) begins to refuse at 10.',
+        description:
+          'SSH connects at a time. sshd’s default (MaxStartups 10:30:100) begins to refuse at 10. keelson reads four times as many machines at a time.',
         examples: [8],
       }),
   })

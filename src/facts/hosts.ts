@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import type { Desired } from '../desired/types.ts';
 import { asKeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
@@ -56,6 +57,12 @@ export interface Memory {
   kept: ReadonlyMap<HostId, Remembered> | null;
 }
 
+/**
+ * This many machines are read at a time for each login that may run at a time. Without a limit, slow machines would pile up open connections. Each costs an ssh
+ * process here, and machines that share a hypervisor or a link would slow each other down until their commands time out.
+ */
+const READS_PER_LOGIN = 4;
+
 export async function readHosts(
   sources: HostSources,
   memory: Memory,
@@ -67,7 +74,8 @@ export async function readHosts(
   if (refs === 'all') memory.kept ??= last === null ? await recall(sources.cache) : rememberedHosts(last.facts.hosts);
   const asked =
     refs === 'all' ? sources.hosts.keys() : new Set(refs.flatMap((r) => (typeof r === 'object' ? [r.on] : [])));
-  const read = [...asked].map(async (id): Promise<[HostId, HostFacts][]> => {
+  const few = pLimit(READS_PER_LOGIN * desired.config.spec.concurrency.connects);
+  const read = few.map(asked, async (id): Promise<[HostId, HostFacts][]> => {
     const host = sources.hosts.get(id);
     if (host === undefined) return [];
     const old = last?.facts.hosts.get(id);
@@ -75,7 +83,7 @@ export async function readHosts(
     const names = refs === 'all' ? hostFactNames : namesFor(refs, id);
     return [[id, { ...old, ...(await readHost(sources, desired, id, host, names, known, signal)) } as HostFacts]];
   });
-  const fresh = (await Promise.all(read)).flat();
+  const fresh = (await read).flat();
   const kept = refs === 'all' ? undefined : last?.facts.hosts;
   if (kept !== undefined && fresh.length === 0) return kept;
   const hosts = new Map(kept);
