@@ -63,6 +63,17 @@ for n in kube-apiserver kube-scheduler; do { echo "$n"; cat "$f"; } >"$KUBEADM_I
   });
 });
 
+it.runIf(canRun)('the addresses of Services, which IPVS puts on each node, are not among the machine’s own', () => {
+  const listed = [
+    '2: eth0    inet 10.77.0.20/24 brd 10.77.0.255 scope global eth0',
+    '5: kube-ipvs0    inet 10.96.0.1/32 scope global kube-ipvs0',
+    '5: kube-ipvs0    inet6 fd00:96::1/128 scope global',
+  ];
+  writeFileSync(join(folder, 'ip'), `#!/bin/sh\necho '${listed.join('\n')}'\n`, { mode: 0o755 });
+  const { stdout } = run(nodeState([]));
+  expect(nodeIn({ exitCode: 0, stdout, stderr: '' }).addresses).toEqual(new Set(['10.77.0.20']));
+});
+
 describe.runIf(canRun)('the processes of components', () => {
   it('are told with what they were started with', async () => {
     const program = join(folder, 'kube-controller-manager');

@@ -126,7 +126,7 @@ export function kubeadmCertificates(names: readonly string[], config: string, ch
  * - `cni=NAME` for each configuration file of a pod network
  * - `proxied=yes` if systemd would give the kubelet a proxy
  * - `noProxy=NAME|LIST` with the NO_PROXY of each Kubernetes component or containerd that runs with a proxy
- * - `address=IP` for each address of the machine
+ * - `address=IP` for each address of the machine, except those of Services
  * - `process=FILE|NAME` and `arguments=FILE|SHA256` for each process of a control plane component
  * - `server=NOW|UPTIME|START` for the API server's process, where START is in clock ticks since boot
  */

@@ -131,7 +131,8 @@ grep -lsazE '^(HTTPS_PROXY|https_proxy)=.' $environments /dev/null | while read 
   echo "noProxy=$name|$(grep -azE '^(NO_PROXY|no_proxy)=.' "$file" | tr '\n\0' ' \n' | LC_ALL=C sort | sed 's/^[^=]*=//;q')"
 done 2>/dev/null
 
-ip -o addr show scope global 2>/dev/null | sed -nE 's,.* inet6? ([0-9a-f.:]+).*,address=\1,p'
+# In IPVS mode, kube-proxy puts the address of every Service on kube-ipvs0 of every node.
+ip -o addr show scope global 2>/dev/null | sed -nE '/^[0-9]+: kube-ipvs0 /d; s,.* inet6? ([0-9a-f.:]+).*,address=\1,p'
 
 # Prints the subnet from flannel's file and the subnet of the bridge cni0. They differ only if one of them is outdated.
 subnet_file=/run/flannel/subnet.env
