@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { defaultEtcdVersion } from '../../lab/bundle/versions.ts';
@@ -23,7 +23,8 @@ export interface Kubectl {
   readonly kubeconfig: string;
 }
 
-const page = join(import.meta.dirname, 'etcd-set.yaml');
+const tag = `${defaultEtcdVersion}-0`;
+const page = 'page.yaml';
 // Nothing selects pods that are not there yet, and waits for them.
 const apply = `kubectl apply -f ${page} && kubectl wait --for=create pod/page-0 pod/page-1 pod/page-2 --timeout=60s && kubectl wait --for=condition=Ready pod -l app=page --timeout=180s`;
 const remove = `kubectl delete --wait -f ${page} && kubectl delete pvc -l app=page`;
@@ -34,7 +35,11 @@ export function setContenders(version: string): readonly SetContender[] {
       name: 'kubectl-set',
       description:
         'the page “Running etcd clusters as a Kubernetes StatefulSet”: `kubectl apply` of its example, and `kubectl wait` (bench/contenders/etcd-set.yaml)',
-      prepare: (site, kubectl) => withKubectl(shell(site, apply), kubectl),
+      prepare: (site, kubectl) => {
+        const example = readFileSync(join(import.meta.dirname, 'etcd-set.yaml'), 'utf8');
+        writeFileSync(join(site.folder, page), example.replace(':TAG', `:${tag}`));
+        return withKubectl(shell(site, apply), kubectl);
+      },
       remove: (site, kubectl) => withKubectl(shell(site, remove), kubectl),
     },
     {
@@ -56,7 +61,7 @@ const config = {
   metadata: { name: 'etcd' },
   spec: {
     version: `v${defaultEtcdVersion}`,
-    image: { repository: 'registry.k8s.io/etcd', tag: `${defaultEtcdVersion}-0` },
+    image: { repository: 'registry.k8s.io/etcd', tag },
     tls: { clients: false, peers: false },
     storage: { size: '8Gi', storageClass: storageClass.metadata.name },
   },

@@ -33,7 +33,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: etcd
-          image: registry.k8s.io/etcd:3.6.8-0
+          image: registry.k8s.io/etcd:TAG
           imagePullPolicy: IfNotPresent
           ports:
             - { name: etcd-client, containerPort: 2379 }
