@@ -202,6 +202,7 @@ export function targetsSection(all: Counting): string {
           times,
         ] as const,
     ),
+    ['1000 addresses: hosts that failed, 0', value('fan-out', 'keelson-1000', 'failedHosts'), 0, count],
     ['1000 addresses: memory, at most 500 MiB', value('fan-out', 'keelson-1000', 'peakMiB'), 500, mebibytes],
     [
       '1000 simulated machines: `apply`, at most 10 times that of 100',

@@ -11,7 +11,7 @@ import { measured } from './measuring.ts';
 import { runRounds } from './rounds.ts';
 import type { Bench, Case, Suite } from './types.ts';
 
-/** The number of connections at a time. keelson allows itself as many, so that a default sshd takes them all. */
+/** The number of logins at a time. keelson allows itself as many, so that a default sshd takes them all. */
 const AT_A_TIME = 8;
 /** The file with what keelson asks a host, as a script. */
 const QUESTIONS = 'questions';
@@ -62,9 +62,10 @@ export async function addAddresses(site: Site): Promise<string[]> {
   // Each lab has a thousand addresses of its own, behind its own bridge.
   const first = (Number(part) % 64) * 4;
   const addresses = Array.from({ length: fleets[2] }, (_, n) => `${NETWORK}.${first + (n >> 8)}.${n & 255}`);
-  await run(['ip', 'route', 'add', `${NETWORK}.${first}.0/22`, 'dev', site.lab.bridge]);
-  const batch = addresses.map((address) => `addr add ${address}/32 dev host0\n`).join('');
-  await machine.exec(['ip', '-batch', '-'], { stdin: batch });
+  const subnet = `${NETWORK}.${first}.0/22`;
+  await run(['ip', 'route', 'add', subnet, 'dev', site.lab.bridge]);
+  // With a local route the machine answers on all addresses, but does not list them. Otherwise each host would report those of all others as its own.
+  await machine.exec(['ip', 'route', 'add', 'local', subnet, 'dev', 'lo']);
   const keys = machine.hostKeys();
   const lines = addresses.flatMap((address) => keys.map((key) => `${address} ${key}\n`)).join('');
   const vault = join(site.folder, '.keelson/bench');
