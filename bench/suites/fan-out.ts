@@ -64,7 +64,7 @@ export async function addAddresses(site: Site): Promise<string[]> {
   const addresses = Array.from({ length: fleets[2] }, (_, n) => `${NETWORK}.${first + (n >> 8)}.${n & 255}`);
   const subnet = `${NETWORK}.${first}.0/22`;
   await run(['ip', 'route', 'add', subnet, 'dev', site.lab.bridge]);
-  // With a local route the machine answers on all addresses, but does not list them. Otherwise each host would report those of all others as its own.
+  // The machine answers on all addresses of a local route, but does not list them. So no host reports the addresses of the others as its own.
   await machine.exec(['ip', 'route', 'add', 'local', subnet, 'dev', 'lo']);
   const keys = machine.hostKeys();
   const lines = addresses.flatMap((address) => keys.map((key) => `${address} ${key}\n`)).join('');
