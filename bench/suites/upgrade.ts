@@ -28,7 +28,7 @@ export const upgradeSuite: Suite = {
       name: contender.name,
       run: () => upgraded(contender, from, bench),
     }));
-    // A round takes a quarter of an hour, beside which a cold cache is nothing.
+    // A round takes twenty minutes, beside which a cold cache is nothing.
     await runRounds('upgrade', cases, bench, Math.ceil(bench.rounds / 4), 1);
   },
 };
@@ -58,7 +58,7 @@ async function upgraded(contender: UpgradeContender, from: Release, bench: Bench
     load.begin();
     const command = contender.upgrade(site, to);
     const limits = { signal: bench.signal, timeoutMs: TIMEOUT_MS, resident: true };
-    const result = await measured(command, site, limits, () => gapsOf(load));
+    const result = await measured(command, site, limits, ({ startedAt }) => gapsOf(load, startedAt * 1000));
     await checkVersions(site, to.version);
     const { readGapMs = 0, writeGapMs = 0 } = result.metrics;
     return { ...result, summary: `${result.summary}, gaps: reads ${readGapMs} ms, writes ${writeGapMs} ms` };
@@ -67,10 +67,17 @@ async function upgraded(contender: UpgradeContender, from: Release, bench: Bench
   }
 }
 
-function gapsOf(load: ApiLoad): Readonly<Record<string, number>> {
+/** Returns the longest gaps, and how long after the start of the upgrade each began. */
+function gapsOf(load: ApiLoad, startedAtMs: number): Readonly<Record<string, number>> {
   if (load.wrong.length > 0) throw new Error(`the API gave wrong answers: ${load.wrong.join('; ')}`);
   const { reads, writes } = load.longest();
-  return { readGapMs: Math.round(reads), writeGapMs: Math.round(writes) };
+  const at = load.longestAt();
+  return {
+    readGapMs: Math.round(reads),
+    writeGapMs: Math.round(writes),
+    readGapAtMs: Math.round(at.reads - startedAtMs),
+    writeGapAtMs: Math.round(at.writes - startedAtMs),
+  };
 }
 
 /** Throws unless every node is Ready, and has the version. */

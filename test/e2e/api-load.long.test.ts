@@ -22,7 +22,7 @@ function api() {
 }
 
 const GAP_MS = 1_000;
-/** Far more than the second after which the load asks again: a busy computer makes that longer. */
+/** Far more than the time after which the load asks again: a busy computer makes that longer. */
 const LATE_MS = 4_500;
 
 async function written(load: ApiLoad, count: number): Promise<void> {
@@ -76,6 +76,19 @@ it('measures the longest gap, one that goes on included', async () => {
   await load.stop();
   expect(load.failures.get('write: ECONNREFUSED')).toBeGreaterThan(0);
   expect(await load.lost(client)).toEqual([]);
+});
+
+it('says when the longest gap began', async () => {
+  const { client, state } = api();
+  const started = Date.now();
+  const load = await startLoad(client, client, { name: 'x', pauseMs: 1 });
+  await written(load, 5);
+  state.up = false;
+  const failed = Date.now();
+  while (load.longest().writes < GAP_MS) await sleep(10);
+  await load.stop();
+  expect(load.longestAt().writes).toBeGreaterThan(started - GAP_MS / 2);
+  expect(load.longestAt().writes).toBeLessThan(failed + GAP_MS / 2);
 });
 
 it('calls no gap what is answered late', async () => {

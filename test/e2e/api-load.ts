@@ -21,6 +21,8 @@ export interface ApiLoad {
   readonly begin: () => void;
   /** Returns the longest gaps since `begin`. A gap that has not ended counts until now. */
   readonly longest: () => Gaps;
+  /** Returns when the longest gaps began, in milliseconds since 1970. */
+  readonly longestAt: () => Record<keyof Gaps, number>;
   readonly stop: () => Promise<void>;
   /**
    * Reads everything back through a client when the load has stopped. Returns acknowledged writes that are missing or changed, and objects that nobody wrote.
@@ -121,6 +123,7 @@ export async function startLoad(
       gaps.writes.begin();
     },
     longest: () => ({ reads: gaps.reads.longest(), writes: gaps.writes.longest() }),
+    longestAt: () => ({ reads: gaps.reads.longestAt(), writes: gaps.writes.longestAt() }),
     stop: async () => {
       going = false;
       await running;
@@ -135,13 +138,15 @@ interface GapWatch {
   readonly good: () => void;
   readonly begin: () => void;
   readonly longest: () => number;
+  readonly longestAt: () => number;
 }
 
 function gapWatch(): GapWatch {
   let last = performance.now();
-  let longest = 0;
-  const measure = (): number => {
-    longest = Math.max(longest, performance.now() - last);
+  let longest = { ms: 0, at: 0 };
+  const measure = (): typeof longest => {
+    const ms = performance.now() - last;
+    if (ms > longest.ms) longest = { ms, at: Date.now() - ms };
     return longest;
   };
   return {
@@ -150,9 +155,10 @@ function gapWatch(): GapWatch {
       last = performance.now();
     },
     begin: () => {
-      longest = 0;
+      longest = { ms: 0, at: 0 };
     },
-    longest: measure,
+    longest: () => measure().ms,
+    longestAt: () => measure().at,
   };
 }
 
