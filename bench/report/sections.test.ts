@@ -37,3 +37,16 @@ describe('backups in the report', () => {
     ]);
   });
 });
+
+describe('upgrades in the report', () => {
+  it('miss the target for gaps when one round of five does', () => {
+    const upgrade = [600, 700, 2400, 500, 800].map((readGapMs, index) => ({
+      ...ran('keelson-upgrade', 0, 0),
+      round: index + 1,
+      metrics: { readGapMs, writeGapMs: 500 + 100 * index },
+    }));
+    const text = targetsSection({ upgrade });
+    expect(text).toContain('reads in any round, at most 1 s | 2.40 s | missed |');
+    expect(text).toContain('writes in any round, at most 1 s | 0.90 s | met |');
+  });
+});

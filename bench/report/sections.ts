@@ -172,6 +172,11 @@ export function targetsSection(all: Counting): string {
     const values = valuesOf(of(benchmark), metric, name);
     return values.length === 0 ? undefined : estimate(values);
   };
+  // A median would hide the one upgrade in which clients had to wait.
+  const longestGap = (metric: string): Estimate | undefined => {
+    const values = valuesOf(of('upgrade'), metric, 'keelson-upgrade');
+    return values.length === 0 ? undefined : estimate([Math.max(...values)]);
+  };
   const upgrades = ['shell-upgrade', 'upgrade', 'keelson-upgrade'] as const;
   const { times, milliseconds, shortTime, mean, count, mebibytes } = units;
   const targets: readonly (readonly [string, Estimate | undefined, number, Unit])[] = [
@@ -270,18 +275,8 @@ export function targetsSection(all: Counting): string {
       mebibytes,
     ],
     ['upgrade, at most 0.25 times the documented commands', compared('ms', ...upgrades), 0.25, times],
-    [
-      'upgrade: longest gap of reads, at most 1 s',
-      value('upgrade', 'keelson-upgrade', 'readGapMs'),
-      1000,
-      milliseconds,
-    ],
-    [
-      'upgrade: longest gap of writes, at most 1 s',
-      value('upgrade', 'keelson-upgrade', 'writeGapMs'),
-      1000,
-      milliseconds,
-    ],
+    ['upgrade: longest gap of reads in any round, at most 1 s', longestGap('readGapMs'), 1000, milliseconds],
+    ['upgrade: longest gap of writes in any round, at most 1 s', longestGap('writeGapMs'), 1000, milliseconds],
     ['upgrade: memory, at most 500 MiB', value('upgrade', 'keelson-upgrade', 'residentMiB'), 500, mebibytes],
     [
       'etcd of pods: all ready, at most 1.2 times `kubectl apply` and `kubectl wait`',

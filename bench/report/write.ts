@@ -107,9 +107,11 @@ function rounds(
     if (run.length === 0) return [];
     const thrown = numbers(run) - numbers(counting[name]);
     const day = run.at(-1)?.at.slice(0, 10);
-    const processors = [...new Set(run.map((record) => record.processors))].join(', and ');
+    const computers = [...Map.groupBy(run, ({ processors }) => processors)].map(
+      ([processors, its]) => `${numbers(its)} ${numbers(its) === 1 ? 'round' : 'rounds'} on ${processors}`,
+    );
     return [
-      `- ${name}: ${numbers(run)} rounds on ${processors}, the last on ${day}${anyLoad || thrown === 0 ? '' : `; ${thrown} disturbed and thrown away`}`,
+      `- ${name}: ${computers.join(' and ')}, the last on ${day}${anyLoad || thrown === 0 ? '' : `; ${thrown} disturbed and thrown away`}`,
     ];
   });
   return `Rounds:\n\n${lines.join('\n')}\n`;
