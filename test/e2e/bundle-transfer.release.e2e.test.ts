@@ -8,8 +8,8 @@ import { sh } from './plain-kubeadm.ts';
 
 const MANIFEST = '/etc/kubernetes/manifests/etcd.yaml';
 const CTR = 'ctr -n k8s.io';
-/** The machine whose firewall drops the transfers of others. It is the last to begin, so others have each file before it. */
-const WALLED = 'etcd-4';
+/** The machines whose firewalls drop the transfers of others. There are two, because the machine that asks first gets a file through SSH anyway. */
+const WALLED = ['etcd-0', 'etcd-4'];
 
 describe('five bare machines that get a bundle', () => {
   let cluster: TestCluster;
@@ -17,7 +17,7 @@ describe('five bare machines that get a bundle', () => {
     const machines = [0, 1, 2, 3, 4].map((n) => ({ name: `etcd-${n}` }));
     cluster = await createTestCluster({ name: 'e2e-transfer', source: 'bundle', machines });
     for (const machine of cluster.machines()) {
-      const verdict = machine.name === WALLED ? 'drop' : 'accept';
+      const verdict = WALLED.includes(machine.name) ? 'drop' : 'accept';
       const rules = `tcp dport 22 counter; tcp dport 10271 ${verdict};`;
       const table = `table inet test {\n chain in { type filter hook input priority 0; ${rules} }\n}\n`;
       await machine.exec(['nft', '-f', '-'], { stdin: table });
@@ -28,13 +28,14 @@ describe('five bare machines that get a bundle', () => {
   const sshBytes = async (machine: Machine): Promise<number> =>
     Number(/bytes (\d+)/.exec(await sh(machine, 'nft list table inet test'))?.[1]);
 
-  it('pass its files on, except to one behind a firewall, and keep no process for it', {
+  it('pass its files on, except to those behind a firewall, and keep no process for it', {
     timeout: 600_000,
   }, async () => {
     const { stderr } = await cluster.install();
-    expect(stderr.match(/did not arrive from etcd-\d on TCP port 10271, so this computer sends/g)).toHaveLength(1);
-    const others = cluster.machines().filter(({ name }) => name !== WALLED);
-    const oneCopy = await sshBytes(cluster.machine(WALLED));
+    const notes = stderr.matchAll(/^\[(\S+)\].* from etcd-\d on TCP port 10271, so this computer sends/gm);
+    expect([['etcd-0'], ['etcd-4'], WALLED]).toContainEqual([...notes].map(([, host]) => host).toSorted());
+    const others = cluster.machines().filter(({ name }) => !WALLED.includes(name));
+    const oneCopy = await sshBytes(cluster.machine('etcd-4'));
     const toOthers = (await Promise.all(others.map(sshBytes))).reduce((a, b) => a + b);
     expect(toOthers / oneCopy).toBeLessThan(1.5);
     const left = 'pgrep -a -f "[t]ail --pid|[s]ocket-activate|/dev/[t]cp" || true; ss -Hltn sport = :10271';
