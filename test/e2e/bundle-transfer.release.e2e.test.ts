@@ -18,7 +18,7 @@ describe('five bare machines that get a bundle', () => {
     cluster = await createTestCluster({ name: 'e2e-transfer', source: 'bundle', machines });
     for (const machine of cluster.machines()) {
       const verdict = WALLED.includes(machine.name) ? 'drop' : 'accept';
-      const rules = `tcp dport 22 counter; tcp dport 10271 ${verdict};`;
+      const rules = `tcp dport 22 counter; tcp dport 10271 counter ${verdict};`;
       const table = `table inet test {\n chain in { type filter hook input priority 0; ${rules} }\n}\n`;
       await machine.exec(['nft', '-f', '-'], { stdin: table });
     }
@@ -33,7 +33,10 @@ describe('five bare machines that get a bundle', () => {
   }, async () => {
     const { stderr } = await cluster.install();
     const notes = stderr.matchAll(/^\[(\S+)\].* from etcd-\d on TCP port 10271, so this computer sends/gm);
-    expect([['etcd-0'], ['etcd-4'], WALLED]).toContainEqual([...notes].map(([, host]) => host).toSorted());
+    const tables = await Promise.all(WALLED.map((name) => sh(cluster.machine(name), 'nft list table inet test')));
+    const blocked = WALLED.filter((_, n) => /bytes [1-9]\d* drop/.test(tables[n] ?? ''));
+    expect(blocked).not.toEqual([]);
+    expect([...notes].map(([, host]) => host).toSorted()).toEqual(blocked);
     const others = cluster.machines().filter(({ name }) => !WALLED.includes(name));
     const oneCopy = await sshBytes(cluster.machine('etcd-4'));
     const toOthers = (await Promise.all(others.map(sshBytes))).reduce((a, b) => a + b);
