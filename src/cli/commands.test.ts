@@ -269,8 +269,21 @@ describe('apply', () => {
     expect(code).toBe(0);
     expect(fake.approved).toEqual([full]);
     expect(err).toContain('Plan for cluster lab: 4 steps');
-    expect(err).toContain('[etcd-1] 10:15:03Z start: let the kubelet run etcd on etcd-1');
+    expect(err).toContain('[etcd-1] 10:15:07Z done: let the kubelet run etcd on etcd-1');
     expect(out).toContain('next: keelson status');
+  });
+  it('logs the start of a step only with -v', async () => {
+    const start = '[etcd-1] 10:15:03Z start: let the kubelet run etcd on etcd-1';
+    expect((await keelson(['apply', '--yes'])).err).not.toContain(start);
+    expect((await keelson(['apply', '--yes', '-v'])).err).toContain(start);
+  });
+  it('leaves safe steps out of the plan only in a log with --yes', async () => {
+    const safe = /^ +\d+ {2}mark etcd-0 /m;
+    const { err } = await keelson(['apply', '--yes']);
+    expect(err).not.toMatch(safe);
+    expect(err).toMatch(/\[disruptive\].*-v lists them all/s);
+    for (const flags of [[], ['--yes', '-v'], ['--yes', '--diff']])
+      expect((await keelson(['apply', ...flags])).err).toMatch(safe);
   });
   it('takes no lock for an empty plan, and asks nothing', async () => {
     fake.plan = good(none);

@@ -34,7 +34,7 @@ export const globalOptions: readonly OptionSpec[] = [
     choices: ['human', 'json', 'yaml'],
     fallback: 'human',
   },
-  { flags: '-v, --verbose', description: 'more details; with errors, the output of what failed' },
+  { flags: '-v, --verbose', description: 'more details: all steps and notes in a log, the output of what failed' },
   { flags: '--no-color', description: 'no colours (as NO_COLOR; FORCE_COLOR forces them)' },
   { flags: '-y, --yes', description: 'answer yes to every question; required without a terminal' },
   {

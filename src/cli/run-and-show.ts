@@ -52,9 +52,11 @@ export async function runAndShow(
   return runAndReport(target, run, session.interruption, shownBy(session));
 }
 
-/** Shows a plan before the user is asked about it. */
-export function showPlan({ err, columns, options, tell }: Session, report: PlanReport, diff?: unknown): void {
-  const view = { style: err, columns, diff: diff === true, verbose: options.verbose };
+/** Shows a plan before the user is asked about it. A log of `apply --yes` gets a brief plan, because nobody is asked and each step gets a line when it ends. */
+export function showPlan({ io, err, columns, options, tell }: Session, report: PlanReport, diff?: unknown): void {
+  // Other plans stay whole, because their safe steps tell of consequences, such as the clients that a rotation locks out.
+  const brief = report.intent.kind === 'apply' && options.yes && !io.stderr.isTTY && !options.verbose && diff !== true;
+  const view = { style: err, columns, diff: diff === true, verbose: options.verbose, brief };
   tell(`${planLines(report, view).join('\n')}\n`);
 }
 

@@ -12,17 +12,9 @@ export function startProgress(
 ): Progress {
   const { stderr: output, now } = io;
   if (options.output !== 'human') return jsonProgress({ write: output.write, now });
-  if (!output.isTTY || io.env.TERM === 'dumb') return plainProgress({ write: output.write, now, planned });
-  const progress = liveProgress({
-    output,
-    style: err,
-    now,
-    planned,
-    every: (ms, call) => {
-      const timer = setInterval(call, ms);
-      return () => clearInterval(timer);
-    },
-  });
+  if (!output.isTTY || io.env.TERM === 'dumb')
+    return plainProgress({ write: output.write, now, planned, every, verbose: options.verbose });
+  const progress = liveProgress({ output, style: err, now, planned, every });
   // Turns off the echo of keys. Otherwise Enter would move the display down and leave an old line on the screen.
   let unmute = io.muteKeys?.();
   const aside = async <T>(work: () => Promise<T>): Promise<T> => {
@@ -40,4 +32,9 @@ export function startProgress(
   // Also closes the display on a forced exit, so that the screen does not suggest that the run continues.
   io.atExit?.(close);
   return { ...progress, aside, close };
+}
+
+function every(ms: number, call: () => void): () => void {
+  const timer = setInterval(call, ms);
+  return () => clearInterval(timer);
 }

@@ -1,5 +1,5 @@
 import { KeelsonError } from '../model/errors.ts';
-import type { RunEvent, RunEventBody } from '../model/events.ts';
+import { type Note, type RunEvent, type RunEventBody, recordedEvent } from '../model/events.ts';
 import type { RunId, StepId } from '../model/ids.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { JournalWriter } from '../ports/run-store.ts';
@@ -8,7 +8,7 @@ import { oneLine } from './one-line.ts';
 export interface EventLog {
   /** Resolves when the event is on the disk. */
   readonly record: (body: RunEventBody) => Promise<void>;
-  readonly note: (step: StepId, text: string) => void;
+  readonly note: (step: StepId, ...note: Parameters<Note>) => void;
   readonly output: (step: StepId, text: string) => void;
   /** Waits until all listeners have received their events. Later events are dropped. */
   readonly close: () => Promise<void>;
@@ -46,7 +46,7 @@ export function eventLog({ run, clock, journal, emit, onFailure }: EventLogOptio
   }
 
   async function append(event: RunEvent): Promise<void> {
-    await journal.append(event);
+    await journal.append(recordedEvent(event));
   }
 
   // Passes an event to the listener and ignores its errors, because a display error must not abort a run that is changing machines.
@@ -63,7 +63,8 @@ export function eventLog({ run, clock, journal, emit, onFailure }: EventLogOptio
 
   return {
     record,
-    note: (step, text) => keep({ type: 'step.note', step, text: oneLine(text) }),
+    note: (step, text, level) =>
+      keep({ type: 'step.note', step, text: oneLine(text), ...(level === undefined ? {} : { level }) }),
     output: (step, text) => keep({ type: 'step.output', step, text }),
     close: async () => {
       closed = true;

@@ -31,6 +31,7 @@ describe('a machine that is lost during a step', () => {
     expect(ends(await run())).toEqual({ a: 'changed' });
     expect(story(world.trace)).toEqual(['write h1 a', 'take h1', 'settle-units h1', 'read h1.files']);
     expect(notes(world)).toEqual(['waiting for h1 to return', 'h1 is back']);
+    for (const event of world.events) if (event.type === 'step.note') expect(event.level).toBe('important');
   });
 
   it('when nothing was done: applies again after the same looks, as a new attempt in the journal', async () => {

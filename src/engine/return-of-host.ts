@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../model/codes.ts';
 import { KeelsonError } from '../model/errors.ts';
+import type { Note } from '../model/events.ts';
 import type { HostId } from '../model/ids.ts';
 import { waitFor } from '../ports/wait.ts';
 import { isLoss } from './connection.ts';
@@ -10,12 +11,7 @@ import { machineOf, type RunContext } from './run-context.ts';
  * Prepares a machine that this run has not reached yet, or that was unreachable for a while. First gives the machine this run's fencing number, so that earlier
  * runs can no longer write to it. Then waits for commands that a lost connection or an earlier run has left running. No step uses the machine in the meantime.
  */
-export async function rejoin<V>(
-  ctx: RunContext<V>,
-  host: HostId,
-  note: (text: string) => void,
-  signal: AbortSignal,
-): Promise<void> {
+export async function rejoin<V>(ctx: RunContext<V>, host: HostId, note: Note, signal: AbortSignal): Promise<void> {
   await ctx.gate(host).alone(async () => {
     signal.throwIfAborted();
     const { lock } = machineOf(ctx, host);
@@ -23,7 +19,7 @@ export async function rejoin<V>(
     ctx.fenced.add(host);
     for (const unit of await lock.settleUnits(ctx.deps.limits.leftoverMs, signal)) {
       const end = unit.state === 'ended' ? `had ended with exit code ${unit.exitCode ?? '?'}` : 'was stopped';
-      note(`${host}: ${unit.name} ${end}`);
+      note(`${host}: ${unit.name} ${end}`, 'important');
     }
   });
 }
@@ -32,7 +28,7 @@ export interface Absence {
   hosts: readonly HostId[];
   /** The pause before the first check: a machine that is shutting down still answers for a little while. */
   pauseMs: number;
-  note: (text: string) => void;
+  note: Note;
   /** Whether the step has already succeeded without the unreachable machine. If so, the wait for that machine ends. */
   needless?: () => Promise<boolean>;
 }
@@ -49,7 +45,7 @@ export async function awaitReturn<V>(
   const signal = AbortSignal.any([ctx.hard, ctx.cancel]);
   const away = new Map<HostId, string>(absence.hosts.map((host) => [host, 'no answer']));
   const names = absence.hosts.join(', ');
-  absence.note(`waiting for ${names} to return`);
+  absence.note(`waiting for ${names} to return`, 'important');
 
   async function look(host: HostId): Promise<void> {
     try {
@@ -76,7 +72,7 @@ export async function awaitReturn<V>(
       signal,
     });
     if (waited.is === 'late') return stayedUnreachable([...away.keys()], limits.hostReturnMs, waited.state);
-    if (away.size === 0) absence.note(`${names} is back`);
+    if (away.size === 0) absence.note(`${names} is back`, 'important');
     return waited.value;
   } catch (error) {
     ctx.hard.throwIfAborted();

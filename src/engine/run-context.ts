@@ -57,7 +57,7 @@ export function worldFor<V>(ctx: RunContext<V>, step: StepId, on: HostId): World
     on === OPERATOR
       ? operatorHost()
       : guarded(machineOf(ctx, on).bind({ run: holder.run, step, fence: holder.fence }), ctx, step);
-  const note = (text: string): void => ctx.log.note(step, text);
+  const note: World['note'] = (text, level) => ctx.log.note(step, text, level);
   const output = (text: string): void => ctx.log.output(step, text);
   const idle = AbortSignal.any([ctx.hard, ctx.cancel]);
   const waits = ({ shares }: Turn): void =>

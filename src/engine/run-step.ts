@@ -118,7 +118,7 @@ async function afterError<V>(step: StepRun<V>, ctx: RunContext<V>, thrown: unkno
   const recovering = clock.monotonicMs() < step.graceUntil;
   if (!recovering) step.failures += 1;
   if (step.failures >= step.bound.attempts) return giveUp(step, error);
-  noteOf(step, ctx)(`failed: ${error.message}; trying again`);
+  noteOf(step, ctx)(`failed: ${error.message}; trying again`, 'important');
   await clock.sleep(recovering ? GRACE_PAUSE_MS : RETRY_PAUSE_MS, ctx.hard);
   return 'again';
 }

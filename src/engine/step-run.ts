@@ -1,4 +1,5 @@
 import { KeelsonError } from '../model/errors.ts';
+import type { Note } from '../model/events.ts';
 import { type HostId, OPERATOR } from '../model/ids.ts';
 import type { PlannedStep } from '../plan/types.ts';
 import type { BoundStep, Check } from '../steps/lib/types.ts';
@@ -50,8 +51,8 @@ export function interruptedWhile(state: string): KeelsonError {
   return new KeelsonError('interrupted', `interrupted while waiting: ${state}`);
 }
 
-export function noteOf<V>({ planned }: StepRun<V>, ctx: RunContext<V>): (text: string) => void {
-  return (text) => ctx.log.note(planned.id, text);
+export function noteOf<V>({ planned }: StepRun<V>, ctx: RunContext<V>): Note {
+  return (text, level) => ctx.log.note(planned.id, text, level);
 }
 
 /** Waits for machines that became unreachable during the step. */

@@ -105,7 +105,8 @@ export function createPeers(): Peers {
     }
     record.add(holder.host, to.host, hasArrived);
     const next = record.canReceive(to.host) ? '' : ', so this computer sends the files';
-    if (!hasArrived) to.artefact.note?.(`did not arrive from ${holder.host} on TCP port ${PEER_PORT}${next}`);
+    if (!hasArrived)
+      to.artefact.note?.(`did not arrive from ${holder.host} on TCP port ${PEER_PORT}${next}`, 'important');
     return hasArrived;
   }
 

@@ -42,12 +42,19 @@ export interface RunOpened {
   process: RunProcess;
 }
 
+/**
+ * Writes a note of a step. A plain note says what the step does or waits for, and a log shows it only with -v, or if the step is slow. An `important` note is a
+ * warning, or something that the user must know or act on, and a log always shows it.
+ */
+export type Note = (text: string, level?: 'important') => void;
+
 /** The events of a run, for the journal, the terminal and JSON. `at` is ISO 8601 in UTC. `seq` counts from 1 within a run; `run.opened` has 0. */
 export type RunEvent = { seq: number; at: string; run: RunId } & (
   | RunOpened
   | RunStarted
   | { type: 'step.started'; step: StepId; attempt: number }
-  | { type: 'step.note'; step: StepId; text: string }
+  /** `level` is a hint for displays. Neither the journal nor `-o json` has it. */
+  | { type: 'step.note'; step: StepId; text: string; level?: 'important' }
   /** Lines that a successful program has printed. The output of a program that failed is in the step's error. */
   | { type: 'step.output'; step: StepId; text: string }
   | { type: 'step.finished'; step: StepId; outcome: 'changed' | 'already-right' }
@@ -60,3 +67,10 @@ export type RunEventBody = RunEvent extends infer E
     ? Omit<E, 'seq' | 'at' | 'run'>
     : never
   : never;
+
+/** Returns the event as the journal and `-o json` have it. */
+export function recordedEvent(event: RunEvent): RunEvent {
+  if (event.type !== 'step.note') return event;
+  const { level: _level, ...recorded } = event;
+  return recorded;
+}

@@ -1,3 +1,4 @@
+import type { Note } from '../model/events.ts';
 import type { FileSpec } from '../model/file.ts';
 import type { HostId, RunId, StepId } from '../model/ids.ts';
 import type { ReadCommand, WriteCommand } from './command.ts';
@@ -44,7 +45,7 @@ export interface Artefact {
    */
   peerAddress?: string | undefined;
   /** Called with progress messages during a long transfer. */
-  note?: (text: string) => void;
+  note?: Note;
   /** When this is aborted, the transfer stops at a point from which a later run can resume it. */
   idle?: AbortSignal;
 }

@@ -1,3 +1,4 @@
+import type { Note } from '../model/events.ts';
 import type { Clock } from './clock.ts';
 import type { EtcdAdmin } from './etcd-admin.ts';
 import type { CommandResult, WriteHost } from './host.ts';
@@ -49,7 +50,7 @@ export interface World {
    */
   readonly idle: AbortSignal;
   /** Writes one line to the progress display and the journal. The line must contain no secrets and no control characters. */
-  readonly note: (text: string) => void;
+  readonly note: Note;
   /** Writes the output of a successful program only to the journal. Secrets are replaced, and control characters removed. */
   readonly output: (text: string) => void;
 }

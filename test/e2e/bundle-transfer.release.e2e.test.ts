@@ -74,7 +74,7 @@ it('the first Ctrl-C ends a transfer, and the next apply goes on', { timeout: 60
   await using cluster = await createTestCluster({ name: 'e2e-transfer-stopped', source: 'bundle', machines });
   await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
   let isSent = false;
-  const running = cluster.start(['apply', '--yes'], {
+  const running = cluster.start(['apply', '--yes', '-v'], {
     onLine: (line) => {
       if (isSent || !/note: .*\(1 of \d+, \d+ MB to follow\)/.test(line)) return;
       isSent = true;

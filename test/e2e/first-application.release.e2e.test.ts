@@ -144,7 +144,7 @@ describe('the example of a first application, on bare machines', () => {
     const releases = async () =>
       JSON.parse(await helm('list', '-A', '-o', 'json', '--kubeconfig', inFolder('admin.conf')));
     addValues(inFolder('metallb.yaml'), { controller: { logLevel: 'debug' } });
-    const { stderr } = await keelson('apply', '--yes');
+    const { stderr } = await keelson('apply', '--yes', '-v');
     expect(stderr).toContain('new values for controller.logLevel');
     expect(await releases()).toMatchObject([
       { name: 'cilium', revision: '1', status: 'deployed' },

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { RunEvent } from '../../model/events.ts';
 import { reportOf } from '../../operations/reports/run-report.ts';
 import { recorder } from '../io.ts';
 import { runEvents } from '../testing/reports.ts';
@@ -14,14 +15,76 @@ import { plainProgress } from './plain/progress.ts';
 const golden = (name: string): string => `./__golden__/${name}.txt`;
 const now = (): Date => new Date('2026-11-21T10:15:30.000Z');
 
-it('plain: one line for each thing that happens, with its machine in front', async () => {
+const plain = { now, verbose: false, every: () => () => {} };
+const important = (event: RunEvent): RunEvent =>
+  event.type === 'step.note' ? { ...event, level: 'important' } : event;
+
+it.each([
+  ['plain', false],
+  ['plain-verbose', true],
+])('%s: each line has its machine in front', async (name, verbose) => {
   const out = recorder();
-  const progress = plainProgress({ write: out.write, now });
+  const progress = plainProgress({ ...plain, write: out.write, verbose });
   progress.note('took over the lock of run x');
-  for (const event of runEvents()) progress.event(event);
+  for (const event of runEvents()) progress.event(important(event));
   progress.stopping('stopping at once');
-  await expect(out.text()).toMatchFileSnapshot(golden('plain'));
+  await expect(out.text()).toMatchFileSnapshot(golden(name));
   for (const line of out.text().trimEnd().split('\n')) expect(line).toMatch(/^\[[a-z0-9-]+\] \d\d:\d\d:\d\dZ /);
+});
+
+describe('plain: a slow step', () => {
+  const events = runEvents().slice(0, 5);
+  const note = events.at(-1);
+  if (note?.type !== 'step.note') throw new Error('the run of this test has no note');
+
+  function start(given: readonly RunEvent[]) {
+    const lines: string[] = [];
+    let ms = Date.parse('2026-11-21T10:15:03Z');
+    let tick = (): void => {};
+    const progress = plainProgress({
+      write: (line) => lines.push(line),
+      now: () => new Date(ms),
+      verbose: false,
+      every: (_ms, call) => {
+        tick = call;
+        return () => {
+          tick = () => {};
+        };
+      },
+    });
+    for (const event of given) progress.event(event);
+    const loggedIn = (seconds: number): string => {
+      ms += seconds * 1000;
+      tick();
+      return lines.splice(0).join('');
+    };
+    return { progress, loggedIn };
+  }
+
+  it('says what it waits for after 30 s, and again when that changes or two minutes have passed', () => {
+    const { progress, loggedIn } = start(events);
+    expect(loggedIn(29)).not.toContain('etcd-1');
+    expect(loggedIn(1)).toMatch(
+      /^\[etcd-1\] 10:15:33Z still running: let the kubelet .* \(30.*\): waiting for etcd-1 to return\n$/,
+    );
+    expect(loggedIn(119)).toBe('');
+    expect(loggedIn(1)).toContain(note.text);
+    progress.event({ ...note, text: 'pulling an image' });
+    expect(loggedIn(29)).toBe('');
+    expect(loggedIn(1)).toContain('pulling an image');
+    progress.close();
+    expect(loggedIn(600)).toBe('');
+  });
+  it('is reported without a note, too', () => {
+    expect(start(events.slice(0, -1)).loggedIn(30)).toMatch(/still running: .*\)\n$/);
+  });
+  it('is reported while it cannot begin', () => {
+    const { loggedIn } = start(events.filter(({ type }) => type !== 'step.started'));
+    expect(loggedIn(31)).toMatch(/still waiting: .*: waiting for etcd-1/);
+  });
+  it('is not reported after its end', () => {
+    expect(start(runEvents().slice(0, -1)).loggedIn(600)).not.toContain('still');
+  });
 });
 
 it('plain: counts one step as one', () => {
@@ -29,7 +92,7 @@ it('plain: counts one step as one', () => {
   const [started] = runEvents();
   if (started?.type !== 'run.started') throw new Error('the run of this test has no start');
   const one = { ...started, plan: { ...started.plan, steps: started.plan.steps.slice(0, 1) } };
-  plainProgress({ write: out.write, now }).event(one);
+  plainProgress({ ...plain, write: out.write }).event(one);
   expect(out.text()).toContain('apply lab, 1 step, by');
 });
 
@@ -40,7 +103,7 @@ it('a step that Ctrl-C has stopped is shown as interrupted, and not as failed', 
     return 'error' in event ? { ...event, error } : event;
   });
   const out = recorder();
-  const progress = plainProgress({ write: out.write, now });
+  const progress = plainProgress({ ...plain, write: out.write });
   for (const event of events) progress.event(event);
   const report = reportOf(events);
   const options = { style: plainStyle, columns: 140, verbose: false, next: [], damage: [], at: '' };
@@ -56,7 +119,7 @@ it('json: each event is one line, unchanged', () => {
   const out = recorder();
   const progress = jsonProgress({ write: out.write, now });
   progress.note('a remark');
-  for (const event of runEvents()) progress.event(event);
+  for (const event of runEvents()) progress.event(important(event));
   const [note, ...events] = out
     .text()
     .trimEnd()

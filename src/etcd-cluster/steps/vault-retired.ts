@@ -16,5 +16,5 @@ export const setVaultRetired = defineStep<Record<string, never>, Readonly<Record
     setFacts(view).ca === null
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: 'move the CA to a directory retired-… of the vault' }] },
-  apply: async (_params, { vault, note }) => note(`kept in ${await vault.retire()}`),
+  apply: async (_params, { vault, note }) => note(`kept in ${await vault.retire()}`, 'important'),
 });

@@ -137,7 +137,7 @@ function untilHealthy(world: World, view: View, on: HostId): Promise<string | nu
 /** Undoes a failed conversion: removes etcd's static pod, and starts etcd's systemd service again. Returns the error to report. */
 async function rolledBack(world: World, view: View, on: HostId, failure: KeelsonError): Promise<KeelsonError> {
   const { dataDir } = view.desired.config.spec.etcd;
-  world.note(`starting ${ETCD_SERVICE} again`);
+  world.note(`starting ${ETCD_SERVICE} again`, 'important');
   await must(world, endStaticPod(paths.manifest, dataDir));
   await must(world, podToService(ETCD_SERVICE, formerUnit, paths.manifest, dataDir));
   await must(world, removePaths([converting]));

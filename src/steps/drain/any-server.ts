@@ -35,7 +35,7 @@ export function anyServer(world: World, view: View, beside: HostId, pauses = wor
         return await requests({ on: servers[tried % servers.length] ?? beside, signal });
       } catch (error) {
         if (!(error instanceof KeelsonError) || !PASSING.has(error.code) || clock.monotonicMs() >= end) throw error;
-        if (isFirst && turn === tried) world.note(`waiting for an API server: ${error.message}`);
+        if (isFirst && turn === tried) world.note(`waiting for an API server: ${error.message}`, 'important');
         // Parallel requests may all fail on the same server. `turn` then advances only once, so that the next server is not skipped.
         turn = Math.max(turn, tried + 1);
         await clock.sleep(RETRY_MS, pauses);

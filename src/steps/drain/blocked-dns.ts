@@ -25,12 +25,15 @@ export async function deleteBlockedDns(
   if (dns?.hasOwnBudget !== true || pods.length === 0) return;
   const [other] = dns.otherBudgets;
   if (other !== undefined) {
-    note(`deleting the PodDisruptionBudget ${DNS_BUDGET.metadata.name}: the pods of CoreDNS have ${other}`);
+    note(
+      `deleting the PodDisruptionBudget ${DNS_BUDGET.metadata.name}: the pods of CoreDNS have ${other}`,
+      'important',
+    );
     await kube.remove(call, refOf(DNS_BUDGET));
     return;
   }
   for (const { namespace, name, uid } of isLate ? pods : []) {
-    note(`deleting ${namespace}/${name}, although another pod of CoreDNS is not ready`);
+    note(`deleting ${namespace}/${name}, although another pod of CoreDNS is not ready`, 'important');
     await kube.remove(call, { apiVersion: 'v1', kind: 'Pod', namespace, name }, { uid });
   }
 }

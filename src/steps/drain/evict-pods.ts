@@ -128,6 +128,7 @@ function kubeletWatch({ clock, kube, note }: World, node: string, ask: AnyServer
     if (!isSilent && !(kubelet === 'not-ready' && left.every((pod) => isOverdue(pod, clock.now())))) return false;
     note(
       `the kubelet of ${node} ${isSilent ? 'is silent' : 'is not ready'}, and does not terminate these pods: ${listed(left.map(podName))}`,
+      'important',
     );
     return true;
   };

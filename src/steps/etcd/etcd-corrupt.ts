@@ -57,7 +57,7 @@ export const etcdCorrupt = defineStep({
       await letAnotherLead(world, view, host);
       const { memberId } = status.value;
       memberDoes(through, await whenConnected(world, () => world.etcd.memberRemove(endpoint, memberId, world.signal)));
-      world.note(`${host} is out of etcd`);
+      world.note(`${host} is out of etcd`, 'important');
     }
     for (const alarm of memberDoes(through, await world.etcd.alarms(endpoint, world.signal)))
       if (alarm.type === 'CORRUPT') memberDoes(through, await world.etcd.disarm(endpoint, alarm, world.signal));

@@ -63,7 +63,7 @@ export async function joinMember(world: World, view: View, on: HostId): Promise<
     // left over from an interrupted join.
     if (!isLearner && !lost.some((member) => isMember(one, member))) continue;
     const why = isLearner ? 'which is left over from an interrupted join' : 'which rejoins';
-    world.note(`removes the member ${id} (${peerUrls.join(', ')}), ${why}`);
+    world.note(`removes the member ${id} (${peerUrls.join(', ')}), ${why}`, 'important');
     const remove = () => world.etcd.memberRemove(joining.through, id, world.signal);
     told(on, 'does not remove a member', await whenConnected(world, remove));
   }

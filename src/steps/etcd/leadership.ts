@@ -18,9 +18,8 @@ export async function moveLead(
 ): Promise<boolean> {
   const moved = await world.etcd.moveLeader(from.endpoint, to.memberId, world.signal);
   const [now, before] = [to.name, from.name];
-  world.note(
-    moved.is === 'ok' ? `${now} leads instead of ${before}` : `${before} leads until it stops: ${moved.message}`,
-  );
+  if (moved.is === 'ok') world.note(`${now} leads instead of ${before}`);
+  else world.note(`${before} leads until it stops: ${moved.message}`, 'important');
   return moved.is === 'ok';
 }
 

@@ -41,7 +41,7 @@ export async function startsAfterAll(world: World, view: View, on: HostId): Prom
     return stdout === '' ? 'it says nothing yet' : null;
   });
   if (runs) {
-    world.note(`etcd on ${on} reads its data again, and keeps it`);
+    world.note(`etcd on ${on} reads its data again, and keeps it`, 'important');
     await exchangeAgain(world, view, on, made);
   }
   return runs;

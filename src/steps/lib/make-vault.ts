@@ -13,5 +13,8 @@ export async function makeVault(
     drains: true,
   });
   if (created.identityMade !== null)
-    note(`made the age identity ${created.identityMade}: keep a copy of it, without it the vault cannot be opened`);
+    note(
+      `made the age identity ${created.identityMade}: keep a copy of it, without it the vault cannot be opened`,
+      'important',
+    );
 }

@@ -131,7 +131,7 @@ async function failure(world: World, service: Service, problem: Problem, begun: 
 async function restore(world: World, view: View, previous: readonly PreviousFile[]): Promise<void> {
   const added = previous.filter((file) => typeof file === 'string');
   const changed = previous.filter((file) => typeof file !== 'string');
-  world.note(`rolling back ${[...changed.map(({ path }) => path), ...added].join(', ')}`);
+  world.note(`rolling back ${[...changed.map(({ path }) => path), ...added].join(', ')}`, 'important');
   if (changed.length > 0) await placeFiles(world, view, world.host.id, changed);
   if (added.length > 0) await must(world, removePaths(added));
   await must(world, systemctl('daemon-reload'));

@@ -18,7 +18,7 @@ const PAUSE_MS = 5_000;
  */
 export async function mustStayDown(world: World, view: View, hosts: readonly HostId[]): Promise<void> {
   if (hosts.length === 0) return;
-  world.note(`waiting two minutes in case ${hosts.join(' and ')} comes back`);
+  world.note(`waiting two minutes in case ${hosts.join(' and ')} comes back`, 'important');
   const port = view.desired.endpoint?.port ?? 0;
   const machines = hosts.map((host) => leavingMachine(view, host));
   // The wait may be interrupted, because nothing has been changed yet.

@@ -94,7 +94,7 @@ async function othersEnd(world: World, end: number, said: string): Promise<boole
     const [pid = '', name = '', file = ''] = (answer?.stdout ?? '').trim().split('|');
     const who = pid === '' ? 'another program' : `${name} (process ${pid})`;
     if (world.clock.monotonicMs() >= end) throw keptAway(world, 'apt', who, pid, said);
-    if (pid !== '' && who !== told) world.note(`waiting for ${who}, which has locked ${file}`);
+    if (pid !== '' && who !== told) world.note(`waiting for ${who}, which has locked ${file}`, 'important');
     if (pid !== '') told = who;
     await world.clock.sleep(LOOK_MS, world.idle);
     if (pid === '') return told !== '';

@@ -46,7 +46,7 @@ async function whenUnlocked(world: World, doing: string, command: WriteCommand):
     if (other === null) return result;
     const { who, pid } = other;
     if (world.clock.monotonicMs() >= end) throw keptAway(world, 'dnf', who, pid, saidBy(result));
-    if (who !== told) world.note(`waiting for ${who}, which has locked dnf`);
+    if (who !== told) world.note(`waiting for ${who}, which has locked dnf`, 'important');
     told = who;
     await world.clock.sleep(LOOK_MS, world.idle);
   }

@@ -73,7 +73,8 @@ function isOwners(view: View, on: HostId): boolean {
 export async function restoreSysctls(world: World, sysctls: readonly Sysctl[]): Promise<void> {
   for (const [name, value] of sysctls) {
     const { exitCode } = await world.host.run(applySysctls([], [[name, value]]), world.signal);
-    if (exitCode !== 0) world.note(`left until the next boot: ${name}, for which the kernel refuses ${value}`);
+    if (exitCode !== 0)
+      world.note(`left until the next boot: ${name}, for which the kernel refuses ${value}`, 'important');
   }
 }
 

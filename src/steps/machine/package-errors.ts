@@ -65,7 +65,8 @@ const VERSIONS = {
 const SOURCES = { apt: '/etc/apt/sources.list.d', dnf: '/etc/yum.repos.d' } as const;
 
 export function noteSkipped(world: World, manager: PackageManager, broken: readonly BrokenRepository[]): void {
-  for (const one of broken) world.note(`${manager} skips ${named(one)}: ${causeOf(world, manager, one).message}`);
+  for (const one of broken)
+    world.note(`${manager} skips ${named(one)}: ${causeOf(world, manager, one).message}`, 'important');
 }
 
 function named({ url, file }: BrokenRepository): string {

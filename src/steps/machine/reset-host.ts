@@ -95,7 +95,8 @@ export const resetHost = defineStep<Params, Params>({
     await removeSoftware(world, view, remains, socketPath(view.desired.criSocket));
     await must(world, sweepFolders(sweptFolders, ownFolders(remains)));
     await must(world, forgetMachine(paths.record, paths.stateDirectory, ['/var/lib', '/usr', remains.dataDir]));
-    if (remains.foreign.length > 0) world.note(`left in place, not keelson’s: ${remains.foreign.join(', ')}`);
+    if (remains.foreign.length > 0)
+      world.note(`left in place, not keelson’s: ${remains.foreign.join(', ')}`, 'important');
   },
 });
 
@@ -207,7 +208,8 @@ async function endNode(
 }
 
 async function removeFromKernel(world: World, command: WriteCommand): Promise<void> {
-  for (const what of told(await mustTell(world, command), 'left')) world.note(`left until the next boot: ${what}`);
+  for (const what of told(await mustTell(world, command), 'left'))
+    world.note(`left until the next boot: ${what}`, 'important');
 }
 
 /** Returns the virtual IP if the load balancer runs in pods; otherwise null. The reset has to remove this address, because a killed pod does not release it. */
@@ -267,7 +269,7 @@ async function removeSoftware(world: World, view: View, remains: Remains, socket
     world.note(`removing ${state.join(', ')}`);
     const removed = await mustTell(world, removeState(state, containerd === null ? undefined : socket));
     for (const path of told(removed, 'kept'))
-      world.note(`left in place, neither the kubelet’s nor containerd’s: ${path}`);
+      world.note(`left in place, neither the kubelet’s nor containerd’s: ${path}`, 'important');
   }
   if (packages) await markPackages(world, 'unhold', heldPackages);
   if (pki.length + files.length > 0) await must(world, removePaths([...pki, ...files]));
@@ -278,7 +280,8 @@ async function removeSoftware(world: World, view: View, remains: Remains, socket
       host: world.host.id,
       output: placed.stderr,
     });
-  for (const path of told(placed, 'kept')) world.note(`left in place, changed since keelson placed it: ${path}`);
+  for (const path of told(placed, 'kept'))
+    world.note(`left in place, changed since keelson placed it: ${path}`, 'important');
   // The bundle's containerd was removed, so the service is restarted with the distribution's containerd.
   if (containerd === null && files.includes(paths.runtimeDropIn)) await restartService(world, view, containerdService);
 }

@@ -53,7 +53,7 @@ export async function sendBundleFile(world: World, { desired }: View, file: Arte
   const isShared = machines.length > 1 && config.spec.software.peerTransfer !== false;
   const peerAddress = isShared ? machines.find(({ id }) => id === world.host.id)?.address : undefined;
   world.note(label);
-  const note = (text: string): void => world.note(`${label}: ${text}`);
+  const note: World['note'] = (text, level) => world.note(`${label}: ${text}`, level);
   await world.host.putArtefact({ ...file, peerAddress, note, idle: world.idle }, world.signal);
 }
 

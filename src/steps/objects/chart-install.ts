@@ -82,7 +82,7 @@ async function awaitPods(world: World, call: KubeCall, view: View, release: Rele
   for (const workload of await readWorkloads(release, kinds, world.kube, call)) {
     const earlier = before.find(({ metadata }) => metadata.uid === workload.metadata.uid);
     if (earlier !== undefined && !hasAllPods(earlier))
-      world.note(`not waiting for ${titleOf(workload)}, which lacked pods before`);
+      world.note(`not waiting for ${titleOf(workload)}, which lacked pods before`, 'important');
     else if (!(await rollsOut(world, call, refOf(workload))))
       throw new KeelsonError(
         'kube.chart',

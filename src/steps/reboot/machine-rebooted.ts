@@ -77,7 +77,7 @@ export async function rebootIfAsked(world: World, view: View, on: HostId): Promi
   const machine = machineFacts(now, on);
   if (machine?.rebootFor === undefined) return;
   const [obstacle] = nextBoot(now, on);
-  if (obstacle !== undefined) return world.note(`not rebooting: ${obstacle.message}`);
+  if (obstacle !== undefined) return world.note(`not rebooting: ${obstacle.message}`, 'important');
   await boot(world, view, on, machine.bootId);
   await works(world, view, on);
 }

@@ -92,7 +92,7 @@ async function restartClients(world: World, view: View, call: KubeCall): Promise
     await restartPods(world, call, ref, published).catch((error: unknown) => {
       // An unfinished rollout is only logged, because a restored cluster may have too few machines for all replicas.
       if (!(error instanceof KeelsonError) || error.code !== 'kube.component-down') throw error;
-      world.note(error.message);
+      world.note(error.message, 'important');
     });
   const others =
     (await runningPods(world.kube, call))?.filter((pod) => pod.hasCa && pod.startedAt < Date.parse(published) - 1000) ??
@@ -103,6 +103,7 @@ async function restartClients(world: World, view: View, call: KubeCall): Promise
         others.map(({ name }) => name),
         10,
       )}`,
+      'important',
     );
 }
 

@@ -34,7 +34,7 @@ export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Pr
   const [{ kube }, { namespace = '', name }] = [world, ref];
   const wait = { withinMs: ROLLED_MS, everyMs: 2000, mayStop: true, tells: true };
   const silent = await waitUntil(world, wait, () => silentWebhook(world, call, ref));
-  if (silent !== null) return world.note(`the pods were not restarted: ${silent}`);
+  if (silent !== null) return world.note(`the pods were not restarted: ${silent}`, 'important');
   const owned = await listFacts(kube, call, { apiVersion: 'v1', kind: 'Pod' }, { namespace }, (pod) =>
     pod.metadata.ownerReferences?.some((owner) => owner.kind === 'DaemonSet' && owner.name === name)
       ? [refOf(pod)]

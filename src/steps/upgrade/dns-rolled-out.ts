@@ -44,7 +44,7 @@ export async function dnsRolledOut(world: World, view: View, call: KubeCall, bef
     // Deployment (`before`), so comparing the numbers of available pods would show no drop.
     if (available < wanted && (ready === 0 || available < countsOf(before).available))
       throw await stalled(world, view, call, late);
-    world.note(`CoreDNS is not complete yet: ${late}`);
+    world.note(`CoreDNS is not complete yet: ${late}`, 'important');
   }
   await world.clock.sleep(LEARNED_MS, world.idle);
 }

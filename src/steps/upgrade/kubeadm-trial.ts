@@ -45,7 +45,7 @@ export async function tryKubeadmOnCluster(world: World, view: View, on: HostId, 
     // kubeadm's preflight check gives a test Job one minute to finish. If etcd has just restarted, controllers and kubelets can need longer than that to
     // recover. So the checks are repeated once after this timeout.
     if (!(error instanceof KeelsonError && JOB_IS_LATE.test(error.details.output ?? ''))) throw error;
-    world.note('kubeadm’s test Job has not finished in time; trying once more');
+    world.note('kubeadm’s test Job has not finished in time; trying once more', 'important');
     return check();
   });
 }

@@ -182,7 +182,7 @@ async function alreadyFailing(world: World, view: View): Promise<number> {
     return failed === 0 ? null : 'Services fail before the rollout of kube-proxy';
   });
   if (failed === Number.MAX_SAFE_INTEGER)
-    world.note('the test of Services cannot run on this machine, so kube-proxy rolls out without it');
+    world.note('the test of Services cannot run on this machine, so kube-proxy rolls out without it', 'important');
   return failed;
 }
 

@@ -37,6 +37,6 @@ export const vaultRetire = defineStep<{ hosts: readonly HostId[] }, { hosts: str
         action: errorCodes.internal.action,
       });
     }
-    world.note(`${KEPT_IN}${await world.vault.retire()}`);
+    world.note(`${KEPT_IN}${await world.vault.retire()}`, 'important');
   },
 });

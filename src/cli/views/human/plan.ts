@@ -15,6 +15,8 @@ export interface PlanViewOptions {
   diff: boolean;
   /** Whether to also show the reason and the id of each step. */
   verbose: boolean;
+  /** Whether to leave out the safe steps that have no effect to warn of. */
+  brief?: boolean;
 }
 
 type Change = PlannedStep['changes'][number];
@@ -61,6 +63,8 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
   const numbers = new Map(plan.steps.map((s, n) => [s.id, n + 1]));
   const groups = byHost(plan, report.hosts);
   const machines = groups.filter(({ host }) => host !== OPERATOR && host !== KUBERNETES).length;
+  const shown =
+    options.brief === true ? byHost({ ...plan, steps: plan.steps.filter(isNotable) }, report.hosts) : groups;
   return [
     `${style.bold(`${what} for cluster ${cluster}`)}: ${count(plan.steps.length, 'step')}${machines > 0 ? ` on ${count(machines, 'machine')}` : ''}`,
     '',
@@ -68,7 +72,7 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
     ...rightsLines(plan, options),
     ...leavingLines(plan, style, columns),
     ...riskLines(plan, options),
-    ...(verbose ? groups.map((first) => [first]) : alike(groups, report, diff)).flatMap(([first, ...twins]) => {
+    ...(verbose ? shown.map((first) => [first]) : alike(shown, report, diff)).flatMap(([first, ...twins]) => {
       if (first === undefined) return [];
       const head = (group: Group): string =>
         style.bold(group.host) + (group.address === undefined ? '' : style.dim(` ${group.address}`));
@@ -100,6 +104,14 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
     ...laterLines(plan, columns),
     ...totals(plan, options),
   ];
+}
+
+/** The changes of these safe steps may hold advice: a user's CA expires early, backup targets need a key, pods need a restart. */
+const ADVISING = new Set(['cluster-identity', 'backup-key', 'set-backup', 'addons-applied']);
+
+/** Whether a brief plan lists the step. */
+function isNotable({ kind, risk, effect }: PlannedStep): boolean {
+  return risk !== 'safe' || effect !== undefined || ADVISING.has(kind);
 }
 
 /** The number of changed fields that a plan shows without --diff. */
@@ -408,7 +420,7 @@ export function laterLines({ later }: Plan, columns: number): string[] {
   ];
 }
 
-function totals({ steps }: Plan, { style, columns, diff }: PlanViewOptions): string[] {
+function totals({ steps }: Plan, { style, columns, diff, brief }: PlanViewOptions): string[] {
   const by = (risk: PlannedStep['risk']): number => steps.filter((s) => s.risk === risk).length;
   const parts = [
     by('safe') > 0 ? `${by('safe')} safe` : '',
@@ -417,8 +429,9 @@ function totals({ steps }: Plan, { style, columns, diff }: PlanViewOptions): str
   ].filter((part) => part !== '');
   const isHidden = (change: Change): boolean => (change.diff?.length ?? 0) > 0 && newValues(change).length === 0;
   const hidden = !diff && steps.some((s) => s.changes.some(isHidden));
+  const more = brief === true && !steps.every(isNotable) ? ' -v lists them all.' : '';
   return wrap(
-    `${count(steps.length, 'step')}: ${parts.join(', ')}.${hidden ? ' --diff shows the files’ contents.' : ''}`,
+    `${count(steps.length, 'step')}: ${parts.join(', ')}.${more}${hidden ? ' --diff shows the files’ contents.' : ''}`,
     columns,
   );
 }

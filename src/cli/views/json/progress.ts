@@ -1,3 +1,4 @@
+import { recordedEvent } from '../../../model/events.ts';
 import { jsonText } from '../../../operations/reports/document.ts';
 import type { Progress } from '../progress.ts';
 
@@ -5,7 +6,7 @@ import type { Progress } from '../progress.ts';
 export function jsonProgress({ write, now }: { write: (text: string) => void; now: () => Date }): Progress {
   const note = (text: string): void => write(`${jsonText({ type: 'note', at: now().toISOString(), text })}\n`);
   return {
-    event: (event) => write(`${jsonText(event)}\n`),
+    event: (event) => write(`${jsonText(recordedEvent(event))}\n`),
     note,
     stopping: note,
     close: () => undefined,

@@ -1,25 +1,44 @@
 import type { RunEvent } from '../../../model/events.ts';
-import { type HostId, OPERATOR, type StepId } from '../../../model/ids.ts';
+import type { HostId, StepId } from '../../../model/ids.ts';
 import { reporter, shownState } from '../../../operations/reports/run-report.ts';
 import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { PlannedStep } from '../../../plan/types.ts';
+import { nameOf } from '../human/live-frame.ts';
 import { count, duration, harmless, roughly } from '../human/text.ts';
 import type { Progress } from '../progress.ts';
+import { slowSteps } from './slow-steps.ts';
 
 export interface PlainOptions {
   write: (text: string) => void;
   now: () => Date;
   planned?: readonly PlannedStep[];
+  /** Whether to also write the start and all notes of each step. */
+  verbose: boolean;
+  /** Calls `call` at this interval in milliseconds until the returned function is called. */
+  every: (ms: number, call: () => void) => () => void;
 }
 
-/** Writes one line for each event, `[host] time text`: for log files, pipes and CI. */
-export function plainProgress({ write, now, planned = [] }: PlainOptions): Progress {
+const LOOK_MS = 1000;
+
+/** Writes `[host] time text` for log files, pipes and CI: one line for each finished step, the important notes, and what slow steps wait for. */
+export function plainProgress({ write, now, verbose, every, planned = [] }: PlainOptions): Progress {
   const run = reporter();
+  const slow = slowSteps();
   const steps = new Map<StepId, { on: HostId; title: string; startedAt: string }>();
 
   function line(who: string, at: string, text: string): void {
     write(`[${who}] ${at.slice(11, 19)}Z ${harmless(text)}\n`);
   }
+
+  const close = every(LOOK_MS, () => {
+    const at = now();
+    for (const { id, sinceMs, hasStarted, note } of slow.due(at.getTime())) {
+      const step = steps.get(id);
+      if (step === undefined) continue;
+      const text = `still ${hasStarted ? 'running' : 'waiting'}: ${step.title} (${duration(at.getTime() - sinceMs)})`;
+      line(nameOf(step.on), at.toISOString(), note === undefined ? text : `${text}: ${note}`);
+    }
+  });
 
   return {
     event: (event) => {
@@ -29,8 +48,9 @@ export function plainProgress({ write, now, planned = [] }: PlainOptions): Progr
       const step = 'step' in event ? steps.get(event.step) : undefined;
       if (event.type === 'step.started' && event.attempt === 1 && step !== undefined) step.startedAt = event.at;
       const [who, text] = tell(event, step);
-      if (text !== '') line(who, event.at, text);
+      if (text !== '' && (verbose || !isDetail(event))) line(who, event.at, text);
       run.add(event);
+      slow.add(event);
       const isDisturbance =
         event.type === 'step.finished' &&
         !('error' in event) &&
@@ -40,12 +60,17 @@ export function plainProgress({ write, now, planned = [] }: PlainOptions): Progr
     },
     note: (text) => line('keelson', now().toISOString(), text),
     stopping: (text) => line('keelson', now().toISOString(), text),
-    close: () => undefined,
+    close,
   };
 }
 
+function isDetail(event: RunEvent): boolean {
+  if (event.type === 'step.started') return event.attempt === 1;
+  return event.type === 'step.note' && event.level !== 'important';
+}
+
 function tell(event: RunEvent, step: { on: HostId; title: string; startedAt: string } | undefined): [string, string] {
-  const who = step === undefined ? 'keelson' : step.on === OPERATOR ? 'operator' : step.on;
+  const who = step === undefined ? 'keelson' : nameOf(step.on);
   const title = step?.title ?? '';
   const took = step === undefined ? '' : ` (${duration(Date.parse(event.at) - Date.parse(step.startedAt))})`;
   switch (event.type) {

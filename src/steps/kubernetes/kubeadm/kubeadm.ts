@@ -81,7 +81,7 @@ export async function wordsOf(world: World, without: (text: string) => string): 
     world.signal.throwIfAborted();
     const { code, message } = asKeelsonError(error);
     if (code === 'lock.lost') throw error;
-    world.note(`the machine’s own logs could not be read: ${message}`);
+    world.note(`the machine’s own logs could not be read: ${message}`, 'important');
     return null;
   }
 }

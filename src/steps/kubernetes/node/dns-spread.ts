@@ -62,7 +62,10 @@ export const dnsSpread = defineStep({
     if (isSettled(now)) return;
     // All CoreDNS pods are still on one node: the eviction was refused, as by a PodDisruptionBudget, or the scheduler chose that node again. The annotation
     // tells the next run not to repeat the eviction.
-    world.note(held ? answer.message : `the scheduler has put it on ${onlyNodeOf(now) ?? 'no node'} again`);
+    world.note(
+      held ? answer.message : `the scheduler has put it on ${onlyNodeOf(now) ?? 'no node'} again`,
+      'important',
+    );
     await world.kube.mergePatch(call, DNS, { metadata: { annotations: { [DNS_PLACED]: uidsOf(now) } } });
   },
 });

@@ -61,7 +61,7 @@ async function renew(world: World, through: HostId, troubles: readonly PodTroubl
     const removed = await world.kube.remove(call, { apiVersion: 'v1', kind: 'Pod', namespace, name }, { uid });
     if (removed.is !== 'ok') continue;
     any = true;
-    world.note(`the pod ${pod} did not come up before, and is created again`);
+    world.note(`the pod ${pod} did not come up before, and is created again`, 'important');
   }
   return any;
 }
