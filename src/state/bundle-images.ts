@@ -25,7 +25,8 @@ const BALANCERS = new Set(['haproxy', 'keepalived', 'kube-vip']);
 
 const CONTROL_PLANE = new Set(['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
 
-function runsOn(image: string, role: Role, topology: 'external' | 'stacked'): boolean {
+/** Whether a machine of this role runs the image. `image` is a result of {@link imageName}. */
+export function runsOn(image: string, role: Role, topology: 'external' | 'stacked'): boolean {
   if (image === 'pause') return true;
   if (role === 'etcd') return image === 'etcd';
   if (image === 'etcd') return role === 'control-plane' && topology === 'stacked';
@@ -33,6 +34,6 @@ function runsOn(image: string, role: Role, topology: 'external' | 'stacked'): bo
 }
 
 /** Returns an image's name without registry and tag, for example `kube-proxy` for `registry.k8s.io/kube-proxy:v1.36.3`. */
-function imageName(reference: string): string {
+export function imageName(reference: string): string {
   return reference.slice(reference.lastIndexOf('/') + 1).replace(/[:@].*$/, '');
 }

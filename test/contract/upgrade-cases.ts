@@ -4,11 +4,13 @@ import {
   etcdV2Requests,
   exchangeControlPlane,
   exchangeKubelet,
+  kubeadmImages,
   kubeadmUpgrade,
   removeUpgrade,
   tryArguments,
   tryKubelet,
   tryServer,
+  withProgramsOf,
 } from '../../src/ports/commands/upgrade/other-version.ts';
 import { attributes } from './file-attributes.ts';
 import type { ContractCase } from './handler-cases.ts';
@@ -141,6 +143,17 @@ export const upgradeCases = {
   'fetch-packages': { heldBy: 'test/e2e/upgrade-packages.release.e2e.test.ts' },
   'pull-images': { heldBy: 'test/e2e/upgrade-packages.release.e2e.test.ts' },
   'install-fetched': { play: async (s) => (await s.run(installFetched('apt', `${D}/none`, []))).exitCode },
+  'kubeadm-images': {
+    play: async (s) => {
+      const config = JSON.stringify({
+        apiVersion: 'kubeadm.k8s.io/v1beta4',
+        kind: 'ClusterConfiguration',
+        kubernetesVersion: 'v1.37.3',
+        proxy: { disabled: true },
+      });
+      return (await s.run(withProgramsOf(s.programs, kubeadmImages(config)))).stdout.replace(/:.*/g, '');
+    },
+  },
   'kubeadm-upgrade': {
     play: async (s) => {
       await s.remove('/etc/kubernetes/kubelet.conf');

@@ -8,6 +8,7 @@ import { deprecated } from './deprecated.ts';
 import { drains } from './drains.ts';
 import { etcdLogs, etcdVersion } from './etcd-version.ts';
 import { health } from './health.ts';
+import { images } from './images.ts';
 import { kubeletPatches } from './kubelet-patches.ts';
 import { runtime } from './runtime.ts';
 import { settings } from './settings.ts';
@@ -25,6 +26,7 @@ const checks: readonly UpgradeCheck[] = [
   etcdLogs,
   machines,
   runtime,
+  images,
   certificates,
   drains,
   deprecated,

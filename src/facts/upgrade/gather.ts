@@ -1,6 +1,8 @@
 import { asKeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { ask } from '../../ports/answer.ts';
 import type { Clock } from '../../ports/clock.ts';
+import { kubeadmImages } from '../../ports/commands/upgrade/other-version.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import type { KubeApi } from '../../ports/kube-api.ts';
 import { gatherNodeCertificates } from '../node-certificates.ts';
@@ -28,23 +30,39 @@ export interface Changed {
   apis: boolean;
   /** The etcd members whose write-ahead log must be checked, because their new version of etcd cannot replay v2 API requests. */
   logs?: readonly HostId[];
+  /** The ClusterConfiguration that decides the new images. */
+  imageSettings?: string;
 }
 
 /** Reads the facts that are needed only before an upgrade. */
 export async function gatherUpgrade(
   view: View,
   { hosts, kube, clock }: UpgradeSources,
-  { drains, apis, logs = [] }: Changed,
+  { drains, apis, logs = [], imageSettings }: Changed,
   signal: AbortSignal,
 ): Promise<UpgradeFacts> {
-  const [machines, certificates, deprecated, found, replaying] = await Promise.all([
+  const [machines, certificates, deprecated, found, replaying, images] = await Promise.all([
     readMachines(view, { hosts, clock }, signal),
     gatherNodeCertificates(view, { hosts, kube, clock }, signal),
     apis ? readDeprecated(view, kube, signal) : ('not-asked' as const),
     drains ? gatherWorkloads(view, kube, signal) : ('not-asked' as const),
     readLogs(view, hosts, logs, signal),
+    imageSettings === undefined ? [] : readImages(view, hosts, imageSettings, signal),
   ]);
-  return { machines, certificates, replaying, workloads: found, deprecated };
+  return { machines, certificates, replaying, images, workloads: found, deprecated };
+}
+
+/** Asks one control plane's kubeadm for its images. A failure is ignored, because the run pulls the images before anything stops. */
+async function readImages(
+  { facts: { kube } }: View,
+  hosts: UpgradeSources['hosts'],
+  settings: string,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const host = kube.is === 'known' && kube.value.cluster !== null ? hosts.get(kube.value.cluster.through) : undefined;
+  const listed = host === undefined ? null : await ask(host, kubeadmImages(settings), signal).catch(() => null);
+  signal.throwIfAborted();
+  return listed?.stdout.match(/^\S+$/gm) ?? [];
 }
 
 /**

@@ -12,6 +12,8 @@ export interface UpgradeFacts {
   certificates: ReadonlyMap<HostId, NodeCertificatesFact>;
   /** The etcd members that would replay v2 API requests from their write-ahead log at their next start. etcd 3.7 cannot read such requests. */
   replaying: readonly HostId[];
+  /** The images that a control plane's installed kubeadm lists for the new version. Empty if they were not read. */
+  images: readonly string[];
   /** The pods, and the objects that can block their eviction. `not-asked`: no node is drained. */
   workloads: Workloads | Unread | 'not-asked';
   /** The deprecated APIs that clients use, as the API servers report them. `unread`: an API server did not answer. `not-asked`: the minor version does not change. */

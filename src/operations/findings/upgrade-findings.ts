@@ -15,6 +15,7 @@ import { plannedView, withoutUnreachable } from '../../plan/unreachable.ts';
 import { isBroken } from '../../state/components-at-work.ts';
 import { configuredEtcd, replayObstacle } from '../../state/etcd-change.ts';
 import { isDrained, type VersionChange, versionChangeOf, versionsOfServers } from '../../state/upgrade.ts';
+import { imageSettings } from '../../state/upgrade-images.ts';
 import { workersChangeOf } from '../../state/workers-behind.ts';
 import type { MadePlan } from '../run/run.ts';
 import { lostWhileDrained } from './drain-findings.ts';
@@ -126,7 +127,12 @@ async function runChecks(
   const drains = view.desired.nodes.some(({ host }) => isDrained(view, host, change.to));
   const members = view.desired.members.map(({ host }) => host);
   const logs = members.filter((on) => replayObstacle(view, on, configuredEtcd(view)) !== null);
-  const changed = { drains, logs, apis: versionChangeOf(view) !== null && !isSameMinor(change.from, change.to) };
+  const changed = {
+    drains,
+    logs,
+    imageSettings: imageSettings(view, change.to),
+    apis: versionChangeOf(view) !== null && !isSameMinor(change.from, change.to),
+  };
   const facts = await gatherUpgrade(view, { hosts, kube: ports.kube, clock: ports.clock }, changed, signal);
   // If the plan already has a refusal for a machine, that machine is not also reported as unhealthy.
   const refused = result.ok ? [] : result.refusals.map(({ host }) => host);

@@ -1,12 +1,9 @@
 import { DNS } from '../../facts/kube-dns.ts';
-import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
-import { settingIn } from '../../render/cluster-configuration.ts';
 import { DNS_PATCH_FILE, DNS_SERVICE_KEPT, dnsUpgradePatch } from '../../render/dns.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
 import type { Change } from '../lib/types.ts';
 import type { Patches } from './run-kubeadm.ts';
 
@@ -22,16 +19,6 @@ export const dnsChanges: readonly Change[] = [
       'reset ServiceAccount kube-system/coredns, ClusterRole system:coredns and ClusterRoleBinding system:coredns',
   },
 ];
-
-/**
- * Whether an upgrade skips CoreDNS. It does if the user manages DNS. It also does if the cluster has no CoreDNS, because kubeadm would otherwise install it.
- */
-export function skipsDns(view: View): boolean {
-  const cluster = clusterOf(view);
-  const isDisabled = settingIn(cluster?.kubeadmConfig ?? '', ['dns', 'disabled']) === true;
-  const isAbsent = cluster?.lacking.some((name) => /^Deployment .*\bcoredns$/.test(name)) === true;
-  return view.desired.config.spec.upgrade?.skipCoreDNS === true || isDisabled || isAbsent;
-}
 
 /** Returns CoreDNS's Deployment; null when the cluster has none. */
 export async function dnsDeployment(world: World, call: KubeCall): Promise<KubeObject | null> {

@@ -9,7 +9,7 @@ import { runsOtherContainerd } from '../../state/bundle-runtime.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { hasReached, standingControlPlanes, type VersionChange, versionsOfManifests } from '../../state/upgrade.ts';
-import { skipsDns } from './dns-settings-kept.ts';
+import { skipsDns } from '../../state/upgrade-images.ts';
 import { runKubeadm } from './run-kubeadm.ts';
 
 // The `kubeadm upgrade` commands run after the last control plane is upgraded, when a rollback is no longer possible. So keelson runs their preflight checks
@@ -17,7 +17,7 @@ import { runKubeadm } from './run-kubeadm.ts';
 
 const JOB_IS_LATE = /\[ERROR CreateJob\].* did not complete in /;
 
-/** Runs the preflight checks of `kubeadm upgrade node`. On a control plane, these checks also pull the CoreDNS image and the `pause` image. */
+/** Runs the preflight checks of `kubeadm upgrade node`. */
 export async function tryKubeadmOnNode(world: World, view: View, on: HostId, hop: VersionChange): Promise<void> {
   const node = view.desired.nodes.find(({ host }) => host === on);
   // A node that is not Ready is skipped here, so that it does not stop the upgrade of the other nodes. The step that upgrades this node runs the checks later,

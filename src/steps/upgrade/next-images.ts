@@ -1,23 +1,49 @@
 import { socketPath } from '../../desired/paths.ts';
+import { missingImage } from '../../diagnosis/component-cause.ts';
 import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { ask } from '../../ports/answer.ts';
 import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
+import { kubeadmImages, withProgramsOf } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestImage } from '../../render/manifest.ts';
+import { imageName } from '../../state/bundle-images.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { imageSettings } from '../../state/upgrade-images.ts';
 import { keepImages } from '../lib/keep-images.ts';
 import { must } from '../lib/must.ts';
 import { importImages, missingImages } from '../machine/software.ts';
-import { manifestFiles, type NewManifests } from './new-manifests.ts';
+import { folderOf, manifestFiles, type NewManifests } from './new-manifests.ts';
 import { intermediateBundle } from './new-programs.ts';
 import { proxyImage } from './proxy-upgraded.ts';
 
 /** Pulls the images of the new version in advance. Otherwise the new pods would have to wait for the registry after the old pods have stopped. */
 export async function pullNewImages(world: World, view: View, made: NewManifests, to: string): Promise<void> {
   const texts = [...manifestFiles(made).values()];
-  const images = [...texts.flatMap((text) => manifestImage(text) ?? []), proxyImage(view, to)];
+  const proxy = clusterOf(view)?.kubeProxy === null ? [] : [proxyImage(view, to)];
+  const images = [...texts.flatMap((text) => manifestImage(text) ?? []), ...proxy];
+  if (images.length === 0) return;
   world.note(`pulling ${images.length === 1 ? 'an image' : `${images.length} images`}`);
   await must(world, pullImages(socketPath(view.desired.criSocket), images));
   await keepImages(world, view, images);
+}
+
+/** Pulls the CoreDNS and `pause` images of the new kubeadm, which no manifest names. This replaces kubeadm's preflight check `ImagePull`. */
+export async function pullKubeadmImages(world: World, view: View, on: HostId, to: string): Promise<void> {
+  const { controlPlanes, criSocket, config } = view.desired;
+  if (!controlPlanes.has(on) || clusterOf(view) === null) return;
+  const listed = await ask(
+    world.host,
+    withProgramsOf(folderOf(to), kubeadmImages(imageSettings(view, to))),
+    world.signal,
+  );
+  const images = listed.stdout.split('\n').filter((image) => ['coredns', 'pause'].includes(imageName(image)));
+  const { exitCode, stderr } = await world.host.run(pullImages(socketPath(criSocket), images), world.signal);
+  if (exitCode === 0) return keepImages(world, view, images);
+  if (config.spec.kubeadm.ignorePreflightErrors.some((name) => name.toLowerCase() === 'imagepull')) return;
+  const { message, action } = missingImage(`failed to pull image ${stderr.trim()}`, `for kubeadm ${to}`, on);
+  throw new KeelsonError('upgrade.kubeadm', message, { host: on, action, output: stderr });
 }
 
 /**

@@ -14,10 +14,10 @@ import { parsedFields } from '../../render/fields.ts';
 import { KUBELET_PATCH_FILE, kubeletUpgradePatch } from '../../render/kubelet-patch.ts';
 import { nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
 import { ownKubeletFiles } from '../../state/own-kubelet.ts';
+import { skipsDns } from '../../state/upgrade-images.ts';
 import { annotateSocket, SOCKET_ANNOTATION } from '../kubernetes/kubeadm/socket-annotation.ts';
 import { must } from '../lib/must.ts';
 import type { Change } from '../lib/types.ts';
-import { skipsDns } from './dns-settings-kept.ts';
 import { folderOf } from './new-manifests.ts';
 import { presentKubeletConfig } from './next-kubelet-config.ts';
 
@@ -43,7 +43,11 @@ export async function upgradeWithKubeadm(
     const files = all.map(([name, content]) => ({ path: `${folder}/${name}`, mode: '600', content }));
     await world.host.putFiles(files, world.signal);
   }
+  // A control plane runs the preflight checks separately, because only then can kubeadm be told to pull no images.
+  const checksFirst = part === 'node' && view.desired.controlPlanes.has(on);
+  if (checksFirst) await runKubeadm(world, view, on, { part: 'node-preflight', version });
   const skipped = [
+    ...(checksFirst ? ['preflight'] : []),
     ...(rewrites ? [] : ['kubelet-config']),
     ...(part === 'apply' && skipsDns(view) ? ['addon/coredns'] : []),
   ];

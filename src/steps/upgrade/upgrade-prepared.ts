@@ -31,7 +31,7 @@ import { tryKubeadmOnNode } from './kubeadm-trial.ts';
 import { kubeletMustRead, mustRead } from './must-read.ts';
 import { folderOf, manifestFiles, newManifests, preparedText } from './new-manifests.ts';
 import { intermediateBundle, intermediateVersion, waitingPrograms } from './new-programs.ts';
-import { pullNewImages } from './next-images.ts';
+import { pullKubeadmImages, pullNewImages } from './next-images.ts';
 import { fetchNextPackages } from './next-packages.ts';
 
 const common = {
@@ -67,6 +67,7 @@ export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHo
   apply: async (hop, world, view, on) => {
     const { to } = hop;
     await bringAndTry(world, view, on, to, '');
+    if (compareVersions(to, hop.from) > 0) await pullKubeadmImages(world, view, on, to);
     await tryKubeadmOnNode(world, view, on, hop);
     // The marker file `paths.upgradePrepared` has one line for each prepared version, because all intermediate versions are prepared before the first upgrade
     // begins. When the version to prepare is a downgrade, all earlier lines are dropped.

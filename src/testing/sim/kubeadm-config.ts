@@ -52,6 +52,8 @@ export interface ClusterDocument {
   kind: 'ClusterConfiguration';
   kubernetesVersion?: string;
   imageRepository?: string;
+  dns?: { disabled?: boolean };
+  proxy?: { disabled?: boolean };
   clusterName?: string;
   controlPlaneEndpoint?: string;
   networking?: { podSubnet?: string; serviceSubnet?: string; dnsDomain?: string };

@@ -15,10 +15,10 @@ import {
   kubeletConfigOf,
 } from './kubeadm-kubelet.ts';
 import { clusterConfigurationIn, kubeletConfigurationIn } from './kubeadm-phases.ts';
-import { preflightText, withoutIgnored } from './kubeadm-preflight.ts';
+import { type FailedCheck, MANIFESTS, preflightText, withoutIgnored } from './kubeadm-preflight.ts';
 import { KUBECONFIG, KUBELET_CONFIG, nodeNameOf } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
-import { refusedByKubeadm } from './versions.ts';
+import { imagesOfKubeadm, refusedByKubeadm } from './versions.ts';
 
 const ADMIN = '/etc/kubernetes/admin.conf';
 const KUBEADM_CONFIG = { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kubeadm-config' };
@@ -76,10 +76,21 @@ const phases: ReadonlyMap<string, (upgrade: Upgrade) => CommandResult | null> = 
   ['addon/kube-proxy', proxy],
 ]);
 
-function preflight({ store, world, kubeadm, version, flag }: Upgrade): CommandResult | null {
-  if (version === null) return null;
-  const checks = clusterChecks(store);
-  if (world.kube.lateJobs > 0) {
+/** Pulls the images of a control plane. `kubeadm upgrade node` takes the version from the ConfigMap. The configuration in kubeadm-upgrade.sh forbids pulls. */
+function pullCheck({ m, store, kubeadm, version, flag }: Upgrade): FailedCheck[] {
+  const cluster = clusterConfigurationIn(store);
+  if (cluster === null || flag('config') !== undefined || !m.files.has(`${MANIFESTS}/kube-apiserver.yaml`)) return [];
+  const images = imagesOfKubeadm(kubeadm, version === null ? cluster : { ...cluster, kubernetesVersion: version });
+  if (m.registry) for (const image of images) m.images.add(image);
+  return images
+    .filter((image) => !m.images.has(image))
+    .map((image) => ['ImagePull', `failed to pull image ${image}: no such host`]);
+}
+
+function preflight(upgrade: Upgrade): CommandResult | null {
+  const { store, world, kubeadm, version, flag } = upgrade;
+  const checks = [...(version === null ? [] : clusterChecks(store)), ...pullCheck(upgrade)];
+  if (version !== null && world.kube.lateJobs > 0) {
     world.kube.lateJobs -= 1;
     checks.push(['CreateJob', 'Job "upgrade-health-check" in the namespace "kube-system" did not complete in 1m0s']);
   }
@@ -87,7 +98,7 @@ function preflight({ store, world, kubeadm, version, flag }: Upgrade): CommandRe
     ignorePreflightErrors: flag('ignore-preflight-errors')?.split(',') ?? [],
   });
   if (failed.length > 0) return said(1, preflightText(failed));
-  const refused = refusedUpgrade(store, kubeadm, version, world);
+  const refused = version === null ? null : refusedUpgrade(store, kubeadm, version, world);
   return refused === null ? null : said(1, `error: the version argument is invalid due to these errors: ${refused}\n`);
 }
 

@@ -20,7 +20,7 @@ import { componentManifest } from './kubeadm-phases.ts';
 import type { SimMachine } from './machine.ts';
 import { openPorts } from './open-ports.ts';
 import { dropInsOf, execStartOf, fragmentOf, loadedText, needsReload, unitOf } from './systemd.ts';
-import { etcdTagOf, refusedByKubeadm } from './versions.ts';
+import { etcdTagOf, imagesOfKubeadm, refusedByKubeadm } from './versions.ts';
 
 const KINDS = { file: 'regular file', directory: 'directory', symlink: 'symbolic link' } as const;
 const LETTERS = { file: 'f', directory: 'd', symlink: 'l' } as const;
@@ -200,6 +200,13 @@ export const readHandlers = {
     if (refused !== null) return fail(1, refused);
     const pod = simulateKubeadm(stdin(c), etcdTagOf(kubeadm.version));
     return { ...ok(patchedPod(pod, patchesOf(stdin(c), 'etcd'), world.kube.wholeManifests)), stderr: `${stamp}\n` };
+  },
+  'kubeadm-images': (m, c) => {
+    const { folder, rest } = argsWithPrograms(c);
+    const kubeadm = m.program('kubeadm', folder);
+    if (kubeadm === null) return fail(127);
+    const cluster = readKubeadmConfig(rest[0] ?? '').config?.of('ClusterConfiguration');
+    return cluster === undefined ? fail(1) : ok(text(imagesOfKubeadm(kubeadm.version, cluster)));
   },
   'component-manifests': (m, c, world) => {
     const { folder, rest } = argsWithPrograms(c);

@@ -1,6 +1,7 @@
 import { remembered } from '../../model/remembered.ts';
 import { minorOf, parseVersion } from '../../model/version.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
+import type { ClusterDocument } from './kubeadm-config.ts';
 
 // The differences between Kubernetes versions that the simulation models. They were taken from the real programs, not from keelson's own tables.
 
@@ -29,9 +30,24 @@ const fatalGates: Readonly<Record<number, readonly string[]>> = { 35: ['AllAlpha
 /** Flags that were removed from the kubelet, by the minor version that removed them. */
 const goneKubeletFlags: Readonly<Record<number, readonly string[]>> = { 35: ['pod-infra-container-image'] };
 
-/** A later kubeadm is assumed to bring another minor version of etcd. */
-export function etcdTagOf(kubeadm: string): string {
-  return etcdTags[minorOf(kubeadm)] ?? '3.8.0-0';
+/** Returns the etcd tag that this kubeadm chooses for a version of Kubernetes. A later version is assumed to bring another minor version of etcd. */
+export function etcdTagOf(kubeadm: string, kubernetes = kubeadm): string {
+  // Patch releases raise the tags, so two kubeadms can disagree about the same version of Kubernetes.
+  if (gitVersion(kubeadm) === 'v1.33.4') return '3.5.21-0';
+  return etcdTags[Math.min(minorOf(kubeadm), minorOf(kubernetes))] ?? '3.8.0-0';
+}
+
+/** Returns the images that kubeadm lists, and pulls on a control plane. Source: GetControlPlaneImages in cmd/kubeadm/app/images/images.go. */
+export function imagesOfKubeadm(kubeadm: string, cluster: ClusterDocument): readonly string[] {
+  const { kubernetesVersion = kubeadm, imageRepository: from = 'registry.k8s.io', etcd, dns, proxy } = cluster;
+  const { imageRepository = from, imageTag = etcdTagOf(kubeadm, kubernetesVersion) } = etcd?.local ?? {};
+  const names = ['apiserver', 'controller-manager', 'scheduler', ...(proxy?.disabled ? [] : ['proxy'])];
+  return [
+    ...names.map((name) => `${from}/kube-${name}:${kubernetesVersion}`),
+    ...(dns?.disabled ? [] : [`${from}${from === 'registry.k8s.io' ? '/coredns' : ''}/coredns:v1.14.2`]),
+    `${from}/pause:3.10.2`,
+    ...(etcd?.external === undefined ? [`${imageRepository}/etcd:${imageTag}`] : []),
+  ];
 }
 
 /** Returns the flags that this version of kubeadm sets for every kubelet. */

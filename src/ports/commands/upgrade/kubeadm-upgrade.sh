@@ -10,7 +10,10 @@ export PATH
 shift
 config=/var/lib/kubelet/config.yaml
 [ ! -e "$config" ] || cp -p -- "$config" "$config.keelson" || exit 74
-kubeadm upgrade "$@" 2>&1
+# The preflight phases read this configuration. They would otherwise pull the images for the cluster's ConfigMap, some of which never run: a new kubeadm may
+# name a later etcd for the old version of Kubernetes. keelson pulls the right images itself.
+printf '%s\n' 'apiVersion: kubeadm.k8s.io/v1beta4' 'kind: UpgradeConfiguration' 'apply: {imagePullPolicy: Never}' 'node: {imagePullPolicy: Never}' |
+  kubeadm upgrade "$@" 2>&1
 code=$?
 # kubeadm always rewrites the kubelet's configuration. If the content is unchanged, the old file is put back, because a newer modification time would make
 # keelson restart the kubelet.

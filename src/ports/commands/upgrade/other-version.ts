@@ -150,6 +150,15 @@ export function removeUpgrade(folder: string): WriteCommand {
   return writeCommand('remove-upgrade', script(text, [folder]), { timeoutMs: 60_000 });
 }
 
+const FROM_STDIN = '--config=/dev/stdin';
+
+/** Lists kubeadm's images for a ClusterConfiguration, one on each line. */
+export function kubeadmImages(config: string): ReadCommand {
+  return readCommand('kubeadm-images', script(`printf %s "$1" | kubeadm config images list ${FROM_STDIN}`, [config]), {
+    timeoutMs: TRY_MS,
+  });
+}
+
 const KUBEADM_MS = 15 * 60_000;
 
 /**
@@ -157,13 +166,13 @@ const KUBEADM_MS = 15 * 60_000;
  * static pods or kube-proxy, because keelson changes them itself.
  * - `apply`: kubeadm's ConfigMaps and RBAC objects, CoreDNS, and this machine's kubelet files
  * - `node`: only this machine's kubelet files
- * - `apply-preflight`, `node-preflight`: only the checks of these two
+ * - `apply-preflight`, `node-preflight`: only the checks of these two, with the script's configuration that forbids image pulls
  */
 const kubeadmParts = {
   apply: { words: (to: string) => ['apply', to, '--yes'], skips: ['preflight', 'control-plane', 'addon/kube-proxy'] },
   node: { words: () => ['node'], skips: ['control-plane', 'addon'] },
-  'apply-preflight': { words: (to: string) => ['apply', 'phase', 'preflight', to, '--yes'], skips: [] },
-  'node-preflight': { words: () => ['node', 'phase', 'preflight'], skips: [] },
+  'apply-preflight': { words: (to: string) => ['apply', 'phase', 'preflight', to, '--yes', FROM_STDIN], skips: [] },
+  'node-preflight': { words: () => ['node', 'phase', 'preflight', FROM_STDIN], skips: [] },
 } as const;
 export type KubeadmPart = keyof typeof kubeadmParts;
 
