@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseEtcdCluster } from '../../src/config/parse.ts';
 import { hostId } from '../../src/model/ids.ts';
@@ -12,8 +12,9 @@ import { planReport } from '../../src/operations/reports/plan-report.ts';
 import { writeSavedPlan } from '../../src/operations/run/saved-plan.ts';
 import { type Applied, describeApplied } from '../scenarios/sim/apply.ts';
 import { restoreWith } from '../scenarios/sim/restoring.ts';
+import { adoptStored } from './adopt-stored.ts';
 import { applyStored, intent, pausedRotations, planStored } from './apply-stored.ts';
-import { openStoredCluster, type StoredCluster } from './stored-cluster.ts';
+import { filesIn, openStoredCluster, type StoredCluster } from './stored-cluster.ts';
 
 // Records clusters as this version leaves them, for all versions that follow: node test/released/record.ts NAME
 
@@ -23,9 +24,11 @@ const inputs = join(import.meta.dirname, 'to-record');
 const release = join(import.meta.dirname, name);
 if (existsSync(release)) throw new Error(`${release} is there, and a released version does not change`);
 
-for (const cluster of readdirSync(inputs)) {
+for (const cluster of ['adopted', ...readdirSync(inputs)]) {
   const folder = join(release, cluster);
-  cpSync(join(inputs, cluster), folder, { recursive: true });
+  // An adoption writes its own cluster.yaml.
+  if (cluster === 'adopted') mkdirSync(folder, { recursive: true });
+  else cpSync(join(inputs, cluster), folder, { recursive: true });
   // Journals name the identity's file, and are to say nothing of this computer.
   process.chdir(folder);
   if (existsSync('etcd.yaml')) {
@@ -33,10 +36,9 @@ for (const cluster of readdirSync(inputs)) {
     process.stdout.write(`${folder}\n`);
     continue;
   }
-  const at = { file: 'cluster.yaml', vault: 'vault', identity: 'identity.txt' };
-  await storeLogins(at, { ask: async ({ host }) => new Secret(`password at ${host}`), note: () => {} });
-  const stored = await openStoredCluster('.');
+  const stored = await (cluster === 'adopted' ? adoptStored('.') : bareMachines());
   const { sim } = stored;
+  if (cluster === 'groups') extendKernels(stored);
   await (cluster === 'half-made' ? makeHalf(stored) : expectEnd('done', applyStored(stored, 'cluster.yaml')));
   if (cluster === 'half-restored') await restoreHalf(stored);
   if (cluster === 'kept') await backUp(stored);
@@ -51,6 +53,20 @@ for (const cluster of readdirSync(inputs)) {
   writeFileSync('machines.json', `${JSON.stringify(sim.recorded(), null, 1)}\n`);
   if (existsSync('changed.yaml')) await savePlan(stored);
   process.stdout.write(`${folder}\n`);
+}
+
+async function bareMachines(): Promise<StoredCluster> {
+  const at = filesIn('.', 'cluster.yaml');
+  await storeLogins(at, { ask: async ({ host }) => new Secret(`password at ${host}`), note: () => {} });
+  return openStoredCluster('.');
+}
+
+/** Gives each kernel the module and the sysctl that the group names. */
+function extendKernels({ sim }: StoredCluster): void {
+  for (const { modules, sysctls } of sim.machines.values()) {
+    modules.set('iscsi_tcp', 'available');
+    sysctls.set('vm.max_map_count', '65530');
+  }
 }
 
 async function expectEnd(wanted: Applied['is'], ended: Promise<Applied>): Promise<void> {

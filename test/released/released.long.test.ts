@@ -1,5 +1,6 @@
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { armor, Decrypter } from 'age-encryption';
 import { afterAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { interruption } from '../../src/cli/interruption.ts';
@@ -56,6 +57,7 @@ const toldInReleaseNotes: Readonly<Record<string, Readonly<Record<string, readon
       ...onEach('kubelet-serving', [...CONTROL_PLANES, 'worker-0']),
     ],
   },
+  caff0fb0: {},
 };
 
 const releases = Object.keys(toldInReleaseNotes);
@@ -145,7 +147,7 @@ it.each(paused)('$release, $cluster: the paused rotation goes on with its last p
   const [before, encrypted] = [await trusted(), envelopes()];
   expect(before.map(({ length }) => length)).toEqual(before.map(() => 2));
   // "The pod network restarts when a new service account key signs": that completes the second pass first.
-  if (intent.keys?.includes('service-account'))
+  if (one.release === 'ae86eed2' && intent.keys?.includes('service-account'))
     expect(describeApplied(await applyStored(stored, 'cluster.yaml', { intent }))).toBe('done');
   expect(describeApplied(await applyStored(stored, 'cluster.yaml', { intent }))).toBe('done');
   expect(await trusted()).toEqual(before.map(([next]) => [next]));
@@ -181,6 +183,28 @@ it.each(withFile('lab.backup'))('$release, $cluster: its backup is whole, and op
   expect(await keelson(copy, 'backup', 'verify', file, ...identity)).toContain('is whole');
   await keelson(copy, 'backup', 'open', file, '--to', out, ...identity);
   expect(readFileSync(join(out, 'cluster.yaml'), 'utf8')).toBe(readFileSync(join(copy, 'cluster.yaml'), 'utf8'));
+});
+
+it.each(withFile('lab-before-adoption.backup'))('$release, $cluster: its backup of format 2 opens', async (one) => {
+  const copy = copyOf(one);
+  const [file, out] = [join(copy, 'lab-before-adoption.backup'), join(copy, 'opened')];
+  const identity = ['--identity', join(copy, 'identity.txt')];
+  expect(await keelson(copy, 'backup', 'verify', file, ...identity)).toContain('is whole');
+  await keelson(copy, 'backup', 'open', file, '--to', out, ...identity);
+  expect(JSON.parse(readFileSync(join(out, 'backup.json'), 'utf8'))).toMatchObject({ version: 2 });
+  const ca = readFileSync(join(out, 'machines/cp-0/etc/kubernetes/pki/ca.crt'), 'utf8');
+  expect(ca).toBe(readFileSync(join(copy, 'vault/kubernetes-ca.crt'), 'utf8'));
+});
+
+it.each([
+  ['caff0fb0/stacked', 1],
+  ['caff0fb0/paused-keys', 2],
+  ['caff0fb0/adopted', 3],
+])('%s has a cluster.age of format %i', async (cluster, version) => {
+  const read = (name: string): string => readFileSync(join(import.meta.dirname, cluster, name), 'utf8');
+  const age = new Decrypter();
+  age.addIdentity(read('identity.txt').replace(/^#.*/gm, '').trim());
+  expect(JSON.parse(await age.decrypt(armor.decode(read('vault/cluster.age')), 'text'))).toMatchObject({ version });
 });
 
 it.each(withFile('manifests'))('$release, $cluster: no pod of its etcd is restarted', async (one) => {

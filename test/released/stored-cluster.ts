@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Ports } from '../../src/engine/types.ts';
 import { Secret } from '../../src/model/secret.ts';
 import { publicHalvesIn } from '../../src/model/trusted.ts';
-import { type Context, openContext } from '../../src/operations/open/context.ts';
+import { type Context, type OpenOptions, openContext } from '../../src/operations/open/context.ts';
 import { createIssuer } from '../../src/pki/issuer.ts';
 import type { Clock } from '../../src/ports/clock.ts';
 import type { KeyRotation, KeyRotationRecord } from '../../src/ports/key-rotation.ts';
@@ -24,14 +24,12 @@ export interface StoredCluster {
   process: (context: Context, options?: ProcessOptions) => SimProcess;
 }
 
+export function filesIn(folder: string, file: string): OpenOptions {
+  return { file: join(folder, file), vault: join(folder, 'vault'), identity: join(folder, 'identity.txt') };
+}
+
 export async function openStoredCluster(folder: string, recorded?: RecordedCluster): Promise<StoredCluster> {
-  const open = (file: string): Promise<Context> =>
-    openContext({
-      file: join(folder, file),
-      vault: join(folder, 'vault'),
-      identity: join(folder, 'identity.txt'),
-    });
-  await using context = await open('cluster.yaml');
+  await using context = await openContext(filesIn(folder, 'cluster.yaml'));
   const { config, software } = context.subject;
   const clock: Clock = { now: () => sim.clock.now(), monotonicMs: () => 0, sleep: () => Promise.resolve() };
   const issuer = createIssuer({ clock });
@@ -43,10 +41,16 @@ export async function openStoredCluster(folder: string, recorded?: RecordedClust
     ...(recorded === undefined ? {} : { recorded }),
   });
   sim.vault = await contentOf(context.ports.vault);
+  // An adopted cluster was recorded with the whole manifests of plain kubeadm.
+  sim.kube.wholeManifests = sim.vault.identity?.adopted !== undefined;
   sim.backups.push({ ...sim.vault });
+  return storedIn(folder, sim);
+}
+
+export function storedIn(folder: string, sim: SimCluster): StoredCluster {
   return {
     sim,
-    open,
+    open: (file) => openContext(filesIn(folder, file)),
     process: ({ ports, subject }, options) => {
       sim.reconfigure(subject.config);
       const process = sim.process(options);

@@ -33,6 +33,7 @@ function recordMachine(machine: SimMachine, write: Write): RecordedMachine {
     images: [...images],
     heldPackages: [...held],
     sysctls: Object.fromEntries(sysctls),
+    ...(machine.modules.size === 0 ? {} : { modules: Object.fromEntries(machine.modules) }),
     largeFiles: Object.fromEntries(stamps),
     lock: { fence, holder, last },
     transientUnits: transients,

@@ -29,6 +29,8 @@ export interface RecordedMachine {
   images: readonly string[];
   heldPackages: readonly string[];
   sysctls: Readonly<Record<string, string>>;
+  /** The kernel's optional modules, by name. */
+  modules?: Readonly<Record<string, 'available' | 'loaded'>>;
   /** keelson's record of the large files that it has installed, by path. */
   largeFiles: Readonly<Record<string, string>>;
   lock: { fence: number; holder: LockHolder | null; last: LockState['last'] };

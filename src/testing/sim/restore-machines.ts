@@ -56,6 +56,7 @@ function restoreMachine(machine: SimMachine, recorded: RecordedMachine, read: Re
   machine.images = new Set(recorded.images);
   machine.held = new Set(recorded.heldPackages);
   machine.sysctls = new Map(Object.entries(recorded.sysctls));
+  for (const [name, state] of Object.entries(recorded.modules ?? {})) machine.modules.set(name, state);
   machine.stamps = new Map(Object.entries(recorded.largeFiles));
   machine.fence = recorded.lock.fence;
   machine.holder = recorded.lock.holder;
