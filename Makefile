@@ -5,7 +5,7 @@
 .DEFAULT_GOAL := help
 # Nothing here is done by two at once.
 .NOTPARALLEL:
-.PHONY: help install install-anew check test test-release conformance demo demo-down soak soak-lab bench
+.PHONY: help install install-packages install-anew check test test-release conformance demo demo-down soak soak-lab bench
 
 # Expanded in each recipe, when the packages are there.
 node = PATH="$(CURDIR)/node_modules/.bin:$$PATH"; export PATH; exec node
@@ -15,7 +15,11 @@ installed = node_modules/.installed-lock.json
 help: ## what can be made
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
 
-install: ## installs the packages that package-lock.json names
+# A failed build stops nothing: make check has to report on sources that do not compile.
+install: install-packages ## installs the packages that package-lock.json names, and builds dist/ if a source has changed
+	@($(node) tools/build.ts --no-types) || echo 'dist/ could not be built: keelson starts from the sources' >&2
+
+install-packages:
 	@cmp -s package-lock.json $(installed) || $(MAKE) --no-print-directory install-anew
 
 # npm empties the folder first, and would empty another checkout's through a link.
