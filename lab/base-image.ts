@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { arch } from 'node:os';
 import { join } from 'node:path';
-import { debianMirror } from './apt-sources.ts';
+import { debianMirror, ensureKeyring } from './apt-sources.ts';
 import { runBound } from './command.ts';
 import { LabError } from './errors.ts';
 import { withLock } from './locks.ts';
@@ -152,12 +152,17 @@ function removeAbandoned(parent: string): void {
 async function build(root: string, wanted: FileSystem, progress: (line: string) => void): Promise<void> {
   const { release, packages } = wanted;
   const suite = suites[release];
+  const options = [
+    '--variant=minbase',
+    `--keyring=${await ensureKeyring(progress)}`,
+    `--include=${packages.join(',')}`,
+  ];
   const mirror = await debianMirror(suite);
   progress(`building the Debian ${release} base file system from ${mirror.host} (about a minute, once)`);
   mkdirSync(root, { recursive: true });
   const counter = progressCounter(progress);
   try {
-    await runBound(['debootstrap', '--variant=minbase', `--include=${packages.join(',')}`, suite, root, mirror.uri], {
+    await runBound(['debootstrap', ...options, suite, root, mirror.uri], {
       env: mirror.environment,
       onLine: counter,
     });
@@ -165,7 +170,7 @@ async function build(root: string, wanted: FileSystem, progress: (line: string) 
     throw new LabError(
       'lab-base-failed',
       `debootstrap could not build the base file system: ${(error as Error).message}`,
-      'Check that apt-get update works on this computer; the same mirror is used. Then try again.',
+      `Check that this computer reaches ${mirror.host}, or name another mirror in KEELSON_DEBIAN_MIRROR. An unknown key needs a newer debian-archive-keyring.`,
       { cause: error },
     );
   }

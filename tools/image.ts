@@ -2,7 +2,7 @@ import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { debianMirror } from '../lab/apt-sources.ts';
+import { debianMirror, ensureKeyring } from '../lab/apt-sources.ts';
 import { digestFile, sha256 } from '../src/files/digest.ts';
 import { writeImage } from '../src/operations/bundle/image-archive.ts';
 import { runCommand } from './lib/run-command.ts';
@@ -48,7 +48,9 @@ try {
 async function makeDebian(): Promise<string> {
   const folder = join(work, 'debian');
   const { uri, environment } = await debianMirror(SUITE);
-  await must(['debootstrap', '--variant=minbase', `--include=${PACKAGES.join(',')}`, SUITE, folder, uri], environment);
+  const keyring = await ensureKeyring((line) => process.stderr.write(`${line}\n`));
+  const options = ['--variant=minbase', `--keyring=${keyring}`, `--include=${PACKAGES.join(',')}`];
+  await must(['debootstrap', ...options, SUITE, folder, uri], environment);
   const security = `${uri.replace(/\/$/, '')}-security`;
   const sources = [
     `deb ${uri} ${SUITE} main`,
