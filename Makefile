@@ -5,7 +5,7 @@
 .DEFAULT_GOAL := help
 # Nothing here is done by two at once.
 .NOTPARALLEL:
-.PHONY: help install install-packages install-anew check test test-release conformance demo demo-down soak soak-lab bench
+.PHONY: help install install-packages install-anew check test test-release conformance tour demo demo-down soak soak-lab bench
 
 # Expanded in each recipe, when the packages are there.
 node = PATH="$(CURDIR)/node_modules/.bin:$$PATH"; export PATH; exec node
@@ -40,6 +40,9 @@ test-release: install ## before a release: further end-to-end tests of whole clu
 
 conformance: install ## Kubernetes' own tests on a cluster of lab machines (ARGS='--aged': after an upgrade and a rotation; ARGS='--focus DNS')
 	@$(node) tools/conformance.ts $(ARGS)
+
+tour: install-packages ## a simulation of plan, apply, kill, resume and status; needs neither root nor Go
+	@$(node) tools/tour.ts
 
 demo: install ## three bare machines become an etcd; with TOPOLOGY=stacked or external-full a Kubernetes cluster, with statefulset an etcd of pods; with SOFTWARE=releases of the projects' release files, without a compiler
 	@$(node) tools/demo.ts up '$(TOPOLOGY)' '$(SOFTWARE)' $(ARGS)

@@ -1,0 +1,30 @@
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { recorder } from '../../src/cli/io.ts';
+import { tour } from './tour.ts';
+
+it('tells its story briefly, without the permission to write a file or to start a program', () => {
+  const argv = ['--permission', '--allow-fs-read=*', join(import.meta.dirname, '../tour.ts')];
+  const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8', env: {}, timeout: 150_000 });
+  expect(status, stderr).toBe(0);
+  const [opening, plan, killed, resumed, health, again] = stdout.split(/^\[simulation \d\/5\]/m);
+  expect(opening).toContain('SIMULATION');
+  expect(plan).toMatch(/\d+ steps on 4 machines/);
+  expect(killed).toContain('create the first control plane');
+  expect(resumed).toContain('took over the lock');
+  expect(resumed).toContain('join the control plane cp-1');
+  expect(resumed).not.toContain('create the first control plane');
+  expect(health).toContain('3 of 3 voters healthy');
+  expect(again).toContain('nothing to do');
+  expect(stdout.split('\n').length).toBeLessThan(180);
+});
+
+it('closes the live view of the killed run before the story goes on', async () => {
+  const output = recorder(100, true);
+  await tour({ output, env: {}, pause: async () => {} });
+  const [before = ''] = output.text().split('Killed, as by');
+  const [hidden, shown] = [before.lastIndexOf('\u001b[?25l'), before.lastIndexOf('\u001b[?25h')];
+  expect(hidden).toBeGreaterThan(0);
+  expect(shown).toBeGreaterThan(hidden);
+});
