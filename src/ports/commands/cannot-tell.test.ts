@@ -23,7 +23,8 @@ import { units } from './services.ts';
 
 /** The exit code of a script that cannot determine the answer. */
 const CANNOT_TELL = 74;
-const canRun = process.platform === 'linux' && process.getuid?.() === 0;
+const canRun = process.platform === 'linux';
+const asNobody = process.getuid?.() === 0 ? ['--reuid=65534', '--regid=65534', '--clear-groups'] : [];
 
 describe.runIf(canRun).each(['dash', 'bash'])('under %s', (shell) => {
   let folder: string;
@@ -34,15 +35,19 @@ describe.runIf(canRun).each(['dash', 'bash'])('under %s', (shell) => {
     chmodSync(folder, 0o755);
     mkdirSync(at('closed/below'), { recursive: true, mode: 0o700 });
     for (const name of ['file', 'closed/file', 'closed/below/file', 'stamps']) writeFileSync(at(name), 'x|y\n');
+    chmodSync(at('closed'), 0);
     mkdirSync(at('bin'));
     for (const name of ['kubeadm', 'ctr']) writeFileSync(at(`bin/${name}`), '#!/bin/sh\nexit 0\n', { mode: 0o755 });
   });
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+  afterAll(() => {
+    chmodSync(at('closed'), 0o700);
+    rmSync(folder, { recursive: true, force: true });
+  });
 
-  /** Runs the command as the user nobody, because permissions and limits do not hold for root. */
+  /** Runs the command as an ordinary user, because permissions and limits do not hold for root. */
   function run({ argv, stdin }: ReadCommand, first = ''): { exitCode: number | null; stdout: string; stderr: string } {
     const [program, ...args] = argv;
-    const nobody = ['--reuid=65534', '--regid=65534', '--clear-groups', 'bash', '-c', `${first} exec "$@"`, 'bash'];
+    const nobody = [...asNobody, 'bash', '-c', `${first} exec "$@"`, 'bash'];
     const env = { PATH: `${at('bin')}:/usr/sbin:/usr/bin:/sbin:/bin`, LC_ALL: 'C' };
     const words = [...nobody, program === 'sh' ? `/bin/${shell}` : program, ...args];
     const { status, stdout, stderr } = spawnSync('setpriv', words, {

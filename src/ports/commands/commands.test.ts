@@ -35,7 +35,8 @@ import { diskSpace, fsyncLatency } from './preflight/preflight.ts';
 import { units } from './services.ts';
 
 // These tests run our scripts in the shells that machines have. The end-to-end tests cover programs that only a machine has.
-const canRun = process.platform === 'linux' && process.getuid?.() === 0;
+const canRun = process.platform === 'linux';
+const [uid, user, group] = ['-u', '-un', '-gn'].map((flag) => execFileSync('id', [flag], { encoding: 'utf8' }).trim());
 
 describe.runIf(canRun).each(['dash', 'bash'])('under %s', (shell) => {
   let folder: string;
@@ -54,7 +55,7 @@ describe.runIf(canRun).each(['dash', 'bash'])('under %s', (shell) => {
       encoding: 'utf8',
       cwd: '/',
       // A first-level bash whose stdin is a socket believes that it is a remote login, and reads .bashrc.
-      env: { PATH: path, LC_ALL: 'C', SHLVL: '2' },
+      env: { PATH: path, LC_ALL: 'C', SHLVL: '2', XDG_RUNTIME_DIR: folder },
     });
     return {
       exitCode: result.status,
@@ -73,10 +74,10 @@ describe.runIf(canRun).each(['dash', 'bash'])('under %s', (shell) => {
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
     const found = lines.filter((l) => l.includes('|')).map((l) => l.split('|'));
     expect(found.map(([type, mode, owner, group, size]) => [type, mode, owner, group, size].join(' '))).toEqual([
-      'regular file 640 root root 7',
-      'regular empty file 600 root root 0',
-      expect.stringMatching(/^directory 700 root root /),
-      expect.stringMatching(/^symbolic link 777 root root /),
+      `regular file 640 ${user} ${group} 7`,
+      `regular empty file 600 ${user} ${group} 0`,
+      expect.stringMatching(`^directory 700 ${user} ${group} `),
+      expect.stringMatching(`^symbolic link 777 ${user} ${group} `),
     ]);
     expect(found.map((f) => [f[5], f[7]])).toEqual(
       ["it's $x", 'empty', 'dir', 'link'].map((n) => [String(lstatSync(at(n)).ino), at(n)]),
@@ -126,15 +127,15 @@ describe.runIf(canRun).each(['dash', 'bash'])('under %s', (shell) => {
   });
 
   test('list-directories looks two levels deep', () => {
-    mkdirSync(at('d/e/f/g'), { recursive: true });
+    mkdirSync(at('d/e/f/g'), { recursive: true, mode: 0o755 });
     writeFileSync(at('d/x'), '', { mode: 0o600 });
     symlinkSync('x', at('d/l'));
     const { lines } = run(listDirectories([at('d'), at('missing')]));
     expect(lines.sort()).toEqual([
-      `d|755|root|${at('d/e')}`,
-      `d|755|root|${at('d/e/f')}`,
-      `f|600|root|${at('d/x')}`,
-      `l|777|root|${at('d/l')}`,
+      `d|755|${user}|${at('d/e')}`,
+      `d|755|${user}|${at('d/e/f')}`,
+      `f|600|${user}|${at('d/x')}`,
+      `l|777|${user}|${at('d/l')}`,
     ]);
   });
 
@@ -164,7 +165,7 @@ describe.runIf(canRun).each(['dash', 'bash'])('under %s', (shell) => {
   test('machine and versions work where much is missing', () => {
     const { lines } = run(machine());
     const values = new Map(lines.map((l) => [l.slice(0, l.indexOf('=')), l.slice(l.indexOf('=') + 1)]));
-    expect(values.get('uid')).toBe('0');
+    expect(values.get('uid')).toBe(uid);
     expect(values.get('architecture')).toBe(execFileSync('uname', ['-m'], { encoding: 'utf8' }).trim());
     expect(values.get('clock')).toMatch(/^\d+\.\d{9}$/);
     expect(values.get('bootId')).toMatch(/^[0-9a-f-]{36}$/);
@@ -229,7 +230,7 @@ describe.runIf(canRun).each(['dash', 'bash'])('under %s', (shell) => {
       writeFileSync(at('bin/kubeadm'), `#!/bin/sh\n${text}\n`);
       chmodSync(at('bin/kubeadm'), 0o755);
     };
-    const left = (): string[] => readdirSync('/run').filter((name) => name.startsWith('keelson-dryrun'));
+    const left = (): string[] => readdirSync(folder).filter((name) => name.startsWith('keelson-dryrun'));
     const before = left();
     const path = `${at('bin')}:/usr/bin:/bin`;
     kubeadm('stat -c %a "$KUBEADM_INIT_DRYRUN_DIR" >&2; cp "$7" "$KUBEADM_INIT_DRYRUN_DIR/etcd.yaml"; echo chatter');
@@ -316,7 +317,7 @@ describe.runIf(canRun).each(['dash', 'bash'])('under %s', (shell) => {
     expect(readdirSync(folder)).toEqual([]);
   }, 30_000);
 
-  test('make-directory, own-by-root and remove-paths', () => {
+  test.runIf(uid === '0')('make-directory, own-by-root and remove-paths', () => {
     expect(run(makeDirectory(at('a/b'), '700')).exitCode).toBe(0);
     expect([statSync(at('a')).mode & 0o777, statSync(at('a/b')).mode & 0o777]).toEqual([0o755, 0o700]);
     expect(run(makeDirectory(at('a/b'), '750')).exitCode).toBe(0);

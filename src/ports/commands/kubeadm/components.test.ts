@@ -10,7 +10,7 @@ import type { ReadCommand } from '../../command.ts';
 import { componentManifests } from './components.ts';
 import { nodeState } from './kubeadm.ts';
 
-const canRun = process.platform === 'linux' && process.getuid?.() === 0;
+const canRun = process.platform === 'linux';
 let folder: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'components-'));
@@ -19,7 +19,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 function run({ argv, stdin }: ReadCommand, more: Readonly<Record<string, string>> = {}) {
   const [name, ...args] = argv;
-  const env = { PATH: `${folder}:/usr/sbin:/usr/bin:/sbin:/bin`, LC_ALL: 'C', ...more };
+  const env = { PATH: `${folder}:/usr/sbin:/usr/bin:/sbin:/bin`, LC_ALL: 'C', XDG_RUNTIME_DIR: folder, ...more };
   return spawnSync(name, args, { input: String(stdin ?? ''), env, encoding: 'utf8', cwd: '/' });
 }
 

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, it } from 'vitest';
+import { withRunDirectory } from '../../../../test/run-directory.ts';
 import { Secret } from '../../../model/secret.ts';
 import { kubeadm } from './kubeadm.ts';
 
@@ -27,7 +28,7 @@ function starts(howOften: number): void {
 }
 
 function run(more: Readonly<Record<string, string>> = {}) {
-  const [name, ...args] = kubeadm('init', new Secret('kind: x\n')).argv;
+  const [name, ...args] = withRunDirectory(folder, kubeadm('init', new Secret('kind: x\n')).argv);
   const env = { PATH: `${folder}:/usr/bin:/bin`, LC_ALL: 'C', ...more };
   const started = performance.now();
   const { status, stdout } = spawnSync(name, args, { input: 'kind: x\n', env, encoding: 'utf8' });

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, it } from 'vitest';
+import { withRunDirectory } from '../../../../test/run-directory.ts';
 import { Secret } from '../../../model/secret.ts';
 import type { WriteCommand } from '../../command.ts';
 import { kubeadmBeginJoin, kubeadmEndJoin, kubeadmKubeconfigs } from './kubeadm.ts';
@@ -38,7 +39,7 @@ beforeEach(() => {
 const config = new Secret('token: abc\n');
 
 function run(command: WriteCommand) {
-  const [name, ...args] = command.argv;
+  const [name, ...args] = withRunDirectory(folder, command.argv);
   const env = { PATH: `${folder}:/usr/bin:/bin`, LC_ALL: 'C' };
   const { status, stdout } = spawnSync(name, args, { input: 'token: abc\n', env, encoding: 'utf8' });
   return { argv: command.argv.slice(4), status, stdout, log: readFileSync(log, 'utf8').split('\n').slice(0, -1) };
@@ -65,8 +66,7 @@ it('starts the kubelet again when the API server is ready, while kubeadm waits f
     'systemctl restart kubelet.service',
   ]);
   expect(readFileSync(join(folder, 'n'), 'utf8')).toBe('3\n');
-  // Another test file may have its own configuration there at this moment.
-  const left = () => (existsSync('/run/keelson/kubeadm') ? readdirSync('/run/keelson/kubeadm') : []);
+  const left = () => readdirSync(join(folder, 'run/kubeadm'));
   await expect.poll(left).toEqual([]);
 });
 
@@ -84,11 +84,11 @@ it('leaves the configuration of another kubeadm alone, and takes away what a kil
     'kubeadm',
     `for f; do :; done; echo >${folder}/began.$$; until set -- ${folder}/began.* && [ $# = 2 ]; do /bin/sleep 0.01; done; cat "$f"`,
   );
-  const left = '/run/keelson/kubeadm/999999999';
-  mkdirSync('/run/keelson/kubeadm', { recursive: true, mode: 0o700 });
+  const left = join(folder, 'run/kubeadm/999999999');
+  mkdirSync(join(folder, 'run/kubeadm'), { recursive: true, mode: 0o700 });
   writeFileSync(left, 'token: old\n');
   const env = { PATH: `${folder}:/usr/bin:/bin`, LC_ALL: 'C' };
-  const [name, ...args] = kubeadmKubeconfigs(['admin'], '').argv;
+  const [name, ...args] = withRunDirectory(folder, kubeadmKubeconfigs(['admin'], '').argv);
   const read = (): Promise<string> =>
     new Promise((resolve, reject) => {
       const child = execFile(name, args, { env }, (error, stdout) =>

@@ -4,6 +4,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { withRunDirectory } from '../../../../test/run-directory.ts';
 import { Secret } from '../../../model/secret.ts';
 import type { ReadCommand, WriteCommand } from '../../command.ts';
 import { checkLoadBalancer, disableServers, heardRouters, loadBalancerState, probeEndpoint } from './load-balancer.ts';
@@ -12,7 +13,7 @@ const folder = mkdtempSync(join(tmpdir(), 'load-balancer-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 function run({ argv, stdin }: ReadCommand | WriteCommand) {
-  const [program, ...args] = argv;
+  const [program, ...args] = withRunDirectory(folder, argv);
   const input = stdin instanceof Secret ? Secret.valueOf(stdin) : (stdin ?? '');
   const env = { PATH: `${folder}:/usr/sbin:/usr/bin:/sbin:/bin`, LC_ALL: 'C' };
   const { status, stdout, stderr } = spawnSync(program, args, { input, env, encoding: 'utf8' });
@@ -27,7 +28,7 @@ function fake(name: string): void {
 
 describe('check-load-balancer', () => {
   const left = (): string[] =>
-    (existsSync('/run/keelson') ? readdirSync('/run/keelson') : []).filter((f) => f.startsWith('check.'));
+    (existsSync(join(folder, 'run')) ? readdirSync(join(folder, 'run')) : []).filter((f) => f.startsWith('check.'));
 
   it.each(['haproxy', 'keepalived'] as const)(
     '%s is asked about the candidate alone, in a folder of root’s',
