@@ -206,12 +206,13 @@ function nothingToDo({ report: { cluster, basis }, leftOut }: Planned): RunRepor
 /** Does the final checks after the last run, and returns the report. Rejects if the verification fails, or if unreachable workers were skipped. */
 async function whole(
   report: RunReport,
-  { leftOut, verify, testPods }: Planned,
+  { leftOut, verify, testPods, awaitHealthy }: Planned,
   { note = () => {} }: Tells,
   signal: AbortSignal,
 ): Promise<RunReport> {
   await verify(signal);
   await testPods?.(report, note, signal);
+  await awaitHealthy?.(report, note, signal);
   const away = leftOut();
   if (away.length > 0) throw notAll(away);
   return report;

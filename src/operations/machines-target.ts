@@ -27,9 +27,11 @@ import { planReport } from './reports/plan-report.ts';
 import { planReset, resetLocks, runReset } from './reset.ts';
 import { machinesRestorer } from './restore/machines-restorer.ts';
 import { leftBy } from './revocation.ts';
+import { unsettled } from './run/await-healthy.ts';
 import { planWithMembersBack } from './run/await-members.ts';
 import { askingBeforeLast } from './run/last-control-plane.ts';
 import { makePlan, runPlan, withoutDead } from './run/run.ts';
+import { readStatus } from './status/status.ts';
 import type { Planned, PlanRequest, Target, Wanted } from './target.ts';
 
 /** Wraps an opened cluster of machines as a {@link Target}. An etcd that runs on Kubernetes has the same interface. */
@@ -66,10 +68,7 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
     },
     waitsFor: machines.asked,
     layout: () => layoutOf(subject.config),
-    status: async (signal) => {
-      const { readStatus } = await import('./status/status.ts');
-      return { kind: 'Status', report: await readStatus(context, signal) };
-    },
+    status: async (signal) => ({ kind: 'Status', report: await readStatus(context, signal) }),
     readRotation: async (signal) => (await import('./status/rotation-status.ts')).readRotation(context, signal),
     backUp: async ({ note: _note, ...request }, signal) => {
       const { createBackup } = await import('./backup/create.ts');
@@ -212,6 +211,10 @@ async function planIntent(
       const hosts = new Set(steps.flatMap(({ on, state }) => (state === 'changed' ? [on] : [])));
       const changed = view.desired.nodes.flatMap(({ host }) => (hosts.has(host) ? [host] : []));
       if (changed.length > 0 && intent.kind !== 'revoke') await means.testAfterRun(context, { changed, note }, asked);
+    },
+    awaitHealthy: async ({ outcome, earlier = [] }, note, asked) => {
+      const isIdle = outcome === 'nothing-to-do' && earlier.length === 0 && unsettled(view) === null;
+      if (!isIdle && away.length === 0) await means.awaitHealthy(context, note, asked);
     },
   };
 }

@@ -4,6 +4,7 @@ import { saveBeforeUpgrade } from './backup/before-upgrade.ts';
 import { backupFromMember } from './backup/from-member.ts';
 import { restoreIntent } from './backup/restore.ts';
 import { testAfterRun } from './pod-test/operation.ts';
+import { awaitHealthy } from './run/await-healthy.ts';
 import { probedRun } from './run/probed-run.ts';
 
 /**
@@ -14,6 +15,7 @@ export interface Means {
   readonly policy: Policy;
   readonly probedRun: typeof probedRun;
   readonly testAfterRun: typeof testAfterRun;
+  readonly awaitHealthy: typeof awaitHealthy;
   readonly saveBeforeUpgrade: typeof saveBeforeUpgrade;
   readonly saveBeforeRestore: typeof saveBefore;
   readonly backupFromMember: typeof backupFromMember;
@@ -25,6 +27,7 @@ export const standardMeans: Means = {
   policy: standardPolicy,
   probedRun,
   testAfterRun,
+  awaitHealthy,
   saveBeforeUpgrade,
   saveBeforeRestore: saveBefore,
   backupFromMember,

@@ -59,6 +59,7 @@ async function rebootOnce(target: Target, request: RebootRequest): Promise<RunRe
   const run = { command: 'reboot', run: planned.run(plan), next: 'status' };
   const report = await runAndReport(target, run, signals, request);
   await planned.testPods?.(report, note, signals.cancel);
+  await planned.awaitHealthy?.(report, note, signals.cancel);
   return whole(report, planned, request);
 }
 

@@ -84,6 +84,7 @@ async function runPasses(
       if (plan.steps.length === 0) throw notProved(planned.leftOut());
       const behind = planned.report.result.warnings.filter(({ code }) => code.startsWith('rotate.old-'));
       if (isCareful && before !== null && behind.length > 0 && isLast(plan)) {
+        await planned.awaitHealthy?.(before, note, signals.cancel);
         note(waitsFor(behind));
         return { report: before, isOver: false };
       }
@@ -103,6 +104,7 @@ async function runPasses(
         const next = plan.later === undefined ? 'status' : 'apply';
         const run = { command: 'rotate', run: planned.run(plan), next, more, before: held };
         const report = await runAndReport(target, run, signals, request);
+        if (!more) await planned.awaitHealthy?.(report, note, signals.cancel);
         if (!isOver && pauses) note(`${WAITS_FOR_OTHERS} ${FOR_OTHERS[target.kind]}`);
         if (!more) return { report, isOver };
         before = report;

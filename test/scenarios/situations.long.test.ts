@@ -113,8 +113,7 @@ function refusalOf(stage: keyof typeof stages, trouble: keyof typeof troubles, w
 /** Returns the code of a refusal while members start again, after which the same command goes on; null if there is none. */
 function firstEndOf(stage: keyof typeof stages, trouble: keyof typeof troubles, work: WorkName): string | null {
   if (trouble !== 'expired certificates after a power cut' || refusalOf(stage, trouble, work) !== null) return null;
-  if (work === 'a leaving control plane') return 'safety.others-unhealthy';
-  return stage === 'a new version' ? 'upgrade.unhealthy' : null;
+  return work === 'a leaving control plane' ? 'safety.others-unhealthy' : null;
 }
 
 const keysOf = <T extends object>(table: T) => Object.keys(table) as (keyof T & string)[];

@@ -117,10 +117,16 @@ function observeLease(view: View, name: string, { leases }: KubeClusterFact, rea
   return { name, holder, renewedAt, held: isFresh(view, lease, readAt) };
 }
 
-function isFresh(view: View, { holder, renewedAt, seconds }: KubeLeaseFact, readAt: number): boolean {
+/** Whether the lease was renewed within `times` its duration. */
+export function isFresh(
+  view: View,
+  { holder, renewedAt, seconds }: KubeLeaseFact,
+  readAt: number,
+  times = TIMES,
+): boolean {
   if (renewedAt === null) return false;
   const age = readAt + clockSkewOf(view, holder) - Date.parse(renewedAt);
-  return age < TIMES * seconds * 1000;
+  return age < times * seconds * 1000;
 }
 
 /** Returns the clock skew of the machine that holds a lease. The times in the lease come from that machine's clock. */

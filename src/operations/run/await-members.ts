@@ -1,3 +1,4 @@
+import { mustGoOn } from '../../checks/upgrade/health.ts';
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { patienceOf } from '../../config/patience.ts';
 import { components } from '../../desired/components.ts';
@@ -6,12 +7,16 @@ import { KUBELET } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import type { HostId } from '../../model/ids.ts';
-import type { PlanResult } from '../../plan/types.ts';
+import { isOfUpgrade } from '../../plan/later.ts';
+import type { Plan, PlanResult } from '../../plan/types.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { waitFor } from '../../ports/wait.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { memberHealth } from '../../state/member-health.ts';
+import { presentMembers } from '../../state/new-member.ts';
 import { isInReboot } from '../../state/reboot.ts';
+import { versionChangeOf } from '../../state/upgrade.ts';
+import { workersChangeOf } from '../../state/workers-behind.ts';
 
 /** The codes of plan refusals that disappear by themselves once a restarting etcd member works again. */
 const PASSING: ReadonlySet<ErrorCode> = new Set([
@@ -40,7 +45,7 @@ export interface Patience {
 }
 
 /**
- * Makes a plan, and retries while the plan is refused only because something is restarting. So the same command succeeds right after an interruption. The wait
+ * Makes a plan, and retries while it would be refused only because something is restarting. So the same command succeeds right after an interruption. The wait
  * for an etcd member (restarted by a killed run or by its kubelet) is limited by `timeouts.memberHealthy`. The wait for a machine that keelson has rebooted is
  * limited by `timeouts.hostReturn`.
  */
@@ -75,7 +80,8 @@ export async function planWithMembersBack<M extends { result: PlanResult; view: 
  */
 function comingBack({ result, view }: { result: PlanResult; view: View }, tookMs: number): string | null {
   if (isBooting({ result, view })) return 'a machine boots';
-  if (result.ok || !result.refusals.every((r) => PASSING.has(r.code))) return null;
+  if (result.ok) return tookMs < COMPONENT_MS && beginsUpgrade(result.plan, view) ? stillStarting(view) : null;
+  if (!result.refusals.every((r) => PASSING.has(r.code))) return null;
   const ill = view.desired.members.flatMap(({ host }) => {
     const why = memberHealth(view, host);
     return why === null ? [] : [{ host, why, state: stateOf(view, host) }];
@@ -94,6 +100,31 @@ function comingBack({ result, view }: { result: PlanResult; view: View }, tookMs
     .join('; ');
 }
 
+/** Whether the checks before an upgrade will refuse this plan if the control plane is unhealthy. */
+function beginsUpgrade({ steps }: Plan, view: View): boolean {
+  const change = steps.some(isOfUpgrade) ? (versionChangeOf(view) ?? workersChangeOf(view)) : null;
+  return change !== null && !mustGoOn(view, change);
+}
+
+/** Describes the etcd members and control plane components that do not work yet. Returns null if all work, or if one of them cannot start by itself. */
+export function stillStarting(view: View): string | null {
+  const ill = [
+    ...presentMembers(view).map(({ host }) => ({ name: 'etcd', host, why: memberHealth(view, host) })),
+    ...components.flatMap((name) => notAtWork(view, name).map((one) => ({ name, ...one }))),
+  ].filter(({ why }) => why !== null);
+  const willStart = ill.every(({ name, host }) =>
+    name === 'etcd' ? stateOf(view, host) !== 'down' : kubeletStarts(view, host, name),
+  );
+  return ill.length > 0 && willStart ? ill.map(({ name, host, why }) => `${name} of ${host}: ${why}`).join('; ') : null;
+}
+
+/** Whether the machine's kubelet runs, and has the manifest of this static pod. */
+function kubeletStarts(view: View, on: HostId, pod: string): boolean {
+  const facts = view.facts.hosts.get(on);
+  const kubelet = facts?.units.is === 'known' && facts.units.value.get(KUBELET)?.active === 'active';
+  return kubelet && facts.node.is === 'known' && facts.node.value?.manifests.has(pod) === true;
+}
+
 /** Whether the plan was refused only because machines are unreachable while keelson reboots them. */
 function isBooting({ result, view }: { result: PlanResult; view: View }): boolean {
   if (result.ok) return false;
@@ -109,11 +140,7 @@ function isBooting({ result, view }: { result: PlanResult; view: View }): boolea
  */
 function apiServerStarting({ result, view }: { result: PlanResult; view: View }): string | null {
   if (result.ok || !result.refusals.some(({ code }) => code === 'kube.unreachable')) return null;
-  const starting = view.desired.nodes.filter(({ host }) => {
-    const facts = view.facts.hosts.get(host);
-    const kubelet = facts?.units.is === 'known' && facts.units.value.get(KUBELET)?.active === 'active';
-    return kubelet && facts.node.is === 'known' && facts.node.value?.manifests.has('kube-apiserver') === true;
-  });
+  const starting = view.desired.nodes.filter(({ host }) => kubeletStarts(view, host, 'kube-apiserver'));
   const names = starting.map(({ name }) => name);
   return names.length === 0 ? null : `the API server of ${names.join(', ')} is not ready`;
 }

@@ -38,20 +38,33 @@ import { type MadePlan, makePlan, type Subject } from '../run/run.ts';
 import { componentCauses, kubeletErrorsOf } from './component-causes.ts';
 import { foreignHolders } from './virtual-ip-strangers.ts';
 
+interface Opened {
+  subject: Subject;
+  ports: Ports;
+  operator?: Context['operator'];
+}
+
 const ASK_AGAIN = 2;
 const PAUSE_MS = 5_000;
 
 /** Reads the state of the whole cluster and changes nothing. The report names the parts that cannot be read. Never rejects because a machine is unreachable. */
-export async function readStatus(
-  { subject, ports, operator }: { subject: Subject; ports: Ports; operator?: Context['operator'] },
-  signal: AbortSignal,
-): Promise<StatusReport> {
+export async function readStatus(opened: Opened, signal: AbortSignal): Promise<StatusReport> {
+  const { subject, ports } = opened;
   let made = await makePlan(subject, ports, { kind: 'apply' }, signal);
   // Reads the facts again if a machine seems too overloaded to answer, because it usually answers normally some seconds later.
   for (let n = 0; n < ASK_AGAIN && isSilentForLoad(made.view); n++) {
     await ports.clock.sleep(PAUSE_MS, signal);
     made = await makePlan(subject, ports, { kind: 'apply' }, signal);
   }
+  return statusOf(made, opened, signal);
+}
+
+/** Reads the facts that `status` needs beyond those of a plan, and returns the report. */
+export async function statusOf(
+  made: MadePlan,
+  { ports, operator }: Opened,
+  signal: AbortSignal,
+): Promise<StatusReport> {
   const hosts = new Map([...ports.machines].map(([id, machine]) => [id, machine.read]));
   const { view } = made;
   const isDead = (await operator?.('status'))?.isDead ?? (() => false);

@@ -3,6 +3,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { list } from '../../model/text.ts';
 import type { RebootRequest } from '../../ports/vault.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { isClosed } from '../../state/cordoned.ts';
 import { appliedLast } from '../../state/last-applied.ts';
@@ -16,6 +17,8 @@ import {
   unknownReboots,
 } from '../../state/reboot.ts';
 import { hasAddress } from '../../state/virtual-ip.ts';
+import { dnsSpread } from '../../steps/kubernetes/node/dns-spread.ts';
+import { movingNode } from '../../steps/reboot/leave-machine.ts';
 import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
 import { rebootBegun, rebootEnded, requestParams } from '../../steps/reboot/reboot-recorded.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
@@ -49,6 +52,9 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
     addWorker: (on, after) => bring(on, after, 'the machines that the workers depend on have rebooted'),
   };
   if (workers.hosts.length > 0) last = [...inBatches(view, workers, last, add).values()];
+  const drains = hosts.some((on) => movingNode(view, on) !== undefined);
+  if (drains && view.desired.podNetwork.isInstalled && (clusterOf(view)?.dns?.pods.length ?? 0) > 0)
+    last = [add(dnsSpread, OPERATOR, last, 'the drains may leave all CoreDNS pods on one node', params)];
   add(rebootEnded, OPERATOR, last, 'the next keelson reboot then starts from the beginning', params);
   return found;
 }

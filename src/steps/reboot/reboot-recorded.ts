@@ -1,4 +1,5 @@
 import { inventoryIn } from '../../facts/inventory.ts';
+import type { View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { RebootRequest } from '../../ports/vault.ts';
@@ -18,7 +19,7 @@ export function requestParams({ of, boots }: RebootRequest): StoredRequest {
   };
 }
 
-function parse(params: unknown): RebootRequest {
+export function parseRequest(params: unknown): RebootRequest {
   const { of, boots } = textParams('of', 'boots')(params);
   const pairs = boots.split(',').map((pair): [HostId, string] => {
     const at = pair.indexOf('=');
@@ -36,7 +37,7 @@ export const rebootBegun = defineStep<RebootRequest, StoredRequest>({
   risk: 'safe',
   attempts: 1,
   settleMs: 0,
-  parse,
+  parse: parseRequest,
   title: () => 'record in the vault which machines are to reboot',
   reads: () => ['vault'],
   judge: ({ of, boots }, view) => {
@@ -54,20 +55,24 @@ export const rebootBegun = defineStep<RebootRequest, StoredRequest>({
   },
 });
 
+/** Whether a machine of the request has yet to reboot. */
+export function isToCome({ boots }: RebootRequest, view: View): boolean {
+  return Object.entries(boots).some(([host, boot]) => machineFacts(view, host as HostId)?.bootId === boot);
+}
+
 /** Removes the finished reboot request from the vault. The next reboot command then starts a new request. */
 export const rebootEnded = defineStep<RebootRequest, StoredRequest>({
   kind: 'reboot-ended',
   risk: 'safe',
   attempts: 1,
   settleMs: 0,
-  parse,
+  parse: parseRequest,
   title: () => 'record in the vault that all rebooted machines are back',
   reads: () => ['vault'],
-  judge: ({ boots }, view) => {
+  judge: (request, view) => {
     // The vault may have no record of the reboot during planning, because `rebootBegun` has not run yet. So this step is also needed while a machine still has
     // its old boot id.
-    const isToCome = Object.entries(boots).some(([host, boot]) => machineFacts(view, host as HostId)?.bootId === boot);
-    return rebootInProgress(view) === null && !isToCome
+    return rebootInProgress(view) === null && !isToCome(request, view)
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: 'mark this reboot as finished' }] };
   },

@@ -1,11 +1,12 @@
 import { DNS, DNS_PLACED, readDns } from '../../../facts/kube-dns.ts';
 import type { KubeDnsFact, KubeNodeFact, View } from '../../../facts/types.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
+import type { RebootRequest } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { noParams } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
+import { isToCome, parseRequest } from '../../reboot/reboot-recorded.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 import { drainsForKubelet } from '../kubelet/node-kubelet-config.ts';
 import { joins } from './join-tokens-removed.ts';
@@ -20,25 +21,29 @@ const TOLERATED: ReadonlySet<string> = new Set(['node-role.kubernetes.io/control
 /**
  * Moves one CoreDNS pod to another node. CoreDNS starts while the cluster has only one node, so all its pods run on that node. If that machine failed, no pod
  * could resolve names. The step evicts one pod, and the scheduler places the replacement on another node. The remaining CoreDNS pods answer in the meantime.
+ * The step has params only in the plan of a reboot: the request whose drains it follows.
  */
-export const dnsSpread = defineStep({
+export const dnsSpread = defineStep<RebootRequest | null, Readonly<Record<string, string>>>({
   kind: 'dns-spread',
   traits: { changesCluster: true, seenByApi: true },
   risk: 'safe',
   attempts: 2,
   settleMs: 5_000,
-  parse: noParams,
+  parse: (params) => (JSON.stringify(params) === '{}' ? null : parseRequest(params)),
   title: () => 'spread CoreDNS over two nodes',
   reads: () => ['kube', 'vault'],
-  judge: (_params, view): Check => {
+  judge: (reboot, view): Check => {
     const cluster = clusterOf(view);
     // The step stays in a plan with a join or a drain. A drain, for example, may move all CoreDNS pods to one node.
-    if (joins(view) || view.desired.nodes.some(({ host }) => drainsForKubelet(view, host)))
-      return { is: 'needed', changes: [] };
+    const podsMove =
+      reboot === null
+        ? joins(view) || view.desired.nodes.some(({ host }) => drainsForKubelet(view, host))
+        : isToCome(reboot, view);
+    if (podsMove) return { is: 'needed', changes: [] };
     if (cluster === null || cluster.dns === null || isSettled(cluster.dns)) return { is: 'satisfied' };
     // While some nodes are not Ready, it is not known which nodes can run a CoreDNS pod. So this step stays in the plan, and decides later whether to move a
-    // pod. An earlier step waits for those nodes.
-    if (waitingIn(view).length > 0) return { is: 'needed', changes: [] };
+    // pod. An earlier step of `apply` waits for those nodes.
+    if (reboot === null && waitingIn(view).length > 0) return { is: 'needed', changes: [] };
     const node = onlyNodeOf(cluster.dns);
     if (node === null || [...cluster.nodes].filter(([name, fact]) => takesPods(view, name, fact)).length < 2)
       return { is: 'satisfied' };

@@ -1,0 +1,93 @@
+import { isFresh } from '../../checks/status/kubernetes.ts';
+import { patienceOf } from '../../config/patience.ts';
+import type { Ports } from '../../engine/types.ts';
+import { LEADERS } from '../../facts/kube.ts';
+import type { View } from '../../facts/types.ts';
+import type { ErrorCode } from '../../model/codes.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { Finding } from '../../model/finding.ts';
+import { waitFor } from '../../ports/wait.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { waitingIn } from '../../steps/kubernetes/node/nodes-ready.ts';
+import { statusOf } from '../status/status.ts';
+import { stillStarting } from './await-members.ts';
+import { makePlan, type Subject } from './run.ts';
+
+/** The errors of `status` that a cluster has for a while after restarts. */
+const PASSING: ReadonlySet<ErrorCode> = new Set([
+  'status.out-of-reach',
+  'status.quorum-lost',
+  'status.no-leader',
+  'status.member-down',
+  'status.member-unknown-health',
+  'status.no-api-server',
+  'status.api-server',
+  'status.api-server-unknown',
+  'status.endpoint',
+  'status.virtual-ip',
+  'status.component',
+  'status.no-lease-holder',
+  'status.node-not-ready',
+  'status.workload',
+  'node.network',
+]);
+/** The kubelet restarts a component with growing delays, and the component must then win its lease. */
+const HEALTHY_MS = 180_000;
+
+/**
+ * Waits at the end of a command until `status` is healthy, unless the cluster has a fault that waiting cannot repair. All steps are done by then, so a timeout
+ * or an interruption does not fail the command.
+ */
+export async function awaitHealthy(
+  opened: { subject: Subject; ports: Ports },
+  note: (text: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const { subject, ports } = opened;
+  try {
+    const waited = await waitFor<null>({
+      until: async () => {
+        const made = await makePlan(subject, ports, { kind: 'apply' }, signal);
+        const { findings } = await statusOf(made, opened, signal);
+        const state = unsettled(made.view) ?? findings.find(({ severity }) => severity === 'error')?.message;
+        const isOver = state === undefined || findings.some(isLasting) || lacksPodNetwork(made.view);
+        return isOver ? { is: 'met', value: null } : { is: 'waiting', state };
+      },
+      everyMs: { from: 2_000, to: 10_000 },
+      deadlineMs: HEALTHY_MS * patienceOf(subject.config).starts,
+      clock: ports.clock,
+      signal,
+      onState: (state) => note(`Waiting until the cluster is healthy: ${state}`),
+    });
+    if (waited.is === 'late') note(`The cluster is not healthy yet: ${waited.state}. Run keelson status.`);
+  } catch (error) {
+    if (!(error instanceof KeelsonError) && !signal.aborted) throw error;
+    note('keelson has not checked whether the cluster is healthy. Run keelson status.');
+  }
+}
+
+/** Describes a part that has not recovered from a restart; null if there is none. `status` tolerates some of these at first, and would fail moments later. */
+export function unsettled(view: View): string | null {
+  const [starting, cluster, { kube }] = [stillStarting(view), clusterOf(view), view.facts];
+  if (starting !== null || cluster === null || kube.is !== 'known') return starting;
+  const idle = LEADERS.find((name) => {
+    const lease = cluster.leases.get(name);
+    return lease === undefined || lease.holder === '' || !isFresh(view, lease, Date.parse(kube.at), 1);
+  });
+  if (idle !== undefined) return `no ${idle} holds the lease`;
+  return waitingIn(view).find(({ node }) => cluster.nodes.has(node))?.why ?? null;
+}
+
+function isLasting({ code, severity }: Finding): boolean {
+  return severity === 'error'
+    ? !PASSING.has(code)
+    : code === 'status.kubelet' || code === 'status.container-runtime' || code.startsWith('host.');
+}
+
+/** Whether the nodes wait for a pod network that the user has yet to install. */
+function lacksPodNetwork(view: View): boolean {
+  const nodes = [...(clusterOf(view)?.nodes.values() ?? [])];
+  return (
+    !view.desired.podNetwork.isInstalled && nodes.length > 0 && nodes.every(({ ready, silent }) => !ready && !silent)
+  );
+}

@@ -1,0 +1,108 @@
+import { expect, it, vi } from 'vitest';
+import { apply } from '../../../src/operations/apply.ts';
+import { reboot } from '../../../src/operations/reboot.ts';
+import { rotate } from '../../../src/operations/rotate.ts';
+import { awaitHealthy } from '../../../src/operations/run/await-healthy.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { machineOf } from '../busy/behind.ts';
+import { planOf } from '../sim/apply.ts';
+import { become } from '../sim/changing.ts';
+import { runningCluster } from '../sim/founded.ts';
+import { targetIn } from '../sim/target.ts';
+import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
+
+const shape = shapeOf('stacked-1+2', 'bundle');
+const { signal } = new AbortController();
+const WAITING = 'Waiting until the cluster is healthy: no kube-scheduler holds the lease';
+
+async function opened(of: Shape = shape) {
+  const sim = await runningCluster(of, 1);
+  const notes: string[] = [];
+  const request = { confirm: async () => true, note: (text: string) => void notes.push(text) };
+  const target = (to = of) => targetIn(sim.process(), subjectOf(to), { awaitHealthy });
+  const wait = (stop = signal) =>
+    sim.clock.drive(awaitHealthy({ subject: subjectOf(of), ports: sim.process().ports }, request.note, stop));
+  return { sim, notes, request, target, wait };
+}
+
+/** Stops the renewals of the scheduler's lease for a time. The last one is 20 s old, which `status` still accepts. */
+function loseLease({ kube, clock }: SimCluster, ms: number): void {
+  const [leaseOf, end] = [kube.leaseOf.bind(kube), clock.monotonicMs() + ms];
+  const renewTime = new Date(clock.now().getTime() - 20_000).toISOString();
+  vi.spyOn(kube, 'leaseOf').mockImplementation((name) => {
+    const lease = leaseOf(name);
+    const isLost = lease !== null && name === 'kube-scheduler' && clock.monotonicMs() < end;
+    return isLost ? { ...lease, spec: { ...(lease.spec as object), renewTime } } : lease;
+  });
+}
+
+it.each(Object.entries({ apply, reboot, rotate }))(
+  '%s ends only when the scheduler has its lease again',
+  async (name, operation) => {
+    const { sim, notes, request, target } = await opened();
+    const lose = async () => loseLease(sim, 60_000);
+    if (name === 'apply') await lose();
+    const asked = { ...request, hosts: ['worker-0'], ...(name === 'apply' ? {} : { report: lose }) };
+    await sim.clock.drive(operation(target(), asked));
+    expect(notes).toContain(WAITING);
+    await sim.clock.advance(30_000);
+    expect((await sim.clock.drive(target().status(signal))).report.healthy).toBe(true);
+  },
+);
+
+it('a healthy cluster is not awaited', async () => {
+  const { notes, wait } = await opened();
+  await wait();
+  expect(notes).toEqual([]);
+});
+
+it('a cluster with a machine that is down is not awaited', async () => {
+  const { sim, notes, wait } = await opened();
+  machineOf(sim, 'worker-0').up = false;
+  await sim.clock.advance(120_000);
+  await wait();
+  expect(notes).toEqual([]);
+});
+
+it('neither the deadline nor an interruption fails the command', async () => {
+  const { sim, notes, wait } = await opened();
+  loseLease(sim, 3_600_000);
+  await wait();
+  await wait(AbortSignal.abort());
+  expect(notes).toEqual([
+    WAITING,
+    expect.stringContaining('is not healthy yet'),
+    expect.stringContaining('has not checked'),
+  ]);
+});
+
+it.each([
+  [20_000, 'done'],
+  [3_600_000, 'upgrade.unhealthy'],
+])('an upgrade whose API server is not ready for %i ms ends with %s', async (ms, end) => {
+  const to = shapeOf('stacked-3+1', 'bundle');
+  const { sim, notes, request, target } = await opened({ ...to, version: 'v1.35.4' });
+  const [server, back] = [sim.kube.server.bind(sim.kube), sim.clock.monotonicMs() + ms];
+  vi.spyOn(sim.kube, 'server').mockImplementation((on) =>
+    on === 'cp-1' && sim.clock.monotonicMs() < back ? { is: 'without-etcd' } : server(on),
+  );
+  become(sim, to);
+  const ended = apply(target(to), request).then(
+    (report) => report?.outcome,
+    ({ code }) => code,
+  );
+  expect(await sim.clock.drive(ended)).toBe(end);
+  expect(notes[0]).toMatch(/^waiting .*kube-apiserver of cp-1/);
+});
+
+it('a reboot spreads the CoreDNS pods that its drains have put on one node', async () => {
+  const { sim, request, target } = await opened();
+  const metadata = { name: 'coredns', namespace: 'kube-system' };
+  const spec = { replicas: 2, template: { metadata: { labels: { 'k8s-app': 'kube-dns' } } } };
+  sim.kube.stores()[0]?.put({ apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec }, 'controller');
+  await sim.clock.advance(30_000);
+  await sim.clock.drive(apply(target(), request));
+  const report = await sim.clock.drive(reboot(target(), { ...request, all: true }));
+  expect(report?.steps).toContainEqual(expect.objectContaining({ kind: 'dns-spread', state: 'changed' }));
+  expect(await planOf(sim, shape)).toMatchObject({ plan: { steps: [] } });
+});
