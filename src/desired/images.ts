@@ -15,7 +15,7 @@ function containerImages(value: unknown, key = ''): readonly string[] {
 }
 
 /** Adds the default registry and tag. An image with a digest loses its tag, because the runtime looks for it by the digest alone. */
-function fullName(image: string): string {
+export function fullName(image: string): string {
   const [, name = image, tag = ':latest', digest] = /^(.+?)(:[\w.-]+)?(@sha256:\w+)?$/.exec(image.trim()) ?? [];
   const withHost = /^(?:[^/]*[.:][^/]*|localhost)\//.test(name) ? name : `docker.io/${name}`;
   return `${withHost.replace(/^docker\.io\/(?=[^/]+$)/, 'docker.io/library/')}${digest ?? tag}`;

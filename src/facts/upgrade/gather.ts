@@ -1,3 +1,4 @@
+import { fullName } from '../../desired/images.ts';
 import { asKeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
@@ -62,7 +63,7 @@ async function readImages(
   const host = kube.is === 'known' && kube.value.cluster !== null ? hosts.get(kube.value.cluster.through) : undefined;
   const listed = host === undefined ? null : await ask(host, kubeadmImages(settings), signal).catch(() => null);
   signal.throwIfAborted();
-  return listed?.stdout.match(/^\S+$/gm) ?? [];
+  return listed?.stdout.match(/^\S+$/gm)?.map(fullName) ?? [];
 }
 
 /**

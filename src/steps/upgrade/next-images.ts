@@ -1,3 +1,4 @@
+import { fullName } from '../../desired/images.ts';
 import { socketPath } from '../../desired/paths.ts';
 import { missingImage } from '../../diagnosis/component-cause.ts';
 import type { View } from '../../facts/types.ts';
@@ -38,7 +39,10 @@ export async function pullKubeadmImages(world: World, view: View, on: HostId, to
     withProgramsOf(folderOf(to), kubeadmImages(imageSettings(view, to))),
     world.signal,
   );
-  const images = listed.stdout.split('\n').filter((image) => ['coredns', 'pause'].includes(imageName(image)));
+  const images = listed.stdout
+    .split('\n')
+    .filter((image) => ['coredns', 'pause'].includes(imageName(image)))
+    .map(fullName);
   const { exitCode, stderr } = await world.host.run(pullImages(socketPath(criSocket), images), world.signal);
   if (exitCode === 0) return keepImages(world, view, images);
   if (config.spec.kubeadm.ignorePreflightErrors.some((name) => name.toLowerCase() === 'imagepull')) return;

@@ -52,7 +52,7 @@ export interface ClusterDocument {
   kind: 'ClusterConfiguration';
   kubernetesVersion?: string;
   imageRepository?: string;
-  dns?: { disabled?: boolean };
+  dns?: { disabled?: boolean; imageRepository?: string };
   proxy?: { disabled?: boolean };
   clusterName?: string;
   controlPlaneEndpoint?: string;

@@ -41,10 +41,11 @@ export function etcdTagOf(kubeadm: string, kubernetes = kubeadm): string {
 export function imagesOfKubeadm(kubeadm: string, cluster: ClusterDocument): readonly string[] {
   const { kubernetesVersion = kubeadm, imageRepository: from = 'registry.k8s.io', etcd, dns, proxy } = cluster;
   const { imageRepository = from, imageTag = etcdTagOf(kubeadm, kubernetesVersion) } = etcd?.local ?? {};
+  const dnsFrom = dns?.imageRepository ?? from;
   const names = ['apiserver', 'controller-manager', 'scheduler', ...(proxy?.disabled ? [] : ['proxy'])];
   return [
     ...names.map((name) => `${from}/kube-${name}:${kubernetesVersion}`),
-    ...(dns?.disabled ? [] : [`${from}${from === 'registry.k8s.io' ? '/coredns' : ''}/coredns:v1.14.2`]),
+    ...(dns?.disabled ? [] : [`${dnsFrom}${dnsFrom === 'registry.k8s.io' ? '/coredns' : ''}/coredns:v1.14.2`]),
     `${from}/pause:3.10.2`,
     ...(etcd?.external === undefined ? [`${imageRepository}/etcd:${imageTag}`] : []),
   ];

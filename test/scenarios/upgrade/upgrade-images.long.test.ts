@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { findBeforeUpgrade } from '../../../src/operations/findings/upgrade-findings.ts';
 import { makePlan } from '../../../src/operations/run/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
@@ -33,6 +34,19 @@ it.each(['preinstalled', 'bundle'] as const)('an upgrade needs no image that nev
   expect(await namedByPlan(sim, to)).toEqual([]);
   expect(await applyOnce(sim, to)).toBe('done');
   expect([...sim.check(), ...otherVersions(sim)]).toEqual([]);
+});
+
+it('an image without a registry in its name is found under containerd’s name for it', async () => {
+  const { sim, to } = await airGapped('preinstalled');
+  for (const { images } of sim.machines.values()) images.add('docker.io/coredns/coredns:v1.14.2');
+  const ref = { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kubeadm-config' };
+  for (const store of sim.kube.stores()) {
+    const data = store.find(ref)?.data as { ClusterConfiguration: string };
+    const settings = { ...parse(data.ClusterConfiguration), dns: { imageRepository: 'coredns' } };
+    store.mergePatch(ref, { data: { ClusterConfiguration: stringify(settings) } });
+  }
+  expect.soft(await namedByPlan(sim, to)).toEqual([]);
+  expect(await applyOnce(sim, to)).toBe('done');
 });
 
 async function namedByPlan(sim: SimCluster, to: Shape): Promise<readonly string[]> {
