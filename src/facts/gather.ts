@@ -121,10 +121,12 @@ async function readKubeFact(
   if (vault.value.is === 'sealed') return { is: 'unknown', because: `the vault is sealed: ${vault.value.because}` };
   // No API server can exist before the cluster has a CA.
   if (!desired.clusterKeys.has('kubernetes-ca')) return known({ servers: new Map(), cluster: null }, sources.clock);
+  // The fact has the time of the start. With many nodes or charts, the reading takes longer than a lease lasts, which would then look expired.
+  const at = sources.clock.now().toISOString();
   const facts = await readKube(desired, sources.kube, signal, sources.hosts);
   const before = last?.facts.kube.is === 'known' ? last.facts.kube.value : null;
   const tried = await withDryRuns(facts, before, sources.kube, signal);
-  return known(await withPreviews(tried, before, desired.releases, sources.kube, signal), sources.clock);
+  return { is: 'known', value: await withPreviews(tried, before, desired.releases, sources.kube, signal), at };
 }
 
 function known<T>(value: T, clock: Clock): Fact<T> {

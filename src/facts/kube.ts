@@ -299,7 +299,13 @@ interface NodeShape {
     taints?: readonly { key: string; value?: string; effect: string }[];
   };
   status?: {
-    conditions?: readonly { type: string; status: string; reason?: string; message?: string }[];
+    conditions?: readonly {
+      type: string;
+      status: string;
+      reason?: string;
+      message?: string;
+      lastTransitionTime?: string;
+    }[];
     addresses?: readonly { type: string; address: string }[];
     capacity?: { cpu?: string };
     nodeInfo?: { kubeletVersion?: string; machineID?: string; bootID?: string };
@@ -330,6 +336,7 @@ export function nodeFact(object: KubeObject): KubeNodeFact {
   return {
     uid: object.metadata.uid ?? '',
     ready: ready?.status === 'True',
+    ...(ready?.lastTransitionTime && ready.status !== 'True' ? { notReadySince: ready.lastTransitionTime } : {}),
     silent: isSilentNode(object),
     why: ready?.message ?? 'the kubelet has not reported yet',
     pressures: (status.conditions ?? [])

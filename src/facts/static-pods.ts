@@ -24,7 +24,7 @@ interface PodShape {
   };
 }
 
-/** Reads the static pods of the control planes. Only `keelson status` uses them. A control plane is left out if the API request for its pods fails. */
+/** Reads the static pods of the control planes. Plans do not use them. A control plane is left out if the API request for its pods fails. */
 export async function gatherStaticPods(
   { desired, facts }: View,
   kube: KubeApi,

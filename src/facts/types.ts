@@ -362,6 +362,8 @@ export interface KubeNodeFact {
    * not silent.
    */
   silent: boolean;
+  /** RFC 3339; absent while the node is Ready, and until the kubelet has reported. */
+  notReadySince?: string;
   /** The kubelet's own message about its readiness. */
   why: string;
   /** The resources that the node is running out of, as the kubelet names them. Such a node evicts pods and gets no new ones, although it is still Ready. */

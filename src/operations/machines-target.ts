@@ -27,7 +27,6 @@ import { planReport } from './reports/plan-report.ts';
 import { planReset, resetLocks, runReset } from './reset.ts';
 import { machinesRestorer } from './restore/machines-restorer.ts';
 import { leftBy } from './revocation.ts';
-import { unsettled } from './run/await-healthy.ts';
 import { planWithMembersBack } from './run/await-members.ts';
 import { askingBeforeLast } from './run/last-control-plane.ts';
 import { makePlan, runPlan, withoutDead } from './run/run.ts';
@@ -213,8 +212,8 @@ async function planIntent(
       if (changed.length > 0 && intent.kind !== 'revoke') await means.testAfterRun(context, { changed, note }, asked);
     },
     awaitHealthy: async ({ outcome, earlier = [] }, note, asked) => {
-      const isIdle = outcome === 'nothing-to-do' && earlier.length === 0 && unsettled(view) === null;
-      if (!isIdle && away.length === 0) await means.awaitHealthy(context, note, asked);
+      const isIdle = outcome === 'nothing-to-do' && earlier.length === 0;
+      if (away.length === 0) await means.awaitHealthy(context, note, asked, isIdle ? view : undefined);
     },
   };
 }

@@ -2,12 +2,13 @@ import { isFresh } from '../../checks/status/kubernetes.ts';
 import { patienceOf } from '../../config/patience.ts';
 import type { Ports } from '../../engine/types.ts';
 import { LEADERS } from '../../facts/kube.ts';
+import { gatherStaticPods } from '../../facts/static-pods.ts';
 import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import { waitFor } from '../../ports/wait.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
 import { waitingIn } from '../../steps/kubernetes/node/nodes-ready.ts';
 import { statusOf } from '../status/status.ts';
 import { stillStarting } from './await-members.ts';
@@ -33,22 +34,30 @@ const PASSING: ReadonlySet<ErrorCode> = new Set([
 ]);
 /** The kubelet restarts a component with growing delays, and the component must then win its lease. */
 const HEALTHY_MS = 180_000;
+/** A node or pod that has not been ready for this long needs a repair. The kubelet's longest delay between restarts is five minutes. */
+const OLD_MS = 15 * 60_000;
 
 /**
  * Waits at the end of a command until `status` is healthy, unless the cluster has a fault that waiting cannot repair. All steps are done by then, so a timeout
- * or an interruption does not fail the command.
+ * or an interruption does not fail the command. `idle` is the view of a command that had nothing to do.
  */
 export async function awaitHealthy(
   opened: { subject: Subject; ports: Ports },
   note: (text: string) => void,
   signal: AbortSignal,
+  idle?: View,
 ): Promise<void> {
   const { subject, ports } = opened;
   try {
+    if (idle !== undefined && (unsettled(idle) === null || (await hasBrokenPod(idle, ports, signal)))) return;
     const waited = await waitFor<null>({
       until: async () => {
         const made = await makePlan(subject, ports, { kind: 'apply' }, signal);
-        const { findings } = await statusOf(made, opened, signal);
+        const broken = made.view.desired.nodes.filter(({ name }) => isBrokenNode(made.view, name));
+        const status = await statusOf(made, opened, signal);
+        const findings = status.findings.filter(
+          ({ code, host }) => code !== 'status.node-not-ready' || !broken.some((node) => node.host === host),
+        );
         const state = unsettled(made.view) ?? findings.find(({ severity }) => severity === 'error')?.message;
         const isOver = state === undefined || findings.some(isLasting) || lacksPodNetwork(made.view);
         return isOver ? { is: 'met', value: null } : { is: 'waiting', state };
@@ -67,7 +76,7 @@ export async function awaitHealthy(
 }
 
 /** Describes a part that has not recovered from a restart; null if there is none. `status` tolerates some of these at first, and would fail moments later. */
-export function unsettled(view: View): string | null {
+function unsettled(view: View): string | null {
   const [starting, cluster, { kube }] = [stillStarting(view), clusterOf(view), view.facts];
   if (starting !== null || cluster === null || kube.is !== 'known') return starting;
   const idle = LEADERS.find((name) => {
@@ -75,7 +84,20 @@ export function unsettled(view: View): string | null {
     return lease === undefined || lease.holder === '' || !isFresh(view, lease, Date.parse(kube.at), 1);
   });
   if (idle !== undefined) return `no ${idle} holds the lease`;
-  return waitingIn(view).find(({ node }) => cluster.nodes.has(node))?.why ?? null;
+  return waitingIn(view).find(({ node }) => cluster.nodes.has(node) && !isBrokenNode(view, node))?.why ?? null;
+}
+
+function isBrokenNode(view: View, name: string): boolean {
+  return isOld(view, nodeFactOf(view, name)?.notReadySince);
+}
+
+async function hasBrokenPod(view: View, { kube }: Ports, signal: AbortSignal): Promise<boolean> {
+  const pods = [...(await gatherStaticPods(view, kube, signal)).values()].flatMap((ofHost) => [...ofHost.values()]);
+  return pods.some(({ ready, since }) => !ready && isOld(view, since));
+}
+
+function isOld({ facts: { kube } }: View, since = ''): boolean {
+  return kube.is === 'known' && Date.parse(kube.at) - Date.parse(since) > OLD_MS;
 }
 
 function isLasting({ code, severity }: Finding): boolean {

@@ -64,6 +64,58 @@ it('a cluster with a machine that is down is not awaited', async () => {
   expect(notes).toEqual([]);
 });
 
+it('a slow reading of the API does not make a lease look lost', async () => {
+  const { sim, notes, request } = await opened();
+  const { ports } = sim.process();
+  const list: typeof ports.kube.list = async (call, kind, query) => {
+    if (kind.kind === 'Node') await ports.clock.sleep(20_000, signal);
+    return ports.kube.list(call, kind, query);
+  };
+  const slow = { subject: subjectOf(shape), ports: { ...ports, kube: { ...ports.kube, list } } };
+  await sim.clock.drive(awaitHealthy(slow, request.note, signal));
+  expect(notes).toEqual([]);
+});
+
+const AGES = [
+  { age: 'seconds', ms: 10_000, waits: true },
+  { age: 'weeks', ms: 21 * 86_400_000, waits: false },
+];
+
+function notReadyFor({ clock }: SimCluster, ms: number) {
+  return [{ type: 'Ready', status: 'False', lastTransitionTime: new Date(clock.now().getTime() - ms).toISOString() }];
+}
+
+it.each(AGES)('a node that has not been Ready for $age is awaited: $waits', async ({ ms, waits }) => {
+  const { sim, notes, wait } = await opened();
+  const conditions = notReadyFor(sim, ms);
+  for (const store of sim.kube.stores()) {
+    const list = store.list.bind(store);
+    vi.spyOn(store, 'list').mockImplementation((kind, query) => {
+      const page = list(kind, query);
+      if (page.is !== 'ok' || kind.kind !== 'Node') return page;
+      const objects = page.objects.map((node) =>
+        node.metadata.name === 'worker-1' ? { ...node, status: { ...(node.status as object), conditions } } : node,
+      );
+      return { ...page, objects };
+    });
+  }
+  loseLease(sim, 10_000);
+  await wait();
+  expect(notes[0]).toBe(WAITING);
+  expect(notes.some((text) => text.includes('worker-1'))).toBe(waits);
+});
+
+it.each(AGES)('an idle apply awaits a scheduler that has been down for $age: $waits', async ({ ms, waits }) => {
+  const { sim, notes, request, target } = await opened();
+  loseLease(sim, 60_000);
+  const annotations = { 'kubernetes.io/config.mirror': 'x' };
+  const metadata = { name: 'kube-scheduler-cp-0', namespace: 'kube-system', annotations };
+  const pod = { metadata, spec: { nodeName: 'cp-0' }, status: { conditions: notReadyFor(sim, ms) } };
+  sim.kube.stores()[0]?.put({ apiVersion: 'v1', kind: 'Pod', ...pod }, 'kubelet');
+  expect(await sim.clock.drive(apply(target(), request))).toMatchObject({ outcome: 'nothing-to-do' });
+  expect(notes.includes(WAITING)).toBe(waits);
+});
+
 it('neither the deadline nor an interruption fails the command', async () => {
   const { sim, notes, wait } = await opened();
   loseLease(sim, 3_600_000);
