@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { createServer as createTlsServer } from 'node:tls';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { hostId } from '../model/ids.ts';
 import { reveal } from '../model/reveal.ts';
 import { createIssuer } from '../pki/issuer.ts';
@@ -56,6 +57,28 @@ it('needs no answer for an expired CA: nobody accepts its certificates', async (
   const credentials = async () => 'expired' as const;
   const answer = await acceptsClient(endpoint, { dial, credentials }, AbortSignal.timeout(10_000));
   expect(answer).toEqual({ is: 'ok', value: false });
+});
+
+it('gets an answer from a port that offers HTTP/2 and does not speak it, as the peer port of etcd 3.5', async () => {
+  const ca = await issuer.createCa({ ...spec, commonName: 'etcd-ca' });
+  const { certificate: cert, key } = await issuer.issue(
+    { ...spec, commonName: 'etcd-0', ekus: ['serverAuth', 'clientAuth'] },
+    ca,
+  );
+  const options = { ca: ca.certificate, cert, key: reveal(key), requestCert: true, ALPNProtocols: ['h2'] };
+  const server = createTlsServer(options, (socket) => {
+    socket.on('error', () => undefined);
+    socket.once('data', (request) => socket.end(request.includes('HTTP/1.1') ? 'HTTP/1.1 200 OK\r\n\r\n' : ''));
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => void server.close());
+  const { port } = server.address() as AddressInfo;
+  const answer = await acceptsClient(
+    { host: hostId('etcd-0'), address: '127.0.0.1', port },
+    { dial: async () => connect(port, '127.0.0.1'), credentials: async () => ({ ca: ca.certificate, cert, key }) },
+    AbortSignal.timeout(60_000),
+  );
+  expect(answer).toEqual({ is: 'ok', value: true });
 });
 
 it.each(['-tls1_2', '-tls1_3'])('tells whether a port accepts certificates of a CA: %s', async (version) => {

@@ -25,12 +25,25 @@ export async function acceptsClient(
   const own = await orAborted(credentials(), signal);
   if (own === null) return failed('other', 'there is no other CA');
   if (own === 'expired') return { is: 'ok', value: false };
-  const opened = await openTls(endpoint, { dial, credentials: async () => own }, 'any', signal);
+  const open = () => openTls(endpoint, { dial, credentials: async () => own }, 'any', signal);
+  const opened = await open();
+  const isHttp2 = opened.is !== 'failed' && opened.socket.alpnProtocol === 'h2';
+  const answer = await answerTo(isHttp2 ? HTTP2 : HTTP1, opened, endpoint, signal);
+  // The peer port of etcd 3.5 offers HTTP/2, but closes a connection that uses it.
+  return isHttp2 && answer.is === 'failed' ? answerTo(HTTP1, await open(), endpoint, signal) : answer;
+}
+
+async function answerTo(
+  request: string | Buffer,
+  opened: Awaited<ReturnType<typeof openTls>>,
+  endpoint: EtcdEndpoint,
+  signal: AbortSignal,
+): Promise<{ is: 'ok'; value: boolean } | Failed> {
   // The server's certificate is not checked here, so a failure of the handshake is the server's refusal.
   if (opened.is === 'failed') return opened.reason === 'tls' ? { is: 'ok', value: false } : opened;
   const { socket } = opened;
   try {
-    const answer = await orAborted(firstAnswer(socket), signal);
+    const answer = await orAborted(firstAnswer(socket, request), signal);
     if (answer === 'answered') return { is: 'ok', value: true };
     const failure = lostFailure(placeOf(endpoint), answer);
     return failure.reason === 'tls' ? { is: 'ok', value: false } : failure;
@@ -40,7 +53,7 @@ export async function acceptsClient(
 }
 
 /** Sends a request, and resolves with `answered` when data arrives. If the connection closes or an alert arrives first, resolves with the connection's errors. */
-function firstAnswer(socket: TLSSocket): Promise<'answered' | readonly Error[]> {
+function firstAnswer(socket: TLSSocket, request: string | Buffer): Promise<'answered' | readonly Error[]> {
   return new Promise((resolve) => {
     const errors: Error[] = [];
     socket.on('error', (error) => {
@@ -53,7 +66,7 @@ function firstAnswer(socket: TLSSocket): Promise<'answered' | readonly Error[]> 
     socket.once('close', () => resolve(errors));
     const ask = (): void => {
       clearTimeout(late);
-      if (!socket.destroyed) socket.write(socket.alpnProtocol === 'h2' ? HTTP2 : HTTP1);
+      if (!socket.destroyed) socket.write(request);
     };
     // With TLS 1.3, keelson waits for a session ticket before it sends the request. A server sends a ticket only after it has accepted the client's
     // certificate. Otherwise it sends an alert and closes the connection. If the server closed the connection with keelson's request still unread, the kernel
