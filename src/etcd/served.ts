@@ -18,7 +18,8 @@ export async function lookAtCertificate(
   const opened = await openTls(endpoint, from, 'any', signal);
   if (opened.is === 'failed') return opened;
   const leaf = opened.socket.getPeerX509Certificate();
-  opened.socket.destroy();
+  // The end of the handshake has not been sent yet. Without it, older members log a warning for each look.
+  opened.socket.on('error', () => undefined).destroySoon();
   if (leaf === undefined) return failed('other', `${placeOf(endpoint)} shows no certificate`);
   return { is: 'ok', value: { pem: leaf.toString(), chain: chainOf(leaf).map((c) => c.toString()) } };
 }
