@@ -1,4 +1,4 @@
-# Three bare Debian machines become a highly available etcd. `make demo` makes the machines, and puts the bundle and the
+# Three bare Debian machines become a highly available etcd. `make demo TOPOLOGY=etcd` makes the machines, and puts the bundle and the
 # key in the places below.
 apiVersion: keelson.dev/v1alpha1
 kind: Cluster

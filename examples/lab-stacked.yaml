@@ -1,5 +1,5 @@
 # Four bare Debian machines become a highly available Kubernetes cluster: three control planes, which carry etcd, haproxy and
-# keepalived too, and a worker. `make demo TOPOLOGY=stacked` makes the machines, and puts the bundle and the key in the places below.
+# keepalived too, and a worker. `make demo` makes the machines, and puts the bundle and the key in the places below.
 apiVersion: keelson.dev/v1alpha1
 kind: Cluster
 metadata:

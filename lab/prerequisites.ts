@@ -1,7 +1,6 @@
 import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { arch } from 'node:os';
 import { join } from 'node:path';
-import type { BundleContent } from './bundle/index.ts';
 import { parseCgroupMounts } from './cgroups.ts';
 import { attempt, run } from './command.ts';
 import { LabError } from './errors.ts';
@@ -47,29 +46,19 @@ const programs: readonly (readonly [program: string, debianPackage: string])[] =
   ['gpg', 'gnupg'],
 ];
 
-/** The further programs that a bundle for whole clusters needs for its build. `gencat` shows that libc6-dev is there, which has no program itself. */
-const compilers: typeof programs = [
-  ['gcc', 'gcc'],
-  ['gencat', 'libc6-dev'],
-];
-
 const folders = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 
 /** Returns the Debian packages that hold the missing programs. */
-export function missingPackages(
-  isThere: (program: string) => boolean = isProgram,
-  content: BundleContent = 'etcd',
-): string[] {
-  const needed = content === 'cluster' ? [...programs, ...compilers] : programs;
-  const missing = needed.filter(([program]) => !isThere(program)).map(([, debianPackage]) => debianPackage);
+export function missingPackages(isThere: (program: string) => boolean = isProgram): string[] {
+  const missing = programs.filter(([program]) => !isThere(program)).map(([, debianPackage]) => debianPackage);
   return [...new Set(missing)].sort();
 }
 
 /** Returns everything that is missing, and changes nothing. An empty list means that the lab can run. */
-export async function missingPrerequisites(content?: BundleContent): Promise<MissingPrerequisite[]> {
+export async function missingPrerequisites(): Promise<MissingPrerequisite[]> {
   const basic = basicPrerequisites();
   if (basic.length > 0) return basic;
-  const packages = missingPackages(isProgram, content);
+  const packages = missingPackages();
   const missing: MissingPrerequisite[] = [];
   if (packages.length > 0) {
     missing.push({
@@ -82,14 +71,11 @@ export async function missingPrerequisites(content?: BundleContent): Promise<Mis
 }
 
 /** Installs missing Debian packages and returns what is still missing after that. */
-export async function installPrerequisites(
-  progress: (line: string) => void,
-  content?: BundleContent,
-): Promise<MissingPrerequisite[]> {
+export async function installPrerequisites(progress: (line: string) => void): Promise<MissingPrerequisite[]> {
   if (basicPrerequisites().length > 0) return basicPrerequisites();
-  const packages = missingPackages(isProgram, content);
+  const packages = missingPackages();
   if (packages.length > 0 && isProgram('apt-get')) await installPackages(packages, progress);
-  return await missingPrerequisites(content);
+  return await missingPrerequisites();
 }
 
 export async function installPackages(packages: readonly string[], progress: (line: string) => void): Promise<void> {

@@ -1,9 +1,11 @@
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
+import { readFinished } from '../lab/bundle/manifest.ts';
 import { sweepAbandoned } from '../lab/cleanup.ts';
 import { describeError } from '../lab/errors.ts';
 import { ensureLab, installPrerequisites, type Lab, listLabs, removeLab } from '../lab/index.ts';
 import { cacheDirectory } from '../lab/paths.ts';
+import { readBundle } from '../lab/software-layer.ts';
 import { locate } from '../src/operations/open/context.ts';
 import { chooseDemo, type Demo, demos } from './demo/demos.ts';
 import { spaceProblem } from './demo/disk-space.ts';
@@ -11,9 +13,10 @@ import { makeEtcdSet } from './demo/etcd-set.ts';
 import { keelson } from './demo/keelson.ts';
 import { writeAndReadKeys } from './demo/keys.ts';
 import { copyExamples, linkTo, placesOf, removePlaces, variablesOf, writeShell } from './demo/places.ts';
-import { bundleOfReleases, chooseSoftware, type Software } from './demo/software.ts';
+import { bundleFor, softwareFor } from './demo/software.ts';
 import { whatNext } from './demo/what-next.ts';
-import { describeMissing, prepareLabComputer } from './lib/lab-computer.ts';
+import { describeMissing } from './lib/lab-computer.ts';
+import { describeChoice } from './lib/software.ts';
 
 // `make demo` and `make demo-down`. Everything is kept outside of the checkout, so that any checkout can go on with the demo.
 
@@ -28,23 +31,15 @@ function head(line: string): void {
   say(`\n== ${line}  [${((performance.now() - started) / 1000).toFixed(0)} s]`);
 }
 
-async function up(demo: Demo, software: Software, args: readonly string[]): Promise<number> {
+async function up(demo: Demo, software: string, args: readonly string[]): Promise<number> {
+  const bundle = await prepare(demo, software, args);
+  if (bundle === null) return 1;
+
   const many = inWords(demo.machines.length);
   const debian =
     demo.content === 'etcd' ? 'nothing else' : 'haproxy and keepalived beside them, which nobody has configured';
-  head(`What this computer needs for ${many} lab machines`);
-  const hasMachines = listLabs().some(({ name }) => name === demo.name);
-  const tooFull = spaceProblem({ demo, software, cache: cacheDirectory(), hasMachines });
-  if (tooFull !== null) {
-    say(tooFull);
-    return 1;
-  }
-  const bundle = await bundleFor(demo, software, args);
-  if (typeof bundle === 'number') return bundle;
-  indented(`bundle: ${bundle}`);
-
   head(`${many.charAt(0).toUpperCase()}${many.slice(1)} bare machines: Debian with systemd and sshd, ${debian}`);
-  const lab = await machines(demo);
+  const lab = await machines(demo, (await readBundle(bundle)).kubernetesVersion);
   const places = placesOf(demo);
   linkTo(bundle, places.bundle);
   linkTo(lab.identityFile, places.sshKey);
@@ -76,18 +71,29 @@ async function up(demo: Demo, software: Software, args: readonly string[]): Prom
   return 0;
 }
 
-/** Makes this computer fit for lab machines, and returns the directory of their bundle, or the exit code. */
-async function bundleFor(demo: Demo, software: Software, args: readonly string[]): Promise<string | number> {
-  const fromReleases = software === 'releases';
-  const missing = fromReleases ? await installPrerequisites(indented) : [];
-  const computer = fromReleases ? null : await prepareLabComputer(indented, demo.content);
-  if (computer?.is === 'ready') return computer.bundle.dir;
-  const lacking = computer?.missing ?? missing;
-  if (lacking.length === 0) return bundleOfReleases(root, demo.content, args);
-  say('The demo cannot run here:');
-  for (const line of describeMissing(lacking)) indented(line);
-  say('What runs here: make check, which needs no machines.');
-  return 1;
+/** Prepares this computer for lab machines, and returns the directory of their bundle. Returns null after it has said why the demo cannot run. */
+async function prepare(demo: Demo, software: string, args: readonly string[]): Promise<string | null> {
+  const places = placesOf(demo);
+  const hasMachines = listLabs().some(({ name }) => name === demo.name);
+  const choice = await softwareFor(demo, software);
+  const present = hasMachines && existsSync(places.vault) ? await readFinished(places.bundle) : undefined;
+  if (present === undefined) say(describeChoice(choice));
+  else say(`Kubernetes ${present.kubernetesVersion}, because this demo has it already ("make demo-down" removes it)`);
+
+  head('The software for the machines');
+  const tooFull = spaceProblem({ demo, software: choice.software, cache: cacheDirectory(), hasMachines });
+  const problems = tooFull === null ? describeMissing(await installPrerequisites(indented)) : [tooFull];
+  if (problems.length > 0) {
+    say('The demo cannot run here:');
+    for (const line of problems) indented(line);
+    say('"make tour" shows keelson on simulated machines, and runs anywhere.');
+    return null;
+  }
+  const bundle = present
+    ? realpathSync(places.bundle)
+    : await bundleFor(root, demo, choice, { args, progress: indented });
+  indented(`bundle: ${bundle}`);
+  return bundle;
 }
 
 function inWords(number: number): string {
@@ -98,15 +104,15 @@ function inWords(number: number): string {
  * Returns the lab, with all machines that the demo's own cluster.yaml lists. Machines and vault belong together: when one of them is gone, the other is of no use
  * and is removed, and the demo begins with the example again.
  */
-async function machines(demo: Demo): Promise<Lab> {
+async function machines(demo: Demo, version: string): Promise<Lab> {
   const { vault, config: file } = placesOf(demo);
   const isThere = listLabs().some(({ name }) => name === demo.name);
-  if (isThere) copyExamples(root, demo);
+  if (isThere) copyExamples(root, demo, version);
   if (!isThere || !existsSync(vault)) {
     if (isThere) indented('its vault is gone, so the machines are created again');
     await removeLab(demo.name);
     removePlaces(demo);
-    copyExamples(root, demo);
+    copyExamples(root, demo, version);
   }
   const { config } = await locate({ file });
   const listed = config.spec.hosts.map(({ name, address }) => ({ name, address }));
@@ -130,9 +136,8 @@ async function down(): Promise<number> {
 
 function upOrRefuse(topology: string, software: string, args: readonly string[]): Promise<number> | number {
   const chosen = chooseDemo(topology);
-  const from = chosen.is === 'demo' ? chooseSoftware(software, chosen.demo) : chosen;
-  if (chosen.is === 'demo' && from.is === 'software') return up(chosen.demo, from.software, args);
-  if (from.is === 'refused') say(from.why);
+  if (chosen.is === 'demo') return up(chosen.demo, software, args);
+  say(chosen.why);
   return 1;
 }
 

@@ -5,7 +5,6 @@ import type { TarEntry } from '../../src/files/tar.ts';
 import { baseEntries } from './base-entries.ts';
 import type { Builds, BuildsRequest } from './builds.ts';
 import { startBuilds } from './builds.ts';
-import { requireCCompiler, requireGo } from './go-program.ts';
 import { writeImageArchive } from './image-archive.ts';
 import type { Architecture, Bundle, BundleFile, BundleImage } from './manifest.ts';
 import { writeManifest } from './manifest.ts';
@@ -18,18 +17,12 @@ import { systemEntries } from './system-entries.ts';
 export interface BuildRequest extends BuildsRequest {
   /** The directory that appears once the bundle is complete. */
   readonly dir: string;
-  /** Makes the base file system. It is called only when an image takes programs from there. */
-  readonly base: () => Promise<string>;
 }
 
 const programMode = 0o755;
 
 /** Builds a bundle in a directory of another name and renames it: a bundle that can be seen is complete. */
 export async function buildBundle(request: BuildRequest): Promise<Bundle> {
-  await requireGo();
-  if (Object.values(request.recipe.goModules).some((module) => module.cgo === true)) {
-    await requireCCompiler();
-  }
   const parent = dirname(request.dir);
   await mkdir(parent, { recursive: true });
   const workDir = await mkdtemp(join(parent, unfinished));

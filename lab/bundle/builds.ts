@@ -1,18 +1,19 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LimitFunction } from 'p-limit';
 import pLimit from 'p-limit';
 import { withoutCandidate } from '../../src/model/version.ts';
 import { run } from './command.ts';
-import { condaReleases, takeFromConda } from './conda-program.ts';
+import { takeFromConda } from './conda-program.ts';
 import { takeFromDebian } from './debian-program.ts';
-import type { PinnedModule } from './go-program.ts';
+import { graphOf } from './go-graph.ts';
 import { buildGoFile, buildGoProgram } from './go-program.ts';
 import type { Architecture } from './manifest.ts';
 import type { CachedProgram, Make } from './program-cache.ts';
 import { cachedProgram } from './program-cache.ts';
 import type { GoModule, GoProgram, ImageReferences, Recipe } from './recipe.ts';
-import { imageReference, moduleVersionOfReference, parseImageList, versionOfReference } from './recipe.ts';
+import { imageReference, moduleOf, moduleVersionOfReference, parseImageList, versionOfReference } from './recipe.ts';
+import { takeFromRelease } from './release-program.ts';
+import type { Software } from './versions.ts';
 
 /** The source of the pause program, which is this project's own. */
 export const pauseSource = join(import.meta.dirname, 'pause', 'main.go');
@@ -22,7 +23,10 @@ export interface BuildsRequest {
   readonly kubernetesVersion: string;
   /** The version of Kubernetes' module. It differs from `kubernetesVersion` where a release candidate stands in. */
   readonly release: string;
+  readonly software: Software;
   readonly architecture: Architecture;
+  /** Makes the base file system. It is called only when the recipe takes programs from there. */
+  readonly base: () => Promise<string>;
   /** The directory that keeps single programs between builds. */
   readonly programsDir: string;
   readonly progress: (line: string) => void;
@@ -36,29 +40,30 @@ export interface Builds {
   readonly stop: () => Promise<void>;
 }
 
-/** A Go build uses all CPUs while it compiles and one while it links: two at a time leave none idle. */
-const buildsAtATime = 2;
+/** One build compiles, while the others download or link. */
+const buildsAtATime = 3;
 
 /** Starts every build. The etcd programs wait for kubeadm, which alone knows which etcd belongs to it. */
 export function startBuilds(request: BuildsRequest): Builds {
-  const { architecture, recipe } = request;
+  const { architecture, recipe, software } = request;
   const started = new Map<string, Promise<CachedProgram>>();
-  const queues = buildQueues();
+  const queue = pLimit({ concurrency: buildsAtATime, rejectOnClear: true });
 
-  async function make(name: string, queue: string, key: unknown, how: Make): Promise<CachedProgram> {
-    const made = await queues.run(queue, () => cachedProgram(request.programsDir, name, key, how));
-    request.progress(`${name} ${made.version}: ${made.reused ? 'in the cache' : `${made.seconds.toFixed(1)} s`}`);
+  async function make(name: string, key: unknown, how: Make): Promise<CachedProgram> {
+    const made = await queue(() => cachedProgram(request.programsDir, name, key, how));
+    if (!made.reused) request.progress(`${name} ${made.version}: ready`);
     return made;
   }
 
   async function makeGo(row: GoProgram): Promise<CachedProgram> {
     const module = await pin(moduleOf(recipe, row), request.release, references);
-    const build = { module, package: row.package, architecture, ...(row.main === undefined ? {} : { main: row.main }) };
-    return make(row.name, repositoryOf(module), build, async (workDir, output) => {
-      request.progress(`${row.name} ${module.version}: building`);
+    const build = { ...row, module, architecture };
+    const from = module.staging ? software : 'source';
+    const key = { build, from, graph: from === 'source' ? graphOf(module) : null };
+    return make(row.name, key, async (workDir, output) => {
       const packages = ['server', 'client'].map((part) => `kubernetes-${part}=${module.version.slice(1)}`);
-      if (module.staging && condaReleases.includes(module.version))
-        await takeFromConda(packages, row.name, workDir, output);
+      if (from === 'conda') await takeFromConda(packages, row.name, workDir, output);
+      else if (from === 'releases') await takeFromRelease(row.name, module.version, architecture, workDir, output);
       else await buildGoProgram(build, workDir, output);
       return withoutCandidate(module.version);
     });
@@ -67,7 +72,7 @@ export function startBuilds(request: BuildsRequest): Builds {
   async function makePause(): Promise<CachedProgram> {
     const version = versionOfReference(imageReference(await references, 'pause'));
     const key = { source: await readFile(pauseSource, 'utf8'), version, architecture };
-    return make('pause', 'pause', key, async (workDir, output) => {
+    return make('pause', key, async (workDir, output) => {
       await buildGoFile(pauseSource, { 'main.version': version }, architecture, workDir, output);
       return version;
     });
@@ -93,59 +98,24 @@ export function startBuilds(request: BuildsRequest): Builds {
     started.set(row.name, makeGo(row));
   }
   for (const { name, package: debianPackage, file } of recipe.debianPrograms) {
-    const key = { debianPackage, file, architecture };
-    started.set(
-      name,
-      make(name, 'debian', key, (work, output) => takeFromDebian(debianPackage, file, work, output)),
-    );
+    const key = { debianPackage, file, architecture, from: 'base' };
+    const take = (base: string) => make(name, key, (_, output) => takeFromDebian(base, debianPackage, file, output));
+    started.set(name, request.base().then(take));
   }
-  started.set('pause', makePause());
+  if (recipe.images.length > 0) started.set('pause', makePause());
   for (const promise of [references, ...started.values()]) {
     // The caller that awaits a build reports its failure. Without this handler the first failure would end the process while other builds run.
     promise.catch(() => undefined);
   }
   async function stop(): Promise<void> {
-    queues.clear();
+    queue.clearQueue();
     await Promise.allSettled(started.values());
   }
   return { references, program, stop };
 }
 
-/** Lets only one build at a time run for each repository: two would compile the same packages twice at the same moment. */
-function buildQueues() {
-  const options = { rejectOnClear: true } as const;
-  const all = pLimit({ concurrency: buildsAtATime, ...options });
-  const each = new Map<string, LimitFunction>();
-  function run<T>(name: string, body: () => Promise<T>): Promise<T> {
-    const queue = each.get(name) ?? pLimit({ concurrency: 1, ...options });
-    each.set(name, queue);
-    return queue(() => all(body));
-  }
-  function clear(): void {
-    for (const queue of [...each.values(), all]) {
-      queue.clearQueue();
-    }
-  }
-  return { run, clear };
-}
-
-function moduleOf(recipe: Recipe, row: GoProgram): GoModule {
-  const module = recipe.goModules[row.module];
-  if (module === undefined) {
-    throw new Error(`no row of the bundle's recipe is the module "${row.module}" of ${row.name}`);
-  }
-  return module;
-}
-
 async function pin(module: GoModule, release: string, references: Promise<ImageReferences>) {
-  const { path, version, staging, versionVariables, cgo } = module;
-  // Absent options are left out: the result is part of the program's key in the cache.
-  const rest = {
-    path,
-    versionVariables,
-    ...(staging === undefined ? {} : { staging }),
-    ...(cgo === undefined ? {} : { cgo }),
-  };
+  const { version, ...rest } = module;
   if (version === 'kubernetes') {
     return { ...rest, version: release };
   }
@@ -153,8 +123,4 @@ async function pin(module: GoModule, release: string, references: Promise<ImageR
     return { ...rest, version };
   }
   return { ...rest, version: moduleVersionOfReference(imageReference(await references, version.imageTag)) };
-}
-
-function repositoryOf(module: PinnedModule): string {
-  return module.path.split('/').slice(0, 2).join('/');
 }

@@ -1,7 +1,8 @@
 import { cp, rename, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { ensureBundle, ensureBundleWithoutStore } from './index.ts';
+import { requireRoot } from '../prerequisites.ts';
+import { ensureBundle } from './index.ts';
 import { readFinished } from './manifest.ts';
 import { defaultKubernetesVersion } from './versions.ts';
 
@@ -33,11 +34,8 @@ async function main(): Promise<void> {
     throw new Error(`--content ${content}: there are etcd and cluster`);
   }
   const request = { content, kubernetesVersion: values['kubernetes-version'], progress } as const;
-  const root = process.getuid?.() === 0;
-  if (!root) {
-    progress('not root: the image store for lab machines is not made');
-  }
-  const { dir } = root ? await ensureBundle(request) : await ensureBundleWithoutStore(request);
+  requireRoot();
+  const { dir } = await ensureBundle(request);
   process.stdout.write(`${values.out === undefined ? dir : await copyBundle(dir, resolve(values.out))}\n`);
 }
 

@@ -12,7 +12,6 @@ const goModules = {
     path: 'github.com/flannel-io/flannel',
     version: 'v0.26.7',
     versionVariables: ['github.com/flannel-io/flannel/pkg/version.Version'],
-    cgo: true,
   },
   // The last release that has the flannel plug-in.
   'cni-plugins-v0': {
@@ -42,7 +41,8 @@ const goPrograms: readonly GoProgram[] = [
   ...kubernetesPrograms.map((name) => program(name, 'kubernetes', `k8s.io/kubernetes/cmd/${name}`)),
   program('kubectl', 'kubernetes', 'k8s.io/kubernetes/cmd/kubectl', '/usr/local/bin'),
   { ...program('coredns', 'coredns', '.'), main: corednsMain },
-  program('flanneld', 'flannel', 'github.com/flannel-io/flannel'),
+  // The first back end needs a C compiler, and the second a cloud's libraries.
+  { ...program('flanneld', 'flannel', '.'), without: ['pkg/backend/udp', 'pkg/backend/tencentvpc'] },
   program('flannel', 'cni-plugins-v0', 'github.com/containernetworking/plugins/plugins/meta/flannel', '/opt/cni/bin'),
 ];
 

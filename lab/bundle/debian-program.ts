@@ -17,11 +17,9 @@ export async function downloadDebian(debianPackage: string, directory: string): 
   return join(directory, archive);
 }
 
-/** Takes one file out of a Debian package and returns the package's version. The package is downloaded and unpacked, but not installed. */
-export async function takeFromDebian(debianPackage: string, file: string, workDir: string, output: string) {
-  const archive = await downloadDebian(debianPackage, workDir);
-  const unpacked = join(workDir, 'unpacked');
-  await run(['dpkg-deb', '--extract', archive, unpacked]);
-  await copyFile(join(unpacked, file), output);
-  return (await run(['dpkg-deb', '--field', archive, 'Version'])).trim();
+/** Takes one file out of a Debian file system, and returns the version of its package. This computer's own package might need a newer libc than machines have. */
+export async function takeFromDebian(root: string, debianPackage: string, file: string, output: string) {
+  await copyFile(join(root, file), output);
+  const row = await run(['dpkg-query', `--admindir=${join(root, 'var/lib/dpkg')}`, '--show', debianPackage]);
+  return row.slice(row.indexOf('\t')).trim();
 }

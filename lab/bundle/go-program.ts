@@ -1,67 +1,53 @@
-import { readFile, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import pLimit from 'p-limit';
 import { withoutCandidate } from '../../src/model/version.ts';
-import { run } from './command.ts';
-import type { GoModule } from './recipe.ts';
+import { go } from './go.ts';
+import { graphDirectory, graphOf } from './go-graph.ts';
+import type { GoModule, GoProgram } from './recipe.ts';
 
 /** A Go module at a known version. */
-export interface PinnedModule extends Pick<GoModule, 'path' | 'staging' | 'versionVariables' | 'cgo'> {
+export interface PinnedModule extends Pick<GoModule, 'path' | 'staging' | 'versionVariables'> {
   readonly version: string;
 }
 
-/** Everything that decides the result of a Go build, apart from the Go release. Its digest is the key of the cache. */
-export interface GoBuild {
+/** Everything that decides the result of a Go build, apart from the Go release and the shared graph. */
+export interface GoBuild extends Pick<GoProgram, 'package' | 'main' | 'without'> {
   readonly module: PinnedModule;
-  readonly package: string;
   readonly architecture: string;
   /** Builds the package's tests, instead of its program. */
   readonly tests?: true;
   readonly tags?: string;
-  /** The source of the package `.`. */
-  readonly main?: string;
 }
-
-const oldestGo = { major: 1, minor: 26 };
 
 /** Linker flags that leave out the symbol tables, which makes a program a third smaller. */
 const smallBinary = '-s -w';
 
-/** Fails, and says what to install, unless the Go tools are present and new enough for the pinned modules. */
-export async function requireGo(): Promise<void> {
-  const wanted = `Go ${oldestGo.major}.${oldestGo.minor} or newer is needed to build the bundle`;
-  let version: string;
-  try {
-    version = (await run(['go', 'env', 'GOVERSION'])).trim();
-  } catch (error) {
-    throw new Error(`${wanted}, and \`go\` does not run: ${(error as Error).message}`);
-  }
-  const [, major, minor] = /^go(\d+)\.(\d+)/.exec(version) ?? [];
-  if (Number(major) < oldestGo.major || (Number(major) === oldestGo.major && Number(minor) < oldestGo.minor)) {
-    throw new Error(`${wanted}, and \`go\` is ${version}`);
-  }
-}
-
-/** Fails, and says what to install, unless programs that are partly C can be linked statically. */
-export async function requireCCompiler(): Promise<void> {
-  try {
-    await run(['gcc', '--version']);
-  } catch (error) {
-    const wanted = 'gcc and libc6-dev are needed to build the bundle for a whole cluster (flannel is partly C)';
-    throw new Error(`${wanted}: ${(error as Error).message}`);
-  }
-}
-
 /** Builds one program of a published module, statically linked, to `output`, in an empty work folder. */
 export async function buildGoProgram(build: GoBuild, workDir: string, output: string): Promise<void> {
-  const info = await moduleInfo(build.module, workDir);
-  const goMod = renderGoMod(build.module, await readFile(info.goMod, 'utf8'));
-  await writeFile(join(workDir, 'go.mod'), goMod);
-  if (build.main !== undefined) await writeFile(join(workDir, 'main.go'), build.main);
-  const flags = linkerFlags(build.module, info.time);
-  const cgo = build.module.cgo === true;
-  const { architecture, tests = false, tags = cgo ? staticTags : '' } = build;
-  await goBuild({ workDir, output, architecture, target: build.package, flags, cgo, tests, tags });
+  const { module, architecture, tests = false, tags = '' } = build;
+  const { goMod, time } = await moduleInfo(module);
+  if (graphOf(module) === null) await writeFile(join(workDir, 'go.mod'), renderGoMod(module, goMod));
+  else await cp(graphDirectory, workDir, { recursive: true });
+  await writeMain(build, workDir);
+  await goBuild({
+    workDir,
+    output,
+    architecture,
+    target: build.package,
+    flags: linkerFlags(module, time),
+    tests,
+    tags,
+  });
+}
+
+/** Writes the package `.` of a program that has one. */
+export async function writeMain({ module, main, without }: Omit<GoBuild, 'architecture'>, workDir: string) {
+  if (main !== undefined) await writeFile(join(workDir, 'main.go'), main);
+  if (without === undefined) return;
+  const theirs = await readFile(join(await moduleDirectory(module.path, module.version), 'main.go'), 'utf8');
+  const kept = theirs.split('\n').filter((line) => !without.some((one) => line.endsWith(`_ "${module.path}/${one}"`)));
+  await writeFile(join(workDir, 'main.go'), kept.join('\n'));
 }
 
 /** Builds a single source file that needs the standard library alone. */
@@ -72,9 +58,9 @@ export async function buildGoFile(
   workDir: string,
   output: string,
 ): Promise<void> {
-  await writeFile(join(workDir, 'go.mod'), `module bundle\n\ngo ${oldestGo.major}.${oldestGo.minor}\n`);
+  await cp(graphDirectory, workDir, { recursive: true });
   await writeFile(join(workDir, 'main.go'), await readFile(source));
-  await goBuild({ workDir, output, architecture, target: '.', flags: setVariables(variables), cgo: false });
+  await goBuild({ workDir, output, architecture, target: '.', flags: setVariables(variables) });
 }
 
 /**
@@ -82,7 +68,7 @@ export async function buildGoFile(
  * wanted module: it gives the `go` line and, for Kubernetes, the list of staging modules.
  */
 export function renderGoMod(module: PinnedModule, theirs: string): string {
-  const goLine = /^go \S+$/m.exec(theirs)?.[0] ?? `go ${oldestGo.major}.${oldestGo.minor}`;
+  const goLine = /^go \S+$/m.exec(theirs)?.[0] ?? 'go 1.21';
   const lines = ['module bundle', '', goLine, '', `require ${module.path} ${module.version}`];
   if (module.staging) {
     const stagingVersion = module.version.replace(/^v1\./, 'v0.');
@@ -129,18 +115,16 @@ function setVariables(variables: Readonly<Record<string, string>>): string {
 
 /** Downloads a module, and returns the directory of its source. */
 export async function moduleDirectory(path: string, version: string): Promise<string> {
-  return (await download({ path, version }, tmpdir())).Dir;
+  const text = await go(['mod', 'download', '-json', `${path}@${version}`]);
+  return (JSON.parse(text) as { Dir: string }).Dir;
 }
 
-async function download({ path, version }: Pick<PinnedModule, 'path' | 'version'>, cwd: string) {
-  const text = await run(['go', 'mod', 'download', '-json', `${path}@${version}`], { cwd, env: goEnvironment });
-  return JSON.parse(text) as { GoMod: string; Info: string; Dir: string };
-}
-
-async function moduleInfo(module: PinnedModule, workDir: string): Promise<{ goMod: string; time: string }> {
-  const { GoMod, Info } = await download(module, workDir);
+/** Returns the text of a module's go.mod, and the time of its release. */
+export async function moduleInfo({ path, version }: PinnedModule): Promise<{ goMod: string; time: string }> {
+  const text = await go(['mod', 'download', '-json', `${path}@${version}`]);
+  const { GoMod, Info } = JSON.parse(text) as { GoMod: string; Info: string };
   const { Time } = JSON.parse(await readFile(Info, 'utf8')) as { Time: string };
-  return { goMod: GoMod, time: Time };
+  return { goMod: await readFile(GoMod, 'utf8'), time: Time };
 }
 
 interface BuildCall {
@@ -149,35 +133,22 @@ interface BuildCall {
   readonly architecture: string;
   readonly target: string;
   readonly flags: string;
-  readonly cgo: boolean;
   readonly tests?: boolean;
   readonly tags?: string;
 }
 
-/** Build tags that replace the C library's look-ups of names and users, which a static program cannot load. */
-const staticTags = 'netgo,osusergo';
-const staticLink = '-linkmode external -extldflags -static';
+/** Two builds at a time would both compile the packages that they share. Downloads and links, which leave CPUs idle, run beside the compiler. */
+const compiling = pLimit(1);
 
 async function goBuild(call: BuildCall): Promise<void> {
-  const ldflags = [smallBinary, ...(call.cgo ? [staticLink] : []), call.flags].join(' ').trim();
+  const options = { cwd: call.workDir, env: { GOARCH: call.architecture } };
   const tags = call.tags ? ['-tags', call.tags] : [];
+  // A download mostly waits, and Go runs as many as it has processors.
+  await go(['list', '-deps', ...tags, call.target], { ...options, env: { ...options.env, GOMAXPROCS: '16' } });
+  await compiling(() => go(['list', '-export', ...tags, call.target], options));
   const verb = call.tests === true ? ['test', '-c', '-vet=off'] : ['build'];
-  await run(['nice', '-n', '5', 'go', ...verb, ...tags, '-ldflags', ldflags, '-o', call.output, call.target], {
-    cwd: call.workDir,
-    env: { ...goEnvironment, GOARCH: call.architecture, CGO_ENABLED: call.cgo ? '1' : '0' },
-  });
+  await go(
+    [...verb, ...tags, '-ldflags', `${smallBinary} ${call.flags}`.trim(), '-o', call.output, call.target],
+    options,
+  );
 }
-
-/** Go settings for each build. They keep the user's own settings from changing the result; the user still chooses where modules come from. */
-const goEnvironment = {
-  GOOS: 'linux',
-  GO111MODULE: 'on',
-  GOWORK: 'off',
-  GOEXPERIMENT: '',
-  // Go fetches a newer toolchain when a module needs one.
-  GOTOOLCHAIN: 'auto',
-  // The linker drops debug information anyway. Without it, and with fewer garbage collections, the compiler needs a sixth less CPU time.
-  GOFLAGS: '-mod=mod -trimpath -buildvcs=false -gcflags=all=-dwarf=false',
-  GOGC: '400',
-  GOMEMLIMIT: '2GiB',
-};

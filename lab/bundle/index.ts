@@ -9,7 +9,7 @@ import { pauseSource, startBuilds } from './builds.ts';
 import { clusterRecipe } from './cluster-recipe.ts';
 import { condaReleases, withLoader } from './conda-program.ts';
 import { controlPlaneRecipe } from './control-plane-recipe.ts';
-import { requireGo } from './go-program.ts';
+import { graphDigest } from './go-graph.ts';
 import { withLock } from './lock.ts';
 import type { Architecture, Bundle } from './manifest.ts';
 import { readFinished } from './manifest.ts';
@@ -18,7 +18,7 @@ import type { Recipe } from './recipe.ts';
 import { etcdRecipe, withEtcdStop } from './recipe.ts';
 import { hasStore, makeStore, storeDirectory } from './store.ts';
 import { systemEntries } from './system-entries.ts';
-import { defaultKubernetesVersion, releaseOf } from './versions.ts';
+import { defaultKubernetesVersion, defaultSoftware, releaseOf, type Software, versionsOf } from './versions.ts';
 
 /** `etcd`: what etcd machines need. `cluster`: that, and what control planes and workers need. */
 export type BundleContent = 'etcd' | 'cluster';
@@ -28,9 +28,14 @@ export interface BundleRequest {
   readonly content?: BundleContent;
   /** For example `v1.35.4`. */
   readonly kubernetesVersion?: string;
+  readonly software?: Software;
+  /** Leaves out the etcd that only an upgrade to this version runs. */
+  readonly withoutUpgrade?: boolean;
   /** Called with one line for each finished program. */
   readonly progress?: (line: string) => void;
 }
+
+type ProgramsRequest = Pick<BundleRequest, 'progress' | 'software'>;
 
 export interface ReadyBundle {
   /** The directory with `bundle.json`. Its files are shared with the cache: copy, never change them. */
@@ -44,7 +49,7 @@ export interface ReadyBundleAndStore extends ReadyBundle {
 }
 
 /** The revision of the bundle's format. Raise it when the same recipe gives another bundle, for example after a change to the archives or the build flags. */
-const format = 1;
+const format = 2;
 
 /** Builds the bundle and the store of its images, or returns the existing ones. The store needs root. */
 export async function ensureBundle(request: BundleRequest = {}): Promise<ReadyBundleAndStore> {
@@ -64,7 +69,7 @@ export async function ensureBundle(request: BundleRequest = {}): Promise<ReadyBu
   });
 }
 
-/** Builds or finds the bundle without the store, which needs no root. */
+/** Builds or finds the bundle without the store. */
 export async function ensureBundleWithoutStore(request: BundleRequest = {}): Promise<ReadyBundle> {
   const places = await placesFor(request);
   return (
@@ -74,25 +79,32 @@ export async function ensureBundleWithoutStore(request: BundleRequest = {}): Pro
 }
 
 /** Builds or finds the programs of a control plane without machines, and returns their directory. Needs no root. */
-export async function ensureControlPlanePrograms(request: Pick<BundleRequest, 'progress'> = {}): Promise<string> {
-  return ensurePrograms(controlPlaneRecipe, { ...request, release: defaultKubernetesVersion });
+export async function ensureControlPlanePrograms(request: ProgramsRequest = {}): Promise<string> {
+  return ensurePrograms(controlPlaneRecipe, {
+    ...request,
+    release: versionsOf(request.software ?? defaultSoftware).current,
+  });
 }
 
 /** Builds or finds the Go programs of a recipe, and returns their directory. `release` is the version of Kubernetes' module. */
 export async function ensurePrograms(
   recipe: Recipe,
-  { release, ...request }: Pick<BundleRequest, 'progress'> & { release: string },
+  { release, ...request }: ProgramsRequest & { release: string },
 ): Promise<string> {
-  const places = { ...(await placesFor({ kubernetesVersion: withoutCandidate(release) })), recipe, release };
-  const { architecture, programsDir } = places;
-  const dir = join(programsDir, `together-${shortDigest({ format, release, architecture, recipe })}`);
+  const places = {
+    ...(await placesFor({ ...request, kubernetesVersion: withoutCandidate(release) })),
+    recipe,
+    release,
+  };
+  const { architecture, programsDir, software } = places;
+  const key = { format, release, software, architecture, recipe, graph: graphDigest() };
+  const dir = join(programsDir, `together-${shortDigest(key)}`);
   if (existsSync(dir)) return dir;
   return locked(places, request, async (progress) => {
     if (existsSync(dir)) return dir;
-    await requireGo();
     await mkdir(programsDir, { recursive: true });
     const workDir = await mkdtemp(join(programsDir, unfinished));
-    const builds = startBuilds({ ...places, progress });
+    const builds = startBuilds({ ...places, base: () => ensureBase(progress), progress });
     try {
       for (const { name } of recipe.goPrograms)
         await linkOrCopy((await builds.program(name)).path, join(workDir, name));
@@ -113,6 +125,7 @@ interface Places {
   readonly recipe: Recipe;
   readonly kubernetesVersion: string;
   readonly release: string;
+  readonly software: Software;
   readonly architecture: Architecture;
   readonly cache: string;
   readonly programsDir: string;
@@ -121,21 +134,28 @@ interface Places {
 }
 
 async function placesFor(request: BundleRequest): Promise<Places> {
-  const { kubernetesVersion = defaultKubernetesVersion, content = 'etcd' } = request;
+  const {
+    software: wanted = defaultSoftware,
+    kubernetesVersion = versionsOf(wanted).current,
+    content = 'etcd',
+  } = request;
   if (!/^v\d+\.\d+\.\d+$/.test(kubernetesVersion)) {
     throw new Error(`"${kubernetesVersion}" is not a Kubernetes version like ${defaultKubernetesVersion}`);
   }
   const architecture = ownArchitecture();
   const pause = await readFile(pauseSource, 'utf8');
   const release = releaseOf(kubernetesVersion);
-  const tables = condaReleases.includes(release) ? withLoader(recipes[content]) : recipes[content];
-  const recipe = withEtcdStop(tables, kubernetesVersion);
-  const id = [release, architecture, ...bundleKey(content, recipe, pause)].join('-');
+  const software = softwareFor(release, wanted);
+  const tables = software === 'conda' ? withLoader(recipes[content]) : recipes[content];
+  const recipe = request.withoutUpgrade === true ? tables : withEtcdStop(tables, kubernetesVersion);
+  const key = { format, software, recipe, systemEntries, pause, graph: graphDigest(), base: basename(baseDirectory()) };
+  const id = [release, architecture, content, shortDigest(key)].join('-');
   const cache = cacheDir();
   return {
     recipe,
     kubernetesVersion,
     release,
+    software,
     architecture,
     cache,
     programsDir: join(cache, 'programs'),
@@ -146,14 +166,10 @@ async function placesFor(request: BundleRequest): Promise<Places> {
 
 const recipes: Readonly<Record<BundleContent, Recipe>> = { etcd: etcdRecipe, cluster: clusterRecipe };
 
-/** Returns the parts of a bundle's name that depend on its content. The base file system counts where images take programs from it. */
-function bundleKey(content: BundleContent, tables: Recipe, pause: string): string[] {
-  const { goModules, goPrograms, debianPrograms, images } = tables;
-  const recipe = { format, goModules, goPrograms, debianPrograms, images, systemEntries, pause };
-  if (content === 'etcd') {
-    return [shortDigest(recipe)];
-  }
-  return [content, shortDigest({ ...recipe, base: basename(baseDirectory()) })];
+/** conda-forge's versions always come from there, and it has no others. A release candidate is compiled, because it must carry the name of its release. */
+function softwareFor(release: string, wanted: Software): Software {
+  if ([...condaReleases, versionsOf('conda').current].includes(release)) return 'conda';
+  return wanted === 'releases' && release === withoutCandidate(release) ? 'releases' : 'source';
 }
 
 export function ownArchitecture(): Architecture {

@@ -69,12 +69,6 @@ test('what an etcd bundle has, a cluster bundle has too, from the same builds', 
   }
 });
 
-test('etcd machines need neither a C compiler nor a base file system for their bundle', () => {
-  const modules: Recipe['goModules'] = etcdRecipe.goModules;
-  expect(Object.values(modules).filter((module) => module.cgo)).toEqual([]);
-  expect((etcdRecipe as Recipe).images.filter((image) => image.base !== undefined)).toEqual([]);
-});
-
 test('each link of an image leads to a program of the same image', () => {
   for (const { base } of clusterRecipe.images) {
     const targets = Object.values(base?.links ?? {});

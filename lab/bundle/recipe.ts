@@ -15,8 +15,6 @@ export interface GoModule {
   readonly staging?: true;
   /** Variables that the linker sets to the module's version. */
   readonly versionVariables: readonly string[];
-  /** Compiles the module's C code too and links everything statically, for which the computer needs a C compiler. */
-  readonly cgo?: true;
 }
 
 export interface GoProgram {
@@ -26,6 +24,8 @@ export interface GoProgram {
   readonly package: string;
   /** The source of a main package of our own, which imports parts of the module. `package` is then `.`. */
   readonly main?: string;
+  /** Builds the module's own main.go without these plug-ins. `package` is then `.`. */
+  readonly without?: readonly string[];
   /** Absolute path on a host; without it the program is only for an image. */
   readonly install?: string;
 }
@@ -67,7 +67,7 @@ const goPrograms: readonly GoProgram[] = [
 ];
 
 /**
- * Programs taken from a Debian package as they are. runc needs libc and libseccomp2 of the host; systemd depends on both,
+ * Programs taken from the machines' base file system as they are. runc needs libc and libseccomp2 of the host; systemd depends on both,
  * so every Debian with systemd has them.
  */
 const debianPrograms: readonly DebianProgram[] = [
@@ -210,4 +210,12 @@ export function moduleVersionOfReference(reference: string): string {
 
 export function program(name: string, module: string, goPackage: string, folder?: string): GoProgram {
   return { name, module, package: goPackage, ...(folder === undefined ? {} : { install: `${folder}/${name}` }) };
+}
+
+export function moduleOf(recipe: Recipe, row: GoProgram): GoModule {
+  const module = recipe.goModules[row.module];
+  if (module === undefined) {
+    throw new Error(`no row of the bundle's recipe is the module "${row.module}" of ${row.name}`);
+  }
+  return module;
 }

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { graphOf } from '../bundle/go-graph.ts';
 import { buildGoProgram, type GoBuild, moduleDirectory, type PinnedModule } from '../bundle/go-program.ts';
 import { cacheDir, ownArchitecture } from '../bundle/index.ts';
 import { cachedProgram } from '../bundle/program-cache.ts';
@@ -57,11 +58,16 @@ export async function ensureProgram(name: ProgramName): Promise<string> {
     architecture: ownArchitecture(),
     ...(tags === undefined ? {} : { tags }),
   };
-  const { path } = await cachedProgram(join(cacheDir(), 'ecosystem'), name, build, async (workDir, output) => {
-    process.stdout.write(`${name} ${module.version}: building\n`);
-    await buildGoProgram(build, workDir, output);
-    return module.version;
-  });
+  const { path } = await cachedProgram(
+    join(cacheDir(), 'ecosystem'),
+    name,
+    { build, graph: graphOf(module) },
+    async (workDir, output) => {
+      process.stdout.write(`${name} ${module.version}: building\n`);
+      await buildGoProgram(build, workDir, output);
+      return module.version;
+    },
+  );
   return path;
 }
 

@@ -25,7 +25,10 @@ let members: readonly TestMember[] = [];
 beforeAll(async () => {
   // kubeadm names etcd's version.
   const goPrograms = etcdRecipe.goPrograms.filter(({ name }) => ['kubeadm', 'etcd', 'etcdutl'].includes(name));
-  bin = await ensurePrograms({ ...etcdRecipe, goPrograms }, { release: defaultKubernetesVersion });
+  bin = await ensurePrograms(
+    { ...etcdRecipe, goPrograms, debianPrograms: [], images: [] },
+    { release: defaultKubernetesVersion },
+  );
 }, 1_200_000);
 afterAll(async () => {
   await Promise.all(members.map((member) => member.stop('SIGKILL')));

@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseConfig } from '../../src/config/parse.ts';
+import { DEFAULT_VERSION } from '../../src/model/kubernetes/minors.ts';
 import { locate } from '../../src/operations/open/context.ts';
 import { factCache } from '../../src/operations/open/fact-cache.ts';
 import { chooseDemo, demos } from './demos.ts';
 import { spaceProblem } from './disk-space.ts';
 import { copyExamples, placesOf, removePlaces } from './places.ts';
-import { chooseSoftware } from './software.ts';
 import { whatNext } from './what-next.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -32,15 +32,16 @@ describe.each(demos.map((demo) => ({ name: demo.name, demo })))('the demo $name'
     const example = readFileSync(join(root, demo.configFile), 'utf8');
     try {
       mkdirSync(join(folder, 'vault'), { recursive: true });
-      copyExamples(root, demo, home);
+      copyExamples(root, demo, 'v1.34.3', home);
+      expect(readFileSync(config, 'utf8')).toContain('kubernetesVersion: v1.34.3');
       // Where `keelson` looks without --vault, also for the vault of a demo of before.
       expect(await locate({ file: config })).toMatchObject({ vaultFolder: vault });
       expect(existsSync(vault)).toBe(true);
       writeFileSync(config, `${example}# edited\n`);
-      copyExamples(root, demo, home);
+      copyExamples(root, demo, DEFAULT_VERSION, home);
       expect(readFileSync(config, 'utf8')).toBe(`${example}# edited\n`);
       removePlaces(demo, { env: {}, home });
-      copyExamples(root, demo, home);
+      copyExamples(root, demo, DEFAULT_VERSION, home);
       expect(readFileSync(config, 'utf8')).toBe(example);
     } finally {
       rmSync(home, { recursive: true });
@@ -66,7 +67,8 @@ it('a demo that is removed leaves nothing in the cache, and other clusters their
 
 describe('TOPOLOGY', () => {
   it.each([
-    ['', 'demo'],
+    ['', 'demo-stacked'],
+    ['etcd', 'demo'],
     ['stacked', 'demo-stacked'],
     ['external-full', 'demo-external-full'],
     ['statefulset', 'demo-statefulset'],
@@ -86,19 +88,6 @@ describe('TOPOLOGY', () => {
       is: 'refused',
       why: expect.stringMatching(/stacked, TOPOLOGY=external-full and TOPOLOGY=statefulset/),
     });
-  });
-});
-
-describe('SOFTWARE', () => {
-  const [etcd, , , statefulSet] = demos;
-
-  it('leaves the bundle to the compiler, or takes releases where these have all that the demo needs', () => {
-    expect(demos.map((demo) => chooseSoftware('', demo))).toEqual(
-      demos.map(() => ({ is: 'software', software: 'built' })),
-    );
-    expect(chooseSoftware('releases', etcd ?? {})).toEqual({ is: 'software', software: 'releases' });
-    expect(chooseSoftware('releases', statefulSet ?? {})).toMatchObject({ is: 'refused' });
-    expect(chooseSoftware('release', etcd ?? {})).toMatchObject({ is: 'refused' });
   });
 });
 
@@ -130,7 +119,7 @@ it('the demo needs disk space only for what it still has to make', () => {
   onTestFinished(() => rmSync(home, { recursive: true }));
   const chosen = chooseDemo('stacked');
   if (chosen.is !== 'demo') throw new Error(chosen.why);
-  const start = { demo: chosen.demo, software: 'built', cache: join(home, 'cache'), hasMachines: false } as const;
+  const start = { demo: chosen.demo, software: 'source', cache: join(home, 'cache'), hasMachines: false } as const;
   const GiB = 2 ** 30;
   expect(spaceProblem(start, 10 * GiB)).toBe(
     `The demo needs about 17 GiB in ${start.cache}, but only 10 GiB are free. Free some disk space, and run it again.`,

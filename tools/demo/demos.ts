@@ -64,16 +64,17 @@ export const demos: readonly Demo[] = [etcd, stacked, external, statefulSet];
 export type Chosen = { is: 'demo'; demo: Demo } | { is: 'refused'; why: string };
 
 const BY_TOPOLOGY: ReadonlyMap<string, Demo> = new Map([
-  ['', etcd],
+  ['', stacked],
+  ['etcd', etcd],
   ['stacked', stacked],
   ['external-full', external],
   ['statefulset', statefulSet],
 ]);
 
-/** Returns the demo for a value of TOPOLOGY. The empty value means the demo of etcd alone. */
+/** Returns the demo for a value of TOPOLOGY. The empty value means the stacked cluster. */
 export function chooseDemo(topology: string): Chosen {
   const demo = BY_TOPOLOGY.get(topology);
   if (demo !== undefined) return { is: 'demo', demo };
-  const why = `TOPOLOGY=${topology} is no demo; there are TOPOLOGY=stacked, TOPOLOGY=external-full and TOPOLOGY=statefulset, and none for an etcd alone.`;
+  const why = `TOPOLOGY=${topology} is no demo; there are TOPOLOGY=stacked, TOPOLOGY=external-full and TOPOLOGY=statefulset, and TOPOLOGY=etcd for an etcd alone.`;
   return { is: 'refused', why };
 }

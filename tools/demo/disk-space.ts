@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, statfsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { Software } from '../../lab/bundle/versions.ts';
 import { size } from '../../src/model/text.ts';
 import type { Demo } from './demos.ts';
-import type { Software } from './software.ts';
 
 const GiB = 2 ** 30;
 

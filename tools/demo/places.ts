@@ -1,8 +1,8 @@
 import {
-  copyFileSync,
   existsSync,
   lstatSync,
   mkdirSync,
+  readFileSync,
   renameSync,
   rmSync,
   symlinkSync,
@@ -10,6 +10,8 @@ import {
 } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { ownEtcd } from '../../src/desired/etcd-versions.ts';
+import { DEFAULT_VERSION } from '../../src/model/kubernetes/minors.ts';
 import { factCacheFile } from '../../src/operations/open/fact-cache.ts';
 import type { Demo } from './demos.ts';
 
@@ -63,14 +65,20 @@ export function linkTo(target: string, link: string): void {
 }
 
 /** Copies the demo's examples into its directory, where a person may edit them. Copies that are there stay: they say how the demo is now. */
-export function copyExamples(root: string, demo: Pick<Demo, 'name' | 'configFile' | 'etcdFile'>, home?: string): void {
+export function copyExamples(
+  root: string,
+  demo: Pick<Demo, 'name' | 'configFile' | 'etcdFile'>,
+  version: string,
+  home?: string,
+): void {
   const { folder, config, etcdConfig, vault } = placesOf(demo, home);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const [example, copy] of [
     [demo.configFile, config],
     [demo.etcdFile, etcdConfig],
   ] as const)
-    if (example !== undefined && !existsSync(copy)) copyFileSync(join(root, example), copy);
+    if (example !== undefined && !existsSync(copy))
+      writeFileSync(copy, withVersion(readFileSync(join(root, example), 'utf8'), version));
   // Demos of earlier versions had their vaults elsewhere.
   for (const [former, now] of [
     ['vault', vault],
@@ -80,6 +88,11 @@ export function copyExamples(root: string, demo: Pick<Demo, 'name' | 'configFile
       mkdirSync(dirname(now), { recursive: true, mode: 0o700 });
       renameSync(join(folder, former), now);
     }
+}
+
+/** The examples name the default version of Kubernetes, and its etcd. */
+function withVersion(example: string, version: string): string {
+  return example.replaceAll(DEFAULT_VERSION, version).replaceAll(ownEtcd(DEFAULT_VERSION), ownEtcd(version));
 }
 
 /** Returns the variables by which keelson finds a demo's cluster, so that no command needs flags. */

@@ -1,36 +1,50 @@
 import { join } from 'node:path';
-import { cacheDir, ownArchitecture } from '../../lab/bundle/index.ts';
-import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
+import { goProblem } from '../../lab/bundle/go.ts';
+import { cacheDir, ensureBundleWithoutStore, ownArchitecture } from '../../lab/bundle/index.ts';
+import { type Software, versionsOf } from '../../lab/bundle/versions.ts';
+import { Interrupted } from '../lib/run-command.ts';
+import { type Choice, chooseSoftware, fetchKubernetes, orCompiled } from '../lib/software.ts';
 import type { Demo } from './demos.ts';
 import { keelson } from './keelson.ts';
 
-/** Where a demo's bundle comes from: `built` from Go modules, or made of the projects' own release files. */
-export type Software = 'built' | 'releases';
-
-export type ChosenSoftware = { is: 'software'; software: Software } | { is: 'refused'; why: string };
-
-/** Returns the software for a value of SOFTWARE. The empty value means the bundle that is built. */
-export function chooseSoftware(given: string, demo: Pick<Demo, 'etcdFile'>): ChosenSoftware {
-  if (given === '') return { is: 'software', software: 'built' };
-  if (given !== 'releases')
-    return {
-      is: 'refused',
-      why: `SOFTWARE=${given} is nothing; there is SOFTWARE=releases, and none for the bundle that is built here.`,
-    };
-  if (demo.etcdFile === undefined) return { is: 'software', software: 'releases' };
-  const why = 'This demo builds cert-manager from source, and needs the bundle that is built here: leave SOFTWARE out.';
-  return { is: 'refused', why };
+/** Release files have all that a demo needs, except cert-manager. */
+export function needsGo(demo: Demo, software: Software): boolean {
+  return software !== 'releases' || demo.etcdFile !== undefined;
 }
 
-/** Makes the bundle as a person would, and returns its directory, or the exit code. `args` are further ones, such as mirrors. */
-export async function bundleOfReleases(
+/** Returns the choice for a value of SOFTWARE. Throws if it needs a Go that this computer lacks. */
+export async function softwareFor(demo: Demo, given: string): Promise<Choice> {
+  const [choice, problem] = await Promise.all([chooseSoftware(given), goProblem()]);
+  if (problem === null) return choice;
+  if (needsGo(demo, 'releases')) throw new Error(`This demo compiles cert-manager. ${problem}.`);
+  if (given === '') return { software: 'releases', why: 'they need no Go 1.21 or newer', mayCompile: false };
+  if (needsGo(demo, choice.software)) throw new Error(`${problem}. SOFTWARE=releases needs no Go.`);
+  return choice;
+}
+
+/** Makes the demo's bundle, and returns its directory. `args` go to `keelson bundle create`, for mirrors. */
+export async function bundleFor(
   root: string,
-  content: Demo['content'],
-  args: readonly string[],
-): Promise<string | number> {
-  const architecture = ownArchitecture();
-  const folder = join(cacheDir(), 'releases', [defaultKubernetesVersion, architecture, content].join('-'));
-  const wanted = ['--kubernetes', defaultKubernetesVersion, '--arch', architecture, '--content', content];
+  demo: Demo,
+  choice: Choice,
+  { args, progress }: { args: readonly string[]; progress: (line: string) => void },
+): Promise<string> {
+  const { content } = demo;
+  const taken = await orCompiled(choice, progress, async (software) =>
+    needsGo(demo, software) ? await fetchKubernetes(software) : { dir: await bundleOfReleases(root, content, args) },
+  );
+  if (typeof taken !== 'string') return taken.dir;
+  return (await ensureBundleWithoutStore({ content, software: taken, withoutUpgrade: true, progress })).dir;
+}
+
+/** Makes the bundle as a person would. */
+async function bundleOfReleases(root: string, content: Demo['content'], args: readonly string[]): Promise<string> {
+  const [version, architecture] = [versionsOf('releases').current, ownArchitecture()];
+  const folder = join(cacheDir(), 'releases', [version, architecture, content].join('-'));
+  const wanted = ['--kubernetes', version, '--arch', architecture, '--content', content];
   const code = await keelson(root, ['bundle', 'create', ...wanted, '--out', folder, ...args]);
-  return code === 0 ? folder : code;
+  if (code === 0) return folder;
+  throw code > 128
+    ? new Interrupted('interrupted')
+    : new Error(`"keelson bundle create" ended with exit code ${code}.`);
 }

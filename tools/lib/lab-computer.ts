@@ -10,7 +10,7 @@ export async function prepareLabComputer(
   progress: (line: string) => void,
   content: BundleContent = 'etcd',
 ): Promise<LabComputer> {
-  const missing = await installPrerequisites(progress, content);
+  const missing = await installPrerequisites(progress);
   if (missing.length > 0) return { is: 'unfit', missing };
   return { is: 'ready', bundle: await ensureBundle({ content, progress }) };
 }

@@ -43,13 +43,15 @@ export function releasesFor(
   architecture: Architecture,
   content: BundleContent,
 ): readonly Release[] {
-  const ofKubernetes = (name: string): Release => {
-    const url = `${kubernetes}/${kubernetesVersion}/bin/linux/${architecture}/${name}`;
-    const program = { name, install: `${programs}/${name}` };
-    return { version: kubernetesVersion, url, checksumUrl: `${url}.sha256`, programs: [program] };
-  };
+  const ofKubernetes = (name: string): Release => kubernetesRelease(name, kubernetesVersion, architecture);
   const etcd = [ofKubernetes('kubeadm'), ofKubernetes('kubelet'), ...runtime(architecture)];
   return content === 'etcd' ? etcd : [...etcd, ofKubernetes('kubectl'), flannelPlugin(architecture)];
+}
+
+/** Returns the release file of one of Kubernetes' binaries. */
+export function kubernetesRelease(name: string, version: string, architecture: Architecture): Release {
+  const url = `${kubernetes}/${version}/bin/linux/${architecture}/${name}`;
+  return { version, url, checksumUrl: `${url}.sha256`, programs: [{ name, install: `${programs}/${name}` }] };
 }
 
 /** Returns the source archive of Kubernetes, which is the same for all architectures. */
