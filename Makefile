@@ -5,7 +5,7 @@
 .DEFAULT_GOAL := help
 # Nothing here is done by two at once.
 .NOTPARALLEL:
-.PHONY: help install install-packages install-anew check test test-release conformance tour demo demo-down soak soak-lab bench
+.PHONY: help install install-packages install-anew check test test-long journey test-release conformance tour demo demo-down soak soak-lab bench
 
 # Expanded in each recipe, when the packages are there.
 node = PATH="$(CURDIR)/node_modules/.bin:$$PATH"; export PATH; exec node
@@ -30,13 +30,19 @@ install-anew:
 	@cp package-lock.json $(installed)
 
 check: install ## types, lint, import law, generated files, dead code, tests without machines
-	@$(node) tools/test.ts --fast
+	@$(node) tools/test.ts check
 
-test: install ## check, the long tests, then end-to-end tests on lab machines: everything but test-release
-	@$(node) tools/test.ts
+test: install ## check, the control plane and contract tests, and one journey on machines
+	@$(node) tools/test.ts test '$(SOFTWARE)'
+
+test-long: install ## the second half of CI: the long tests, and the other journeys
+	@$(node) tools/test.ts long '$(SOFTWARE)'
+
+journey: install ## one journey on machines, or one of its cases (NAME=stacked CASE='power cut')
+	@$(node) tools/test.ts journey '$(SOFTWARE)' '$(NAME)' '$(CASE)'
 
 test-release: install ## before a release: further end-to-end tests of whole clusters; with PART=2/4 the second of four parts
-	@$(node) tools/test.ts --release '$(or $(PART),1/1)'
+	@$(node) tools/test.ts release source '$(or $(PART),1/1)'
 
 conformance: install ## Kubernetes' own tests on a cluster of lab machines (ARGS='--aged': after an upgrade and a rotation; ARGS='--focus DNS')
 	@$(node) tools/conformance.ts $(ARGS)
@@ -44,7 +50,7 @@ conformance: install ## Kubernetes' own tests on a cluster of lab machines (ARGS
 tour: install-packages ## a simulation of plan, apply, kill, resume and status; needs neither root nor Go
 	@$(node) tools/tour.ts
 
-demo: install ## three bare machines become an etcd; with TOPOLOGY=stacked or external-full a Kubernetes cluster, with statefulset an etcd of pods; with SOFTWARE=releases of the projects' release files, without a compiler
+demo: install ## four bare machines become a highly available Kubernetes cluster (TOPOLOGY=etcd|external-full|statefulset, SOFTWARE=conda|releases|source)
 	@$(node) tools/demo.ts up '$(TOPOLOGY)' '$(SOFTWARE)' $(ARGS)
 
 demo-down: install ## removes the demo, whichever it is, and every trace of it

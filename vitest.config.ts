@@ -1,18 +1,19 @@
 import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { linuxOnly } from './tools/test/linux-only.ts';
 
 const tests = '{src,lab,test,bench,tools}/**/*.test.ts';
 /** Need machines. */
 const endToEnd = '**/*.e2e.test.ts';
-/** Try thousands of cases, and are for `make test`. */
+/** Try thousands of cases, and are for `make test-long`. */
 const long = '**/*.long.test.ts';
 
 /** Need a real control plane, but no machines. */
 const controlPlane = 'test/control-plane/**/*.test.ts';
 const ofRelease = 'test/control-plane/**/*.release.test.ts';
 
-/** Start many real processes, or wait for real time limits. `make check` leaves them out; `make test` runs them at full priority, unlike the long ones. */
+/** Start many real processes, or wait for real time limits. `make test-long` runs them. */
 const slow = [
   'src/host/{backup-job,remote-shell,transfer,write-host}.test.ts',
   'src/kube/faults.test.ts',
@@ -24,6 +25,8 @@ const slow = [
 const replacing = globSync(tests, { cwd: import.meta.dirname })
   .filter((file) => !/\.(?:e2e|long)\.test\.ts$/.test(file))
   .filter((file) => readFileSync(new URL(file, import.meta.url), 'utf8').includes('vi.mock('));
+
+const needLinux = process.platform === 'linux' ? [] : [...linuxOnly];
 
 /** `expect.poll` gives up after one second by default, which a busy computer may need for a single process. */
 const patient = { poll: { timeout: 30_000 } };
@@ -51,14 +54,14 @@ export default defineConfig({
           ...fast,
           name: 'fast',
           include: [tests],
-          exclude: [endToEnd, long, controlPlane, '**/node_modules/**', ...replacing, ...slow],
+          exclude: [endToEnd, long, controlPlane, '**/node_modules/**', ...replacing, ...slow, ...needLinux],
           // Loading every module anew for each file would take a tenth of the time. What modules remember (certificates, founded
           // clusters of the simulation) follows from what they were asked.
           isolate: false,
         },
       },
       { test: { ...fast, name: 'slow', include: slow, isolate: false } },
-      { test: { ...fast, name: 'fast-alone', include: replacing } },
+      { test: { ...fast, name: 'fast-alone', include: replacing, exclude: needLinux } },
       {
         test: {
           ...fast,
@@ -66,7 +69,6 @@ export default defineConfig({
           include: [long],
           exclude: ['**/node_modules/**'],
           isolate: false,
-          // `make test` runs these on processors that the lab machines leave idle.
           testTimeout: 1_200_000,
           hookTimeout: 1_200_000,
         },

@@ -5,6 +5,7 @@ import { discardMachine, removeTraces, sweepAbandoned } from './cleanup.ts';
 import type { ContainerdFrom } from './debian-packages.ts';
 import { LabError } from './errors.ts';
 import { withLock } from './locks.ts';
+import { keepLogs } from './logs.ts';
 import { createMachine, type Machine, type MachineCondition } from './machine.ts';
 import { prepareMachine } from './machine-disk.ts';
 import { ensureBridge } from './network.ts';
@@ -253,6 +254,7 @@ function labOf(name: string, progress: Progress): Lab {
     );
   };
   const down = async (): Promise<void> => {
+    await keepLogs(name);
     await removeLab(name);
   };
   return {

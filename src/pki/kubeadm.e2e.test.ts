@@ -26,6 +26,9 @@ beforeAll(async () => {
   kubeadm = join(bundle.dir, 'files', 'kubeadm');
 });
 
+/** An older kubeadm makes key identifiers with SHA-1, unless it is told to follow Go 1.25. */
+const env = { ...process.env, GODEBUG: 'x509sha256skid=1' };
+
 const DAY = 86_400;
 const LEAF_SECONDS = 365 * DAY;
 const CA_SECONDS = 3650 * DAY;
@@ -113,7 +116,7 @@ etcd: { local: { serverCertSANs: ${list(machine.server)}, peerCertSANs: ${list(m
   );
   const phases = ['etcd-ca', 'etcd-server', 'etcd-peer', 'etcd-healthcheck-client', 'apiserver-etcd-client'];
   for (const phase of phases)
-    execFileSync(kubeadm, ['init', 'phase', 'certs', phase, '--config', config], { stdio: 'pipe' });
+    execFileSync(kubeadm, ['init', 'phase', 'certs', phase, '--config', config], { stdio: 'pipe', env });
 }
 
 async function readPair(pki: string, spec: Pick<CertificateSpec, 'certPath' | 'keyPath'>): Promise<CertificatePair> {

@@ -117,8 +117,9 @@ describe('a healthy cluster', () => {
         version: defaultEtcdVersion,
         isLearner: false,
         errors: [],
-        quotaBytes: 2 * 1024 ** 3,
       });
+      // etcd 3.6.5 reports only a quota that was configured.
+      expect(status.quotaBytes).toBe(defaultEtcdVersion === '3.6.5' ? undefined : 2 * 1024 ** 3);
       expect(status.dbSizeBytes).toBeGreaterThanOrEqual(status.dbSizeInUseBytes);
       expect(status.dbSizeInUseBytes).toBeGreaterThan(0);
       expect(BigInt(status.raftIndex)).toBeGreaterThanOrEqual(BigInt(status.raftAppliedIndex));

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes a control plane node for kubeadm, with a real etcd and API server, but without a kubelet or a container runtime.
+# Makes a control plane node for kubeadm, with a real etcd, API server and containerd, but without a kubelet.
 # The caller provides new mount, network and process namespaces. The script prints `ready`, and ends with its stdin.
 work=/mnt
 mount -t tmpfs none "$work" || exit 1
@@ -26,13 +26,18 @@ exec "$@"
 END
 chmod +x "$work"/bin/*
 
+# The preflight checks of kubeadm 1.34 need a runtime that answers. One test names it by another path.
+printf 'version = 3\ndisabled_plugins = ["io.containerd.internal.v1.opt"]\n' >"$work/containerd.toml"
+containerd --config "$work/containerd.toml" --root "$work/containerd" --address "$work/runtime.sock" >"$work/containerd.log" 2>&1 &
+ln -s runtime.sock "$work/other.sock"
+
 version=$(kubeadm version -o short)
 printf 'maxPods: 250\ncpuManagerPolicy: static\n' >"$work/patches/kubeletconfiguration.yaml"
 cat >"$work/config" <<END
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 localAPIEndpoint: { advertiseAddress: $address }
-nodeRegistration: { name: cp-0, criSocket: "unix://$work/none.sock" }
+nodeRegistration: { name: cp-0, criSocket: "unix://$work/runtime.sock" }
 patches: { directory: $work/patches }
 ---
 apiVersion: kubeadm.k8s.io/v1beta4

@@ -22,7 +22,7 @@ export interface KubeadmNode {
   stop: () => void;
 }
 
-/** Starts the node. `folders` contain kubeadm, kubelet, kubectl, etcd and kube-apiserver. Needs root. */
+/** Starts the node. `folders` contain kubeadm, kubelet, kubectl, containerd, etcd and kube-apiserver. Needs root. */
 export async function startKubeadmNode(folders: readonly string[]): Promise<KubeadmNode> {
   const PATH = ['/mnt/bin', ...folders, '/usr/sbin:/usr/bin:/sbin:/bin'].join(':');
   const env = { PATH, HOME: '/mnt', KUBECONFIG: '/etc/kubernetes/admin.conf' };

@@ -1,11 +1,13 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { ensureBundleWithoutStore, ensureControlPlanePrograms } from '../../lab/bundle/index.ts';
-import { olderKubernetesVersion, defaultKubernetesVersion as VERSION } from '../../lab/bundle/versions.ts';
+import { ensureBundleWithoutStore, ensureControlPlanePrograms, ensurePrograms } from '../../lab/bundle/index.ts';
+import { kubernetesRecipe } from '../../lab/bundle/kubernetes-recipe.ts';
+import { defaultSoftware, defaultKubernetesVersion as VERSION, versionsOf } from '../../lab/bundle/versions.ts';
 import { lockedIn } from '../../src/desired/kubernetes-versions.ts';
 import { failedChecks, preflightFailure } from '../../src/diagnosis/kubeadm-preflight.ts';
 import { lastWords } from '../../src/diagnosis/last-words.ts';
+import { minorOf } from '../../src/model/version.ts';
 import { type KubeadmPart, kubeadmUpgrade, tryKubelet } from '../../src/ports/commands/upgrade/other-version.ts';
 import { DNS_PATCH_FILE, DNS_SERVICE_KEPT, dnsUpgradePatch } from '../../src/render/dns.ts';
 import { withFields } from '../../src/render/fields.ts';
@@ -15,21 +17,20 @@ import { type KubeadmNode, startKubeadmNode } from './kubeadm-node.ts';
 
 // Gives the commands of an upgrade to the real kubeadm and kubelet. An upgrade to the same version runs all their code.
 
+const OLDER = versionsOf(defaultSoftware).older;
 const CONFIG = '/var/lib/kubelet/config.yaml';
 const FLAGS = '/var/lib/kubelet/kubeadm-flags.env';
 const INSTANCE = '/var/lib/kubelet/instance-config.yaml';
-/** These checks need a container runtime. */
-const IGNORED = ['SystemVerification', 'ContainerRuntimeVersion', 'ImagePull'];
+/** This computer may have cgroup v1. The node has no image, so a command that pulls one fails. */
+const IGNORED = ['SystemVerification'];
 
 let node: KubeadmNode;
 let programs: string;
 let older: string;
 beforeAll(async () => {
   programs = join((await ensureBundleWithoutStore({ content: 'cluster' })).dir, 'files');
-  older = join(
-    (await ensureBundleWithoutStore({ content: 'cluster', kubernetesVersion: olderKubernetesVersion })).dir,
-    'files',
-  );
+  const goPrograms = kubernetesRecipe.goPrograms.filter(({ name }) => name === 'kubeadm');
+  older = await ensurePrograms({ ...kubernetesRecipe, goPrograms }, { release: OLDER });
   node = await startKubeadmNode([programs, await ensureControlPlanePrograms()]);
 });
 afterAll(() => node.stop());
@@ -38,7 +39,9 @@ const read = (path: string) => node.must(['cat', path]);
 function kubeadm(part: KubeadmPart, patches: string | null = null, skipped: readonly string[] = [], folder = programs) {
   // kubeadm names the directory of its backup after the current second, and fails if that directory exists.
   node.must(['rm', '-rf', '/etc/kubernetes/tmp']);
-  return node.run(kubeadmUpgrade(part, folder, VERSION, IGNORED, patches, skipped));
+  // keelson runs the checks of a control plane separately, as `node-preflight`.
+  const skips = part === 'node' ? ['preflight', ...skipped] : skipped;
+  return node.run(kubeadmUpgrade(part, folder, VERSION, IGNORED, patches, skips));
 }
 const succeeds = ({ exitCode, stdout }: ReturnType<typeof kubeadm>) => expect(exitCode, stdout).toBe(0);
 
@@ -60,8 +63,8 @@ describe('the trial of the kubelet', () => {
   });
 
   it.each([
-    [['featureGates', 'MemoryManager'], true],
-    [['featureGates', 'UserNamespacesSupport'], false],
+    [['featureGates', 'AppArmor'], true],
+    [['featureGates', 'NodeSwap'], false],
     [['imageGCHighThresholdPercent'], 180],
   ])('refuses %j: %j with the reason of the simulation, and without the whole file', (path, value) => {
     const { config, exitCode, stderr } = tried(path, value);
@@ -89,7 +92,7 @@ describe('the kubelet’s file', () => {
   });
 
   // kubeadm 1.37 no longer moves the socket. No node of v1.33 can be upgraded to it directly.
-  it('of v1.33 keeps its settings and gets the socket from the older kubeadm', () => {
+  it('of v1.33 keeps its settings and gets the socket from a kubeadm before 1.37', () => {
     const socket = 'unix:///mnt/other.sock';
     const text = withFields(read(CONFIG), [
       { path: ['containerRuntimeEndpoint'], wanted: '' },
@@ -100,8 +103,9 @@ describe('the kubelet’s file', () => {
     node.write(CONFIG, text);
     node.write(FLAGS, `KUBELET_KUBEADM_ARGS="--container-runtime-endpoint=${socket} --node-ip=10.77.0.20"\n`);
     node.must(['rm', INSTANCE]);
+    node.kubectl('annotate', '--overwrite', 'node/cp-0', `kubeadm.alpha.kubernetes.io/cri-socket=${socket}`);
     node.write(`/mnt/own/${KUBELET_PATCH_FILE}`, kubeletUpgradePatch(text));
-    succeeds(kubeadm('node', '/mnt/own', [], older));
+    succeeds(kubeadm('node', '/mnt/own', [], minorOf(VERSION) < 37 ? programs : older));
     expect(parse(read(CONFIG))).toEqual({ ...parse(text), containerRuntimeEndpoint: socket });
     expect([read(INSTANCE).includes(socket), read(FLAGS).includes(socket)]).toEqual([true, false]);
   });
@@ -131,9 +135,11 @@ describe('the add-ons', () => {
           '--apiserver-advertise-address=10.77.0.20',
         ])
         .replace(`kube-proxy:${version}`, 'kube-proxy')
+        // kubeadm 1.33 prints empty times.
+        .replaceAll('  creationTimestamp: null\n', '')
         // kubeadm 1.37 writes the default mode into the ConfigMap.
         .replace('mode: ""', 'mode: iptables');
-    expect(printed(programs, VERSION)).toBe(printed(older, olderKubernetesVersion));
+    expect(printed(programs, VERSION)).toBe(printed(older, OLDER));
   });
 
   it('replace the Service of CoreDNS, whose settings the Deployment’s annotation restores', () => {
@@ -172,7 +178,7 @@ describe('the preflight checks', () => {
   });
 
   it('name a plugin that kubeadm does not know, which an upgrade keeps', () => {
-    setDns('v1.13.1');
+    setDns('v1.12.0');
     const { Corefile } = node.get('configmap/coredns').data as { Corefile: string };
     const data = {
       Corefile: Corefile.replace('ready\n', 'ready\n    template ANY AAAA {\n       rcode NOERROR\n    }\n'),

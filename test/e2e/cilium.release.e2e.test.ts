@@ -55,11 +55,11 @@ describe.each([
   const shopFrom = (pod: string) =>
     kubectl(cp(), '-n', 'in-use', 'exec', pod, '--', 'curl', '-sS', '--max-time', '3', 'http://shop').catch(String);
 
-  async function expectNetwork(steps: readonly object[] = []): Promise<void> {
+  async function expectNetwork(): Promise<void> {
     await expectWorkloads(cp());
     for (const pod of ['db-0', 'db-1']) await expect.poll(() => shopFrom(pod), PATIENT).toBe('open\n');
     await expect.poll(() => shopFrom('debug'), { ...PATIENT, message: 'the policy holds' }).toContain('timed out');
-    expect(await cluster.document(0, ['plan'])).toMatchObject({ steps });
+    expect(await cluster.document(0, ['plan'])).toMatchObject({ steps: [] });
     const daemonSets = await kubectl(
       cp(),
       '-n',
@@ -134,8 +134,7 @@ describe.each([
     const ids = await bootIdsOf(cluster);
     await keelson('reboot', '--all', '--yes');
     for (const id of await bootIdsOf(cluster)) expect(ids).not.toContain(id);
-    // The drain of the only worker has moved both pods of CoreDNS to the control plane.
-    await expectNetwork([{ kind: 'dns-spread' }]);
+    await expectNetwork();
   });
 
   it('leaves no program, interface, rule or file of Cilium after a reset', LONG, async () => {

@@ -33,6 +33,14 @@ export function eventsOf(ran: Ran): EventLine[] {
   return ran.stderr.split('\n').flatMap((line) => parseEvent(line) ?? []);
 }
 
+/** Returns the kinds of the steps that have changed something, in the order of their ends. The command ran with `-o json`. */
+export function kindsDone(ran: Ran): string[] {
+  const events = eventsOf(ran);
+  const kinds = new Map(events.flatMap(({ plan }) => plan?.steps ?? []).map(({ id, kind }) => [id, kind]));
+  const done = events.filter(({ type, outcome }) => type === 'step.finished' && outcome === 'changed');
+  return done.flatMap(({ step = '' }) => kinds.get(step) ?? []);
+}
+
 /** Returns the steps that disturbed a machine while another such step was under way. */
 export function overlappingDisturbances(events: readonly EventLine[]): string[] {
   const steps = events.find((e) => e.type === 'run.started')?.plan?.steps ?? [];

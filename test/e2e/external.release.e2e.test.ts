@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -8,10 +8,10 @@ import { privateKeysOn, publicKeyOf, shellHere } from './certificate-reader.ts';
 import { type EventLine, eventsOf } from './events.ts';
 import type { ClusterYaml, TestCluster } from './harness.ts';
 import { KILLED } from './keelson-process.ts';
-import { expectUnchanged, networkOf, ofAll, processesOf, type Tree } from './machine-state.ts';
+import { expectUnchanged, ofAll, processesOf } from './machine-state.ts';
 import { createNodes, holderOf, kubectl, withVirtualIp } from './nodes.ts';
 import { keyFiles, OF_EXTERNAL, placedFiles } from './placed-keys.ts';
-import { differences, FENCE, killedReset, lookAt, stillThere } from './reset-aftermath.ts';
+import { type Bare, expectBare, killedReset, lookAtBare, stillThere } from './reset-aftermath.ts';
 import { expectWorkload } from './workload.ts';
 
 /** The files that kubeadm makes on each control plane. */
@@ -40,18 +40,11 @@ spec:
     - { name: memory, emptyDir: { medium: Memory } }
 `;
 
-/**
- * Files that others make. Debian's scripts and units of haproxy and keepalived make some when they are switched on and off. The runtime makes the directory of
- * kernel modules where a machine has none, because kube-proxy's pod mounts it.
- */
-const BY_OTHERS = /^\/(?:etc\/rc\d\.d\/[KS]01(?:haproxy|keepalived)|var\/lib\/haproxy\/dev\/log|usr\/lib\/modules) /;
-
 describe('six bare machines, three of them for etcd', () => {
   let cluster: TestCluster;
   let events: readonly EventLine[];
   let virtualIp: string;
-  let bare: Readonly<Record<string, Tree>>;
-  let network: Readonly<Record<string, readonly string[]>>;
+  let bare: Bare;
   const machines = (...names: string[]) => names.map((name) => cluster.machine(name));
   const controlPlanes = () => machines('cp-0', 'cp-1');
   const firstControlPlane = () => cluster.machine('cp-0');
@@ -71,8 +64,7 @@ describe('six bare machines, three of them for etcd', () => {
       await machine.exec(['sh', '-c', 'iptables -t nat -N KEPT && iptables -t nat -A POSTROUTING -j KEPT']);
       await machine.writeFile('/srv/theirs/inner/file', 'kept\n');
     }
-    bare = await ofAll(cluster.machines(), lookAt);
-    network = await ofAll(cluster.machines(), networkOf);
+    bare = await lookAtBare(cluster);
     await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
     const ran = await cluster.keelsonEnds(0, ['apply', '--yes', '-o', 'json'], { timeoutMs: 500_000 });
     process.stdout.write(`3 etcd, 2 control planes, 1 worker: ${(ran.ms / 1_000).toFixed(0)} s\n`);
@@ -194,20 +186,8 @@ describe('six bare machines, three of them for etcd', () => {
     const last = await cluster.keelsonEnds(0, ['reset', '--confirm', 'lab']);
     process.stdout.write(`the rest of the reset: ${(last.ms / 1_000).toFixed(0)} s\n`);
     expect(last.stderr).toMatch(/retired-/);
-    const after = await ofAll(cluster.machines(), lookAt);
-    const networkAfter = await ofAll(cluster.machines(), networkOf);
-    for (const machine of cluster.machines()) {
-      const { name } = machine;
-      const left = FENCE.map((path) => `${path} is left`);
-      // Debian's own example configuration does not come back.
-      const gone = name.startsWith('cp') ? ['/etc/haproxy/haproxy.cfg is gone'] : [];
-      const found = differences(at(bare, name), at(after, name)).filter((line) => !BY_OTHERS.test(line));
-      expect([name, found]).toEqual([name, [...gone, ...left].sort()]);
-      expect([name, await stillThere(machine)]).toEqual([name, []]);
-      expect([name, at(networkAfter, name)]).toEqual([name, at(network, name)]);
-    }
+    await expectBare(cluster, bare);
     expect(await cluster.machine('worker-0').readFile('/srv/theirs/inner/file')).toBe('kept\n');
-    expect(readdirSync(cluster.vault).filter((name) => name.endsWith('.age'))).toEqual([]);
   });
 });
 

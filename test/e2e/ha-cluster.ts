@@ -4,7 +4,7 @@ import type { Machine } from '../../lab/index.ts';
 import { type ApiAccess, type ApiClient, apiClient, operatorAccess } from './api-client.ts';
 import { type ApiLoad, type ApiLoadOptions, startApiLoad } from './api-load.ts';
 import type { ClusterYaml, TestCluster, TestClusterOptions } from './harness.ts';
-import { createNodes, holderOf, withVirtualIp } from './nodes.ts';
+import { createNodes, holderOf, virtualIpOf, withVirtualIp } from './nodes.ts';
 
 export const CONTROL_PLANES = ['cp-0', 'cp-1', 'cp-2'];
 /** The time until a fault has no further effect: adverts and checks take some seconds, and an election one or two. */
@@ -36,80 +36,29 @@ export interface HaCluster extends AsyncDisposable {
 export type HaClusterOptions = Pick<TestClusterOptions, 'source' | 'config' | 'kubernetesVersion' | 'machines'> &
   Pick<ApiLoadOptions, 'pauseMs'>;
 
-/** `config` changes cluster.yaml before it is written. */
-export async function createHaCluster(
-  name: string,
-  { config, pauseMs = 100, ...options }: HaClusterOptions = {},
-): Promise<HaCluster> {
-  let virtualIp = '';
-  const cluster = await createNodes({
+/** Makes the machines and their cluster.yaml, which `config` changes before it is written. */
+export function createHaNodes(name: string, { config, ...options }: HaClusterOptions): Promise<TestCluster> {
+  return createNodes({
     name,
     machines: [...CONTROL_PLANES, 'worker-0'].map((one) => ({ name: one })),
     ...options,
     config: async (file, lab) => {
-      virtualIp = withVirtualIp(file, lab);
+      withVirtualIp(file, lab);
       await config?.(file, lab);
     },
   });
-  const { machine } = cluster;
-  try {
-    const began = performance.now();
-    await cluster.install();
-    tell(`from machines to a cluster in ${seconds(performance.now() - began)}`);
-    const access = await operatorAccess(cluster);
-    const servers = CONTROL_PLANES.map((one) =>
-      apiClient({ ...access, server: `https://${machine(one).address}:6443` }, { label: name, timeoutMs: 5_000 }),
-    );
-    const load = await startApiLoad(access, { name, pauseMs });
+}
 
-    const measured = async (fault: string, strike: () => Promise<unknown>): Promise<void> => {
-      load.begin();
-      const before = new Map(load.failures);
-      await strike();
-      const { reads, writes } = load.longest();
-      const failures = [...load.failures].flatMap(([why, count]) => {
-        const more = count - (before.get(why) ?? 0);
-        return more === 0 ? [] : [`${more} × ${why}`];
-      });
-      tell(`${fault}: longest gap of reads ${seconds(reads)}, of writes ${seconds(writes)} (${failures.join(', ')})`);
-      expect(load.wrong).toEqual([]);
-      expect(reads, `reads, ${fault}`).toBeLessThanOrEqual(LONGEST_GAP_MS);
-      expect(writes, `writes, ${fault}`).toBeLessThanOrEqual(LONGEST_GAP_MS);
-    };
+/** Makes the machines and the cluster, and starts the client. */
+export async function createHaCluster(name: string, options: HaClusterOptions = {}): Promise<HaCluster> {
+  const cluster = await createHaNodes(name, options);
+  try {
+    tell(`from machines to a cluster in ${seconds((await cluster.install()).ms)}`);
+    const ha = await watchHaCluster(cluster, name, options.pauseMs);
     return {
-      cluster,
-      virtualIp,
-      access,
-      load,
-      servers,
-      machine,
-      holder: async () => {
-        await expect.poll(() => holderOf(cluster, virtualIp), { timeout: 20_000 }).toHaveLength(1);
-        return machine((await holderOf(cluster, virtualIp))[0] ?? '');
-      },
-      allBack: async () => {
-        for (const [n, server] of servers.entries())
-          await expect
-            .poll(() => server.ready().catch(() => false), { timeout: ALL_BACK_MS, message: CONTROL_PLANES[n] ?? '' })
-            .toBe(true);
-        await sleep(3_000);
-      },
-      measured,
-      status: async () => JSON.parse((await cluster.keelson(['status', '-o', 'json'])).stdout),
-      expectNothingLost: async (among = servers) => {
-        // A fast computer ends the cases before a client with long pauses has written enough.
-        await expect.poll(() => load.acknowledged.size, { timeout: 180_000 }).toBeGreaterThan(300);
-        await load.stop();
-        tell(`${load.acknowledged.size} writes were acknowledged`);
-        expect(load.wrong).toEqual([]);
-        const through = apiClient(access, { label: name });
-        expect(await load.lost(through)).toEqual([]);
-        through.close();
-        for (const server of among) expect(await load.lost(server)).toEqual([]);
-      },
+      ...ha,
       [Symbol.asyncDispose]: async () => {
-        await load.stop();
-        for (const server of servers) server.close();
+        await ha[Symbol.asyncDispose]();
         await cluster[Symbol.asyncDispose]();
       },
     };
@@ -117,6 +66,68 @@ export async function createHaCluster(
     await cluster[Symbol.asyncDispose]();
     throw error;
   }
+}
+
+/** Starts the client on a running cluster. Disposing of the result ends only the client. */
+export async function watchHaCluster(cluster: TestCluster, name: string, pauseMs = 100): Promise<HaCluster> {
+  const { machine } = cluster;
+  const virtualIp = virtualIpOf(cluster.lab);
+  const access = await operatorAccess(cluster);
+  const servers = CONTROL_PLANES.map((one) =>
+    apiClient({ ...access, server: `https://${machine(one).address}:6443` }, { label: name, timeoutMs: 5_000 }),
+  );
+  const load = await startApiLoad(access, { name, pauseMs });
+
+  const measured = async (fault: string, strike: () => Promise<unknown>): Promise<void> => {
+    load.begin();
+    const before = new Map(load.failures);
+    await strike();
+    const { reads, writes } = load.longest();
+    const failures = [...load.failures].flatMap(([why, count]) => {
+      const more = count - (before.get(why) ?? 0);
+      return more === 0 ? [] : [`${more} × ${why}`];
+    });
+    tell(`${fault}: longest gap of reads ${seconds(reads)}, of writes ${seconds(writes)} (${failures.join(', ')})`);
+    expect(load.wrong).toEqual([]);
+    expect(reads, `reads, ${fault}`).toBeLessThanOrEqual(LONGEST_GAP_MS);
+    expect(writes, `writes, ${fault}`).toBeLessThanOrEqual(LONGEST_GAP_MS);
+  };
+  return {
+    cluster,
+    virtualIp,
+    access,
+    load,
+    servers,
+    machine,
+    holder: async () => {
+      await expect.poll(() => holderOf(cluster, virtualIp), { timeout: 20_000 }).toHaveLength(1);
+      return machine((await holderOf(cluster, virtualIp))[0] ?? '');
+    },
+    allBack: async () => {
+      for (const [n, server] of servers.entries())
+        await expect
+          .poll(() => server.ready().catch(() => false), { timeout: ALL_BACK_MS, message: CONTROL_PLANES[n] ?? '' })
+          .toBe(true);
+      await sleep(3_000);
+    },
+    measured,
+    status: async () => JSON.parse((await cluster.keelson(['status', '-o', 'json'])).stdout),
+    expectNothingLost: async (among = servers) => {
+      // A fast computer ends the cases before a client with long pauses has written enough.
+      await expect.poll(() => load.acknowledged.size, { timeout: 180_000 }).toBeGreaterThan(300);
+      await load.stop();
+      tell(`${load.acknowledged.size} writes were acknowledged`);
+      expect(load.wrong).toEqual([]);
+      const through = apiClient(access, { label: name });
+      expect(await load.lost(through)).toEqual([]);
+      through.close();
+      for (const server of among) expect(await load.lost(server)).toEqual([]);
+    },
+    [Symbol.asyncDispose]: async () => {
+      await load.stop();
+      for (const server of servers) server.close();
+    },
+  };
 }
 
 export function seconds(ms: number): string {

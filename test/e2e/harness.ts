@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
@@ -6,6 +6,7 @@ import { ensureBundle } from '../../lab/bundle/index.ts';
 import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { createLab, type Lab, type LabOptions, type Machine } from '../../lab/index.ts';
 import { containerdConfig } from '../../lab/kubernetes-units.ts';
+import { logDirectory } from '../../lab/logs.ts';
 import { clientCredentials, type EtcdGateway, etcdGateway } from './etcd-gateway.ts';
 import { ended, type Ran, type Running, type StartOptions, startAtTerminal, startKeelson } from './keelson-process.ts';
 
@@ -128,6 +129,15 @@ function configFor(lab: Lab, software: object): ClusterYaml {
   };
 }
 
+/** Adds a command and its output to the lab's logs. */
+function logged(lab: Lab, ran: Ran): Ran {
+  const directory = logDirectory(lab.name);
+  const end = `exit code ${ran.exitCode} after ${(ran.ms / 1000).toFixed(1)} s, at ${new Date().toISOString()}`;
+  const text = `$ keelson ${ran.args.join(' ')}  # ${end}\n${ran.stderr}${ran.stdout}\n`;
+  if (directory !== null) appendFileSync(join(directory, 'keelson.log'), text, { mode: 0o600 });
+  return ran;
+}
+
 function clusterAt(folder: string, lab: Lab, config: ClusterYaml): TestCluster {
   const home = join(folder, 'home');
   mkdirSync(home);
@@ -137,8 +147,10 @@ function clusterAt(folder: string, lab: Lab, config: ClusterYaml): TestCluster {
   const open: EtcdGateway[] = [];
   const environment = { HOME: home };
 
-  const start = (args: readonly string[], run: RunOptions = {}): Running =>
-    startKeelson(args, { ...run, cwd: folder, env: { ...environment, ...run.env } });
+  const start = (args: readonly string[], run: RunOptions = {}): Running => {
+    const running = startKeelson(args, { ...run, cwd: folder, env: { ...environment, ...run.env } });
+    return { ...running, done: running.done.then((ran) => logged(lab, ran)) };
+  };
   const keelson = (args: readonly string[], run: RunOptions = {}): Promise<Ran> => start(args, run).done;
   const keelsonEnds = async (exitCode: number, args: readonly string[], run: RunOptions = {}): Promise<Ran> =>
     ended(await keelson(args, run), exitCode);
@@ -168,7 +180,7 @@ function clusterAt(folder: string, lab: Lab, config: ClusterYaml): TestCluster {
     },
     install: async () => {
       await keelsonEnds(0, ['hosts', 'trust', '--yes']);
-      return keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 900_000 });
+      return keelsonEnds(0, ['apply', '--yes']);
     },
     gateways: async (named) => {
       const { hosts }: { hosts: readonly { name: string; address: string }[] } = parse(

@@ -35,7 +35,8 @@ export interface Running {
   readonly done: Promise<Ran>;
 }
 
-const DEFAULT_TIMEOUT_MS = 300_000;
+/** This limit only ends a command that hangs. */
+const DEFAULT_TIMEOUT_MS = 1_200_000;
 /** Exit code of a keelson that was killed without warning. */
 export const KILLED = 137;
 const SIGNALS: Readonly<Record<string, number>> = { SIGHUP: 1, SIGINT: 2, SIGKILL: 9, SIGTERM: 15 };

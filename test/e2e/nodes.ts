@@ -48,9 +48,13 @@ export async function kubectl(machine: Machine, ...args: readonly string[]): Pro
   return stdout;
 }
 
+export function virtualIpOf(lab: Lab): string {
+  return lab.gateway.replace(/\.\d+$/, '.200');
+}
+
 /** Puts haproxy and keepalived on the control planes, with a virtual IP of the lab's network that no machine has. Returns that address. */
 export function withVirtualIp(file: ClusterYaml, lab: Lab): string {
-  const virtualIP = lab.gateway.replace(/\.\d+$/, '.200');
+  const virtualIP = virtualIpOf(lab);
   file.spec.controlPlane = {
     endpoint: `${virtualIP}:8443`,
     loadBalancer: { kind: 'haproxy-keepalived', hosts: 'control-plane', virtualIP },

@@ -58,9 +58,7 @@ describe('a control plane and a worker, in use', () => {
     expect(after.filter((id, n) => id === before[n])).toEqual([]);
     expect(await cordoned()).toBe('');
     expect((await cluster.keelsonEnds(0, ['status'])).stdout).not.toContain('asks for a reboot');
-    // With two nodes, the pods of CoreDNS may have met on one of them. The next apply parts them.
-    const { steps }: { steps: readonly { kind: string }[] } = await cluster.document(0, ['plan']);
-    expect(steps.filter(({ kind }) => kind !== 'dns-spread')).toEqual([]);
+    expect((await cluster.document(0, ['plan'])).steps).toEqual([]);
   });
 });
 

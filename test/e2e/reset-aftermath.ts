@@ -1,8 +1,10 @@
+import { readdirSync } from 'node:fs';
+import { expect } from 'vitest';
 import type { Machine } from '../../lab/index.ts';
 import { parseEvent } from './events.ts';
 import type { TestCluster } from './harness.ts';
 import type { Ran } from './keelson-process.ts';
-import { type Tree, treeOf } from './machine-state.ts';
+import { networkOf, type Tree, treeOf } from './machine-state.ts';
 
 const FOLDERS = ['/etc', '/usr', '/opt', '/var', '/srv'];
 /** `NOISE` matches what a running system writes by itself. `FENCE` are the numbers that keep old runs out, which a reset leaves. */
@@ -37,6 +39,36 @@ export async function stillThere(machine: Machine): Promise<string[]> {
   ].join('\n');
   const { stdout } = await machine.exec(['sh', '-c', script], { allowFailure: true });
   return stdout.split('\n').filter((line) => line !== '');
+}
+
+/**
+ * Files that others make. Debian's scripts and units of haproxy and keepalived make some when they are switched on and off. The runtime makes the directory of
+ * kernel modules where a machine has none, because kube-proxy's pod mounts it.
+ */
+const BY_OTHERS = /^\/(?:etc\/rc\d\.d\/[KS]01(?:haproxy|keepalived)|var\/lib\/haproxy\/dev\/log|usr\/lib\/modules) /;
+
+/** The files and the network of each machine before keelson has touched it. */
+export type Bare = readonly { readonly name: string; readonly tree: Tree; readonly network: readonly string[] }[];
+
+export function lookAtBare(cluster: TestCluster): Promise<Bare> {
+  return Promise.all(
+    cluster.machines().map(async (one) => ({ name: one.name, tree: await lookAt(one), network: await networkOf(one) })),
+  );
+}
+
+/** Expects that a reset has left nothing of a Kubernetes cluster with a virtual IP, on the machines or in the vault. */
+export async function expectBare(cluster: TestCluster, bare: Bare): Promise<void> {
+  for (const { name, tree, network } of bare) {
+    const machine = cluster.machine(name);
+    const left = FENCE.map((path) => `${path} is left`);
+    // Debian's own example configuration does not come back.
+    const gone = name.startsWith('cp') ? ['/etc/haproxy/haproxy.cfg is gone'] : [];
+    const found = differences(tree, await lookAt(machine)).filter((line) => !BY_OTHERS.test(line));
+    expect(found, name).toEqual([...gone, ...left].sort());
+    expect(await stillThere(machine), name).toEqual([]);
+    expect(await networkOf(machine), name).toEqual(network);
+  }
+  expect(readdirSync(cluster.vault).filter((name) => name.endsWith('.age'))).toEqual([]);
 }
 
 /** Runs a reset, and kills it as soon as it has told this many lines about machines. */

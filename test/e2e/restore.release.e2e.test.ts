@@ -123,7 +123,7 @@ describe('a stacked cluster in use, with a backup', () => {
     await kubectl(first, 'rollout', 'status', 'deployment/sleeper', '--timeout=180s');
     await expect.poll(() => names('pods'), { timeout: 120_000 }).toHaveLength(4);
     await kubectl(first, 'scale', 'deployment/sleeper', '--replicas=2');
-    await expect.poll(async () => (await cluster.keelson(['status'])).exitCode, { timeout: 120_000 }).toBe(0);
+    await cluster.keelsonEnds(0, ['status']);
   }
 
   it('gets back what somebody has deleted', LONG, async () => {
@@ -164,8 +164,6 @@ describe('a stacked cluster in use, with a backup', () => {
         interval: 5_000,
       })
       .toBe(0);
-    // The kubelet of the machine looks for the API server again after pauses that grow.
-    await expect.poll(async () => (await cluster.keelson(['status'])).exitCode, { timeout: 180_000 }).toBe(0);
     expect(await cluster.document(0, ['status'])).toMatchObject({ etcd: { quorum: { voters: 3, healthy: 3 } } });
   });
 });

@@ -33,7 +33,6 @@ export async function expectRotationOver(cluster: TestCluster, nodes = cluster.m
     .toMatchObject({ 'client-ca-file': ca, 'requestheader-client-ca-file': proxy });
   for (const machine of nodes)
     expect((await machine.exec(['cat', '/etc/kubernetes/pki/ca.crt'])).stdout, machine.name).toBe(ca);
-  // After the restart of an only API server, kubelets may need a while to report again.
-  await expect.poll(async () => (await cluster.document(0, ['plan'])).steps, { timeout: 90_000 }).toEqual([]);
-  await expect.poll(async () => (await cluster.keelson(['status'])).exitCode, { timeout: 90_000 }).toBe(0);
+  expect((await cluster.document(0, ['plan'])).steps).toEqual([]);
+  await cluster.keelsonEnds(0, ['status']);
 }

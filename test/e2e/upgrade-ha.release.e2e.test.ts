@@ -5,7 +5,6 @@ import type { Gaps } from './api-load.ts';
 import { testHighAvailability } from './ha-cases.ts';
 import { CONTROL_PLANES, type HaCluster, seconds, tell } from './ha-cluster.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
-import { ended } from './keelson-process.ts';
 import { createOlderCluster, expectNewest, NEWEST, wantNewest } from './upgrade-cases.ts';
 
 /** A fault that lasts for the whole upgrade of a machine. How short the gaps are, bench/ measures: a busy computer makes them longer. */
@@ -40,15 +39,7 @@ describe('three control planes and two workers of an older version, in use', () 
       imported = ha.load.longest();
       ha.load.begin();
     };
-    const upgrade = async () => {
-      for (let tries = 1; ; tries += 1) {
-        const ran = await ha.cluster.keelson(['apply', '--yes'], { timeoutMs: 1_800_000, onLine });
-        // On a busy computer an API server is not ready at times. keelson then refuses to begin, and the user tries again.
-        const isRefused = ran.stderr.includes('error[upgrade.unhealthy]') && !ran.stderr.includes(' start: ');
-        if (!isRefused || tries === 10) return ended(ran, 0);
-        tell(ran.stderr);
-      }
-    };
+    const upgrade = () => ha.cluster.keelsonEnds(0, ['apply', '--yes', '-v'], { timeoutMs: 1_800_000, onLine });
     const { stdout, stderr } = await survives(ha.cluster, upgrade);
     expect(stderr).toMatch(new RegExp(`is saved in \\S+-before-${NEWEST}-\\d{14}\\.backup`));
     // All members have the patch version that etcd requires before the first one gets the next minor version.

@@ -135,7 +135,7 @@ export const law: Law = {
     test: edge(['src', 'lab', 'tools'], 'any'),
     bench: edge(['src', 'lab', 'test', 'tools'], 'any'),
     tools: edge(['src', 'lab', 'test'], 'any'),
-    'vitest.config.ts': edge([], 'any'),
+    'vitest.config.ts': edge(['tools'], 'any'),
   },
   fences: [
     // Only the adapters, where secrets leave the program, and the fakes may make a secret readable.

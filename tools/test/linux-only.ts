@@ -11,6 +11,7 @@ export const linuxOnly: readonly string[] = [
   'test/shell-files.test.ts',
   // These need flock, or GNU tar.
   'lab/bundle/{lock,tar}.test.ts',
+  'tools/lib/software.test.ts',
   // These use /proc.
   'src/files/private-folder.test.ts',
   'src/kube/kubectl.test.ts',

@@ -1,4 +1,4 @@
-/** Files with this suffix run in `make test-release`, and not in `make test`. */
+/** Files with this suffix run in `make test-release`, and not in CI. */
 export const OF_A_RELEASE = '.release.e2e.test.ts';
 
 /** Rough minutes on two quiet CPUs. They give the order of files, their time limits and the parts of a release, and need not be exact. */
@@ -18,12 +18,12 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/restore.release.e2e.test.ts': 15,
   'test/e2e/etcd-set-restore.release.e2e.test.ts': 5,
   'test/e2e/upgrade-ha.release.e2e.test.ts': 15,
-  'test/e2e/upgrade.e2e.test.ts': 6,
+  'test/journeys/upgrade.e2e.test.ts': 10,
   'test/e2e/adopt.release.e2e.test.ts': 6,
   'test/e2e/adopted.release.e2e.test.ts': 15,
   'test/e2e/adopt-shapes.release.e2e.test.ts': 20,
-  'test/e2e/high-availability.e2e.test.ts': 4,
-  'test/e2e/cluster.e2e.test.ts': 7,
+  'test/journeys/stacked.e2e.test.ts': 8,
+  'test/e2e/cluster.release.e2e.test.ts': 7,
   'test/e2e/etcd-set.release.e2e.test.ts': 5,
   'test/e2e/rotation-etcd.release.e2e.test.ts': 5,
   'test/e2e/upgrade-steered.release.e2e.test.ts': 8,
@@ -42,7 +42,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/data-loss.e2e.test.ts': 5,
   'test/e2e/secrets.e2e.test.ts': 2,
   'test/contract/handlers.e2e.test.ts': 2,
-  'src/host/machines.e2e.test.ts': 2,
+  'src/host/machines.release.e2e.test.ts': 2,
   'test/e2e/rotation-keys.release.e2e.test.ts': 15,
   'test/e2e/rotation-undone.release.e2e.test.ts': 18,
   'test/e2e/stolen-keys.release.e2e.test.ts': 18,

@@ -18,5 +18,5 @@ export const stages: readonly Stage[] = [
   { name: 'dead code', argv: ['knip', '--no-progress', '--no-config-hints'] },
 ];
 
-/** Only `make test` needs the built program. It has to be there before the long tests and the end-to-end tests begin: both would build it, at the same time. */
+/** Several long tests need the library with its declarations, and would build it at the same time. */
 export const build: Stage = { name: 'build', argv: ['node', 'tools/build.ts'] };

@@ -14,12 +14,18 @@ interface Report {
     readonly name: string;
     readonly status: string;
     readonly message?: string;
-    readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[];
+    readonly startTime: number;
+    readonly endTime: number;
+    readonly assertionResults: readonly {
+      readonly status: string;
+      readonly fullName: string;
+      readonly duration?: number;
+    }[];
   }[];
 }
 
-/** Counts a report. `text` is undefined when vitest wrote none; `code` is its exit status. */
-export function tallyOf(text: string | undefined, code: number, what: string): Tally {
+/** Counts a report. `text` is undefined when vitest wrote none; `code` is its exit status. Only cases that match `only` count. */
+export function tallyOf(text: string | undefined, code: number, what: string, only = ''): Tally {
   const report = parse(text);
   if (report === undefined)
     return { passed: 0, failed: 1, skipped: 0, problems: [`${what}: ended without a report, exit status ${code}`] };
@@ -29,7 +35,7 @@ export function tallyOf(text: string | undefined, code: number, what: string): T
   const problems: string[] = [];
   for (const file of report.testResults) {
     const before = failed;
-    for (const { status, fullName } of file.assertionResults) {
+    for (const { status, fullName } of file.assertionResults.filter((one) => new RegExp(only).test(one.fullName))) {
       if (status === 'passed') {
         passed += 1;
         continue;
@@ -49,6 +55,20 @@ export function tallyOf(text: string | undefined, code: number, what: string): T
     problems.push(`${what}: exit status ${code}, ${passed + skipped} cases, none of them failed`);
   }
   return { passed, failed, skipped, problems };
+}
+
+/** Returns the times of the files and cases that took a second or more. */
+export function timesOf(text: string | undefined) {
+  const all = (parse(text)?.testResults ?? []).flatMap(({ name, status, startTime, endTime, assertionResults }) => [
+    { kind: 'file' as const, name, status, ms: endTime - startTime },
+    ...assertionResults.map(({ fullName, status, duration = 0 }) => ({
+      kind: 'case' as const,
+      name: `${name}: ${fullName}`,
+      status,
+      ms: duration,
+    })),
+  ]);
+  return all.filter(({ ms }) => ms >= 1000);
 }
 
 export function sum(tallies: readonly Tally[]): Tally {

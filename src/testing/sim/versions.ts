@@ -21,8 +21,11 @@ const etcdTags: Readonly<Record<number, string>> = {
 const goneGates: Readonly<Record<number, readonly string[]>> = { 36: ['WatchFromStorageWithoutResourceVersion'] };
 
 /** Feature gates that were removed from the kubelet, and gates that were locked to true, by minor version. */
-const goneKubeletGates: Readonly<Record<number, readonly string[]>> = { 36: ['MemoryManager'] };
-const lockedKubeletGates: Readonly<Record<number, readonly string[]>> = { 36: ['UserNamespacesSupport'] };
+const goneKubeletGates: Readonly<Record<number, readonly string[]>> = { 33: ['AppArmor'], 36: ['MemoryManager'] };
+const lockedKubeletGates: Readonly<Record<number, readonly string[]>> = {
+  34: ['NodeSwap'],
+  36: ['UserNamespacesSupport'],
+};
 
 /** Feature gates that pass a component's argument parsing but make its startup fail, by the first affected minor version. */
 const fatalGates: Readonly<Record<number, readonly string[]>> = { 35: ['AllAlpha'] };

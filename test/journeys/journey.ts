@@ -1,0 +1,55 @@
+import { afterAll, beforeAll, it } from 'vitest';
+import { keepLogs } from '../../lab/logs.ts';
+import type { TestCluster } from '../e2e/harness.ts';
+import { settled } from './settled.ts';
+
+export interface Case {
+  readonly name: string;
+  readonly run: (cluster: TestCluster) => Promise<unknown>;
+  /** Later cases build on this one. It also runs when only one of them is asked for. */
+  readonly needed?: true;
+  /** The case leaves no cluster that could settle. */
+  readonly last?: true;
+}
+
+/** This limit only ends a case that hangs. */
+const LIMIT_MS = 30 * 60_000;
+
+/** Takes one cluster through these cases, in their order. Each case ends with a settled cluster. README.md says how to write one. */
+export function journey(create: () => Promise<TestCluster>, cases: readonly Case[]): void {
+  let cluster: TestCluster;
+  beforeAll(async () => {
+    cluster = await create();
+  }, LIMIT_MS);
+  afterAll(() => cluster?.[Symbol.asyncDispose]());
+
+  const outcomes = new Map<Case, Promise<void>>();
+  /** A case has failed, and may have left anything behind. */
+  let isInDoubt = false;
+
+  async function play(one: Case): Promise<void> {
+    try {
+      if (isInDoubt) await settled(cluster);
+      isInDoubt = false;
+      await one.run(cluster);
+      if (!one.last) await settled(cluster);
+    } catch (error) {
+      isInDoubt = true;
+      // Later cases may remove the pods, and their logs with them.
+      await keepLogs(cluster.lab.name);
+      throw error;
+    }
+  }
+
+  function once(one: Case): Promise<void> {
+    const outcome = outcomes.get(one) ?? play(one);
+    outcomes.set(one, outcome);
+    return outcome;
+  }
+
+  for (const [n, one] of cases.entries())
+    it(one.name, { timeout: LIMIT_MS }, async () => {
+      for (const earlier of cases.slice(0, n)) if (earlier.needed) await once(earlier);
+      await once(one);
+    });
+}

@@ -1,0 +1,28 @@
+import { expect, vi } from 'vitest';
+import type { TestCluster } from '../e2e/harness.ts';
+
+/** Expects that the cluster is healthy, that the pod test passes, that the plan is empty, and that no container restarts meanwhile. Nothing is asked twice: keelson itself must have waited. */
+export async function settled(cluster: TestCluster): Promise<void> {
+  const before = await restartsIn(cluster);
+  await cluster.keelsonEnds(0, ['status']);
+  await cluster.keelsonEnds(0, ['test']);
+  await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
+  const restarts = (await restartsIn(cluster)).filter((one) => !before.includes(one));
+  expect(restarts, 'containers that have restarted').toEqual([]);
+}
+
+/** Waits until the cluster has recovered by itself from a fault that the test has made. */
+export async function becomesHealthy(cluster: TestCluster): Promise<void> {
+  await vi.waitFor(() => cluster.keelsonEnds(0, ['status']), { timeout: 180_000, interval: 2_000 });
+}
+
+/** The kubelet numbers a container's logs by its restarts. The API learns of a restart later, and never of one in an external etcd. */
+async function restartsIn(cluster: TestCluster): Promise<string[]> {
+  const ofMachines = cluster.machines().map(async (machine) => {
+    // A pod's directory may disappear during the search.
+    const { stdout } = await machine.exec(['find', '/var/log/pods', '-name', '*.log'], { allowFailure: true });
+    expect(stdout, `logs of pods on ${machine.name}`).not.toBe('');
+    return stdout.split('\n').filter((path) => /\/[1-9]\d*\.log$/.test(path));
+  });
+  return (await Promise.all(ofMachines)).flat();
+}

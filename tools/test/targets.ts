@@ -1,0 +1,127 @@
+import { globSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { basename, join } from 'node:path';
+import pLimit from 'p-limit';
+import { ensureControlPlanePrograms } from '../../lab/bundle/index.ts';
+import type { Software } from '../../lab/bundle/versions.ts';
+import { ensureProgram } from '../../lab/ecosystem/programs.ts';
+import { runCommand } from '../lib/run-command.ts';
+import { type EndToEndOptions, runEndToEnd } from './end-to-end.ts';
+import type { Part } from './parts.ts';
+import { runVitest, type VitestRun } from './run-vitest.ts';
+import { OF_A_RELEASE, partOf } from './schedule.ts';
+import { build, NOT_RUN, type Stage, stages } from './stages.ts';
+import { quote, report } from './terminal.ts';
+import { sum, type Tally } from './vitest-report.ts';
+
+// The content of each of make's test targets.
+
+const root = join(import.meta.dirname, '../..');
+const all = globSync('{lab,src,test}/**/*.e2e.test.ts', { cwd: root });
+const usual = all.filter((file) => !file.endsWith(OF_A_RELEASE));
+const journeyFile = (name: string): string => `test/journeys/${name}.e2e.test.ts`;
+
+/** These files hold keelson's commands, files and simulation to the real programs. */
+const contracts = usual.filter((file) => /^(?:test\/contract|src\/pki|src\/adoption)\//.test(file));
+const first = [...contracts, journeyFile('stacked')];
+/** These journeys begin with the older version, which CI does not compile. */
+const older = ['upgrade', 'adoption'].map(journeyFile);
+
+export const machineFiles = {
+  first,
+  older,
+  further: usual.filter((file) => !first.includes(file) && !older.includes(file)),
+  /** A release repeats on the default version what CI may have run on conda-forge's. */
+  release: [...all.filter((file) => !usual.includes(file)), ...first, ...older],
+};
+
+/** conda-forge does not have the default version. */
+const ofDefaultVersion = (software: Software): Software => (software === 'conda' ? 'source' : software);
+
+async function runStage({ name, argv }: Stage): Promise<Tally> {
+  const started = performance.now();
+  const { code, output } = await runCommand(argv, { cwd: root });
+  report(name, code === 0 ? 'ok' : code === NOT_RUN ? 'not run' : 'FAILED', started);
+  if (code === 0) return { passed: 1, failed: 0, skipped: 0, problems: [] };
+  quote(output);
+  const missed = code === NOT_RUN;
+  return { passed: 0, failed: missed ? 0 : 1, skipped: missed ? 1 : 0, problems: [`${name}: ${argv.join(' ')}`] };
+}
+
+async function runProjects(name: string, run: Omit<VitestRun, 'root' | 'reporter'>): Promise<Tally> {
+  const started = performance.now();
+  const { tally, output } = await runVitest({ root, reporter: 'dot', ...run });
+  report(name, tally.failed === 0 ? 'ok' : 'FAILED', started, `${tally.passed} passed`);
+  if (tally.failed > 0) quote(output);
+  return tally;
+}
+
+/** Stages and tests run side by side, because neither keeps all CPUs busy. No stage writes what another one reads. */
+const checks: Part = {
+  name: 'checks',
+  needs: [],
+  run: async () => {
+    const few = pLimit(availableParallelism());
+    const tests = runProjects('tests without machines', { projects: ['fast*'] });
+    return sum(await Promise.all([...stages.map((stage) => few(() => runStage(stage))), tests]));
+  },
+};
+
+const long: Part = {
+  name: 'long tests',
+  needs: ['linux'],
+  run: async () => sum([await runStage(build), await runProjects('long tests', { projects: ['slow', 'long'] })]),
+};
+
+function onControlPlane(projects: VitestRun['projects']): Part {
+  const name = 'tests on a control plane';
+  const run: Part['run'] = async (chosen) => {
+    const [started, software] = [performance.now(), await chosen()];
+    await ensureControlPlanePrograms({ software, progress: quote });
+    await ensureProgram('helm');
+    report('programs of a control plane', 'ok', started);
+    return runProjects(name, { projects, env: { KEELSON_SOFTWARE: software }, timeoutMs: 60 * 60_000 });
+  };
+  return { name, needs: ['linux', 'go'], run };
+}
+
+function onMachines(name: string, what: Pick<EndToEndOptions, 'files' | 'only'>, from = (one: Software) => one): Part {
+  const run: Part['run'] = async (software) => runEndToEnd({ root, ...what, software: from(await software()) });
+  return { name, needs: ['linux', 'go', 'machines'], run };
+}
+
+/** vitest.config.ts leaves these files out of the checks on other systems. */
+const ofLinux: Part = { ...checks, name: 'the tests in tools/test/linux-only.ts', needs: ['linux'] };
+const check = process.platform === 'linux' ? [checks] : [checks, ofLinux];
+
+function release(text: string): Part[] {
+  const [, part = 0, parts = 0] = (/^(\d+)\/(\d+)$/.exec(text) ?? []).map(Number);
+  if (part < 1 || part > parts)
+    throw new Error(`PART is "${text}"; it must be the number of a part and of all parts, as in 2/4`);
+  return [
+    ...(part === parts ? [onControlPlane(['control-plane']), onControlPlane(['control-plane-release'])] : []),
+    onMachines('release tests', { files: partOf(machineFiles.release, part, parts) }),
+  ];
+}
+
+function journey(name: string, only: string): Part[] {
+  const names = all.filter((file) => file.startsWith('test/journeys/')).map((file) => basename(file, '.e2e.test.ts'));
+  if (!names.includes(name)) throw new Error(`NAME must be a journey: ${names.sort().join(', ')}`);
+  return [onMachines(`the journey ${name}`, { files: [journeyFile(name)], ...(only === '' ? {} : { only }) })];
+}
+
+export const targets: Readonly<Record<string, (first: string, second: string) => readonly Part[]>> = {
+  check: () => check,
+  test: () => [
+    ...check,
+    onControlPlane(['control-plane']),
+    onMachines('contract tests and a journey on machines', { files: first }),
+  ],
+  long: () => [
+    long,
+    onMachines('journeys from the older version', { files: older }),
+    onMachines('tests of the default version on machines', { files: machineFiles.further }, ofDefaultVersion),
+  ],
+  release,
+  journey,
+};
