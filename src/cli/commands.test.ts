@@ -105,6 +105,8 @@ vi.mock('../operations/run/run.ts', async (original) => ({
 vi.mock('../operations/run/write-probe.ts', () => ({ isDisturbing: () => false, startProbe: undefined }));
 // There is no load balancer that could be asked.
 vi.mock('../operations/findings/virtual-ip-unique.ts', () => ({ mustBeHeldOnce: async () => undefined }));
+// There is no cluster that could become healthy.
+vi.mock('../operations/run/await-healthy.ts', () => ({ awaitHealthy: async () => undefined, unsettled: () => null }));
 vi.mock('../operations/status/status.ts', () => ({ readStatus: async () => fake.status }));
 vi.mock('../operations/status/production.ts', () => ({
   readProduction: async () => ({ cluster: 'lab', at: '2026-11-21T10:15:00.000Z', demands: [] }),
