@@ -50,7 +50,7 @@ conformance: install ## Kubernetes' own tests on a cluster of lab machines (ARGS
 tour: install-packages ## a simulation of plan, apply, kill, resume and status; needs neither root nor Go
 	@$(node) tools/tour.ts
 
-demo: install ## four bare machines become a highly available Kubernetes cluster (TOPOLOGY=etcd|external-full|statefulset, SOFTWARE=conda|releases|source)
+demo: install ## four bare machines become a highly available Kubernetes cluster (TOPOLOGY=stacked|etcd|external-full|statefulset, SOFTWARE=conda|releases|source)
 	@$(node) tools/demo.ts up '$(TOPOLOGY)' '$(SOFTWARE)' $(ARGS)
 
 demo-down: install ## removes the demo, whichever it is, and every trace of it

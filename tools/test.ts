@@ -25,7 +25,7 @@ async function main([target = '', given = '', first = '', second = '']: readonly
   recordTime('part', `all of ${target}`, failed === 0 ? 'ok' : 'FAILED', performance.now());
   say(`\n${(performance.now() / 60_000).toFixed(1)} minutes; the times are in ${timesFile}`);
   say(`${passed} passed, ${failed} failed`);
-  return failed === 0 ? 0 : 1;
+  return failed === 0 && passed > 0 ? 0 : 1;
 }
 
 try {

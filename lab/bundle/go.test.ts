@@ -7,8 +7,8 @@ test('any Go from 1.21 on builds, with a toolchain that it fetches where it is t
   for (const version of ['1.21.0', '1.24.4', '1.26rc1'])
     expect(toolchainFor(`go version go${version} linux/amd64`)).toMatch(/^go1\.\d+\.\d+\+auto$/);
   expect(toolchainFor('go version go1.40.0 linux/amd64')).toBe('auto');
-  expect(() => toolchainFor('go version go1.19.8 linux/amd64')).toThrow('this computer has 1.19.8');
-  expect(() => toolchainFor('')).toThrow('this computer has none');
+  expect(() => toolchainFor('go version go1.19.8 linux/amd64')).toThrow('the PATH has 1.19.8');
+  expect(() => toolchainFor('')).toThrow('the PATH has none');
 });
 
 test('excluded and replaced versions are no requirements', () => {

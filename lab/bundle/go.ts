@@ -25,7 +25,7 @@ export function toolchainFor(installed: string): string {
   const [, minor, patch = '0'] = /\bgo1\.(\d+)(?:\.(\d+))?/.exec(installed) ?? [];
   const version = `1.${minor}.${patch}`;
   if (minor === undefined || compareVersions(version, OLDEST) < 0)
-    throw new Error(`Go 1.21 or newer is needed, and this computer has ${minor === undefined ? 'none' : version}`);
+    throw new Error(`Go 1.21 or newer is needed, and the PATH has ${minor === undefined ? 'none' : version}`);
   return compareVersions(version, TOOLCHAIN) < 0 ? `go${TOOLCHAIN}+auto` : 'auto';
 }
 

@@ -60,6 +60,9 @@ export async function runCommand(argv: readonly string[], options: CommandOption
     interrupted = true;
     killGroup(signal);
   };
+  // This process ends with the first command that Ctrl-C has stopped. Others may ignore the signal, or have begun since.
+  const onExit = () => killGroup('SIGKILL');
+  process.on('exit', onExit);
   process.on('SIGINT', handOn);
   process.on('SIGTERM', handOn);
   try {
@@ -73,6 +76,7 @@ export async function runCommand(argv: readonly string[], options: CommandOption
     return { code, output: Buffer.concat(chunks).toString('utf8'), timedOut };
   } finally {
     clearTimeout(timer);
+    process.off('exit', onExit);
     process.off('SIGINT', handOn);
     process.off('SIGTERM', handOn);
     child.stdout?.destroy();

@@ -21,7 +21,8 @@ export interface Circumstances {
 }
 
 export function whyLeftOut({ needs }: Part, lacks: Lacks): string | undefined {
-  return needs.map((need) => lacks[need]).find((why) => why !== undefined);
+  if (needs.includes('linux') && lacks.linux !== undefined) return lacks.linux;
+  return needs.flatMap((need) => lacks[need] ?? []).join(' ') || undefined;
 }
 
 /** Says what is left out, runs the other parts one after the other, whatever fails, and returns the counts. */
