@@ -40,16 +40,17 @@ export interface Builds {
   readonly stop: () => Promise<void>;
 }
 
-/** One build compiles, while the others download or link. */
+/** In each queue, one build compiles, while the others download or link. */
 const buildsAtATime = 3;
 
 /** Starts every build. The etcd programs wait for kubeadm, which alone knows which etcd belongs to it. */
 export function startBuilds(request: BuildsRequest): Builds {
   const { architecture, recipe, software } = request;
   const started = new Map<string, Promise<CachedProgram>>();
-  const queue = pLimit({ concurrency: buildsAtATime, rejectOnClear: true });
+  const newQueue = () => pLimit({ concurrency: buildsAtATime, rejectOnClear: true });
+  const [inGraph, others] = [newQueue(), newQueue()];
 
-  async function make(name: string, key: unknown, how: Make): Promise<CachedProgram> {
+  async function make(name: string, key: unknown, how: Make, queue = others): Promise<CachedProgram> {
     const made = await queue(() => cachedProgram(request.programsDir, name, key, how));
     if (!made.reused) request.progress(`${name} ${made.version}: ready`);
     return made;
@@ -60,13 +61,14 @@ export function startBuilds(request: BuildsRequest): Builds {
     const build = { ...row, module, architecture };
     const from = module.staging ? software : 'source';
     const key = { build, from, graph: from === 'source' ? graphOf(module) : null };
-    return make(row.name, key, async (workDir, output) => {
+    const how: Make = async (workDir, output) => {
       const packages = ['server', 'client'].map((part) => `kubernetes-${part}=${module.version.slice(1)}`);
       if (from === 'conda') await takeFromConda(packages, row.name, workDir, output);
       else if (from === 'releases') await takeFromRelease(row.name, module.version, architecture, workDir, output);
       else await buildGoProgram(build, workDir, output);
       return withoutCandidate(module.version);
-    });
+    };
+    return make(row.name, key, how, key.graph === null ? others : inGraph);
   }
 
   async function makePause(): Promise<CachedProgram> {
@@ -108,7 +110,7 @@ export function startBuilds(request: BuildsRequest): Builds {
     promise.catch(() => undefined);
   }
   async function stop(): Promise<void> {
-    queue.clearQueue();
+    for (const queue of [inGraph, others]) queue.clearQueue();
     await Promise.allSettled(started.values());
   }
   return { references, program, stop };

@@ -27,10 +27,12 @@ const smallBinary = '-s -w';
 export async function buildGoProgram(build: GoBuild, workDir: string, output: string): Promise<void> {
   const { module, architecture, tests = false, tags = '' } = build;
   const { goMod, time } = await moduleInfo(module);
-  if (graphOf(module) === null) await writeFile(join(workDir, 'go.mod'), renderGoMod(module, goMod));
+  const graph = graphOf(module) === null ? 'own' : 'shared';
+  if (graph === 'own') await writeFile(join(workDir, 'go.mod'), renderGoMod(module, goMod));
   else await cp(graphDirectory, workDir, { recursive: true });
   await writeMain(build, workDir);
   await goBuild({
+    graph,
     workDir,
     output,
     architecture,
@@ -60,7 +62,7 @@ export async function buildGoFile(
 ): Promise<void> {
   await cp(graphDirectory, workDir, { recursive: true });
   await writeFile(join(workDir, 'main.go'), await readFile(source));
-  await goBuild({ workDir, output, architecture, target: '.', flags: setVariables(variables) });
+  await goBuild({ graph: 'shared', workDir, output, architecture, target: '.', flags: setVariables(variables) });
 }
 
 /**
@@ -128,6 +130,7 @@ export async function moduleInfo({ path, version }: PinnedModule): Promise<{ goM
 }
 
 interface BuildCall {
+  readonly graph: keyof typeof compiling;
   readonly workDir: string;
   readonly output: string;
   readonly architecture: string;
@@ -137,15 +140,15 @@ interface BuildCall {
   readonly tags?: string;
 }
 
-/** Two builds at a time would both compile the packages that they share. Downloads and links, which leave CPUs idle, run beside the compiler. */
-const compiling = pLimit(1);
+/** Two builds of one graph would both compile the packages that they share. Downloads and links, which leave CPUs idle, run beside the compiler. */
+const compiling = { shared: pLimit(1), own: pLimit(1) };
 
 async function goBuild(call: BuildCall): Promise<void> {
   const options = { cwd: call.workDir, env: { GOARCH: call.architecture } };
   const tags = call.tags ? ['-tags', call.tags] : [];
   // A download mostly waits, and Go runs as many as it has processors.
   await go(['list', '-deps', ...tags, call.target], { ...options, env: { ...options.env, GOMAXPROCS: '16' } });
-  await compiling(() => go(['list', '-export', ...tags, call.target], options));
+  await compiling[call.graph](() => go(['list', '-export', ...tags, call.target], options));
   const verb = call.tests === true ? ['test', '-c', '-vet=off'] : ['build'];
   await go(
     [...verb, ...tags, '-ldflags', `${smallBinary} ${call.flags}`.trim(), '-o', call.output, call.target],
