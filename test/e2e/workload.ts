@@ -52,12 +52,13 @@ export async function expectWorkload(machine: Machine, nodes: number): Promise<v
       return { name, node, ip };
     });
   expect(new Set(pods.map(({ node }) => node)).size).toBe(nodes);
-  // The first script waits until the node's kube-proxy and DNS know the Service with more than one of its endpoints. After that each answer counts.
+  // The first script waits until every DNS server knows the Service, and the node's kube-proxy more than one of its endpoints. After that each answer counts.
+  // Their watches back off for up to a minute after an outage of the API, so one DNS server may lag behind the other.
   const url = 'http://web.default.svc.cluster.local/';
   const known = [
-    'n=0 first=; until [ $n -ge 100 ]; do n=$((n+1))',
-    `  if a=$(curl -sf --max-time 5 ${url}); then [ -n "$first" ] || first=$a; [ "$a" = "$first" ] || break; fi`,
-    '  sleep 0.2; done',
+    'late=0 good=0 first= many=; until [ $late -ge 500 ] || [ $good -ge 20 -a -n "$many" ]; do',
+    `  if a=$(curl -sf --max-time 5 ${url}); then good=$((good+1)); [ -n "$first" ] || first=$a; [ "$a" = "$first" ] || many=yes; else good=0; fi`,
+    '  [ $good -gt 0 -a -n "$many" ] || { late=$((late+1)); sleep 0.2; }; done',
   ].join('\n');
   const peers = pods.map(({ ip }) => `curl -sf --max-time 5 http://${ip}:8080/ || echo failed`).join('; ');
   const turns = Array.from({ length: 16 * nodes }, (_, turn) => turn + 1).join(' ');
