@@ -1,8 +1,7 @@
 import { document } from '../operations/reports/document.ts';
 import type { PlanReport } from '../operations/reports/plan-report.ts';
 import type { RunReport } from '../operations/reports/run-report.ts';
-import type { OneRun, Tells } from '../operations/run/run-and-report.ts';
-import type { Target } from '../operations/target.ts';
+import type { Tells } from '../operations/run/run-and-report.ts';
 import type { PlannedStep } from '../plan/types.ts';
 import { nextCommand } from './next-command.ts';
 import type { Session } from './session.ts';
@@ -42,25 +41,15 @@ export function shownBy(
   };
 }
 
-/** Runs a plan, and shows its progress and a summary. If the run was not successful, throws the run's error after the summary. */
-export async function runAndShow(
-  session: Session,
-  target: Pick<Target, 'name' | 'operator'>,
-  run: OneRun,
-): Promise<RunReport> {
-  const { runAndReport } = await import('../operations/run/run-and-report.ts');
-  return runAndReport(target, run, session.interruption, shownBy(session));
-}
-
 /** Shows a plan before the user is asked about it. A log of `apply --yes` gets a brief plan, because nobody is asked and each step gets a line when it ends. */
-export function showPlan({ io, err, columns, options, tell }: Session, report: PlanReport, diff?: unknown): void {
+function showPlan({ io, err, columns, options, tell }: Session, report: PlanReport, diff?: unknown): void {
   // Other plans stay whole, because their safe steps tell of consequences, such as the clients that a rotation locks out.
   const brief = report.intent.kind === 'apply' && options.yes && !io.stderr.isTTY && !options.verbose && diff !== true;
   const view = { style: err, columns, diff: diff === true, verbose: options.verbose, brief };
   tell(`${planLines(report, view).join('\n')}\n`);
 }
 
-export async function showSummary(session: Session, report: RunReport, next?: string): Promise<void> {
+async function showSummary(session: Session, report: RunReport, next?: string): Promise<void> {
   const well = report.outcome === 'done' || report.outcome === 'nothing-to-do';
   const commands = well && next !== undefined ? [nextCommand(session.options, next)] : [];
   await session.print(document('Run', report), () => summaryLines(report, { style: session.out, next: commands }));

@@ -1,17 +1,17 @@
 import type { RunSignals } from '../engine/types.ts';
 import { KeelsonError } from '../model/errors.ts';
-import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { checkApproved, withoutWaiting } from '../plan/approved.ts';
 import type { Plan } from '../plan/types.ts';
-import { refuseLocked, releaseDeadLock } from './lock.ts';
+import { releaseDeadLock } from './lock.ts';
 import { isChosen, type MachineChoice } from './machines/machine-choice.ts';
 import { refuseUnnamed, unnamedRemovals } from './machines/removal.ts';
 import type { PlanReport } from './reports/plan-report.ts';
-import { noRun, type RunReport } from './reports/run-report.ts';
+import type { RunReport } from './reports/run-report.ts';
 import { withRevocation } from './revocation.ts';
-import { planOf, refused } from './run/run.ts';
-import { runAndReport, type Tells } from './run/run-and-report.ts';
+import { type Command, type Previewing, previewCommand, runCommand, UNINTERRUPTED } from './run/command.ts';
+import { planOf } from './run/run.ts';
+import type { Tells } from './run/run-and-report.ts';
 import type { LastControlPlane, MaxGap, Planned, Target, Wanted } from './target.ts';
 
 /** Callbacks for the confirmations that `apply` needs. The answers may come from a person, a flag or a program. */
@@ -41,85 +41,41 @@ export interface ApplyRequest extends Asks, Tells, MachineChoice {
   signals?: RunSignals;
 }
 
-/** The maximum number of times that apply replaces a stale plan. If the machines keep changing between plan and run, more attempts would not help. */
-export const MOST_CHANGES = 5;
-
-const never = new AbortController().signal;
-
 /**
  * Makes the cluster match its configuration: plans, asks for confirmation, and runs the plan, and repeats this while more is needed. Returns the report of the
  * last run; null when a plan was not confirmed. Rejects if a part of the cluster still does not match the configuration afterwards.
  */
 export function apply(target: Target, request: ApplyRequest): Promise<RunReport | null> {
-  const { signals = { cancel: never, stop: never } } = request;
-  return withRevocation(target, { ...request, signals }, (watched) => runPlans(watched, request));
+  const { approved, note, signals = UNINTERRUPTED } = request;
+  // A saved plan allows only its own steps, so no other plan follows it.
+  const more = ({ later }: Plan): boolean => later !== undefined && approved === undefined;
+  return withRevocation(target, { ...request, signals }, (watched) => {
+    const command: Command = {
+      name: 'apply',
+      plan: async (asked) => asRequested(await watched.plan(applying(request), asked), request),
+      isFixed: approved !== undefined,
+      needsAll: true,
+      next: 'status',
+      idle: async ({ locked }) => {
+        await releaseDeadLock(locked, (await target.operator('apply')).isDead, signals.cancel);
+      },
+      agree: (report) => agree(target, report, request),
+      more,
+      ran: ({ report, beforeNext }) => {
+        if (beforeNext !== undefined && more(planOf(report.result))) note?.(`\n${beforeNext}`);
+      },
+    };
+    return runCommand(target, command, request);
+  });
 }
 
-async function runPlans(target: Target, request: ApplyRequest): Promise<RunReport | null> {
-  const { approved, note, signals = { cancel: never, stop: never } } = request;
-  let changes = 0;
-  let isSaved = request.skipBackup === true;
-  // One `apply` may run several plans in a row. This variable holds the report of the last finished run until that report is passed to the caller.
-  let before: RunReport | null = null;
-  try {
-    for (;;) {
-      const { planned, plan } = await planToRun(target, request, signals.cancel);
-      if (plan.steps.length === 0) {
-        const { isDead } = await target.operator('apply');
-        await releaseDeadLock(planned.locked, isDead, signals.cancel);
-        const last = before ?? nothingToDo(planned);
-        before = null;
-        await request.report?.(last, 'status');
-        return await whole(last, planned, request, signals.cancel);
-      }
-      if (!(await isWanted(target, planned, plan, request, signals.cancel))) {
-        note?.(before === null ? 'Nothing was changed.' : 'Nothing more was changed.');
-        return null;
-      }
-      // A saved plan (`approved`) allows only its own steps, so no follow-up plan is made.
-      const more = plan.later !== undefined && approved === undefined;
-      if (!isSaved) isSaved = await saveFirst(target, planned, request, signals.cancel);
-      const held: RunReport | null = before;
-      before = null;
-      try {
-        const run = planned.run(approved ?? plan, request.maxGap, request.lastControlPlane);
-        const next = plan.later === undefined ? 'status' : 'apply';
-        const report = await runAndReport(
-          target,
-          { command: 'apply', run, next, more, before: held },
-          signals,
-          request,
-        );
-        if (!more) return await whole(report, planned, request, signals.cancel);
-        before = report;
-        if (planned.beforeNext !== undefined) note?.(`\n${planned.beforeNext}`);
-      } catch (error) {
-        changes += 1;
-        if (approved !== undefined || !isStale(error) || changes > MOST_CHANGES) throw error;
-        before = held;
-        note?.(`\nNothing was changed yet: ${error.message}.`);
-      }
-    }
-  } finally {
-    if (before !== null) await request.report?.(before);
-  }
-}
-
-export interface PreviewRequest
-  extends Pick<ApplyRequest, 'restartFounding' | 'only' | 'except'>,
-    Pick<Tells, 'reading'> {
-  signal?: AbortSignal;
-}
+export interface PreviewRequest extends Pick<ApplyRequest, 'restartFounding' | 'only' | 'except'>, Previewing {}
 
 /** Returns the plan that `apply` would run, without changing anything. `unfit` lists the findings that would make `apply` refuse this plan. */
-export async function preview(
-  target: Target,
-  { reading = (work) => work, signal = never, ...request }: PreviewRequest = {},
-): Promise<PlanReport> {
-  const planned = await reading(target.plan(applying(request), { signal }));
+export async function preview(target: Target, request: PreviewRequest = {}): Promise<PlanReport> {
+  const report = await previewCommand(target, applying(request), request);
   // The refusal `adopt.unfinished` is left out, because users are asked to read the plan before they finish an adoption. The plan shows a warning instead.
-  const unfit = (await reading(planned.unfit(signal))).filter(({ code }) => code !== 'adopt.unfinished');
-  return { ...planned.report, unfit, ...(planned.saveFirst === undefined ? {} : { savesFirst: true }) };
+  return { ...report, unfit: report.unfit.filter(({ code }) => code !== 'adopt.unfinished') };
 }
 
 /** Converts the flags of `apply` into the request for the planner. For a saved plan, the flags with which that plan was made are used. */
@@ -143,91 +99,28 @@ function applying({
   };
 }
 
-/** Makes the plan with fresh facts. Rejects when the plan is refused, or has steps that are not in the approved plan. */
-async function planToRun(
-  target: Target,
-  request: ApplyRequest,
-  signal: AbortSignal,
-): Promise<{ planned: Planned; plan: Plan }> {
-  const { approved, note = () => {}, reading = (work) => work } = request;
-  const planned = await reading(target.plan(applying(request), { signal, onWait: note }));
+/** Gives a fresh plan the limits of the request. Throws if it has steps that are not in the approved plan. */
+function asRequested(planned: Planned, { approved, maxGap, lastControlPlane }: ApplyRequest): Planned {
+  const run: Planned['run'] = (plan) => planned.run(approved ?? plan, maxGap, lastControlPlane);
   const { report } = planned;
-  const fresh = planOf(report.result);
-  if (approved === undefined) return { planned, plan: fresh };
-  const plan = withoutWaiting(fresh, approved);
+  if (approved === undefined || !report.result.ok) return { ...planned, run };
+  const plan = withoutWaiting(report.result.plan, approved);
   // The run repeats this check under the lock. Checking here as well avoids asking the user about a plan that cannot run.
   checkApproved(plan, approved);
-  const result = report.result.ok ? { ...report.result, plan } : report.result;
-  return { planned: { ...planned, report: { ...report, result } }, plan };
+  return { ...planned, run, report: { ...report, result: { ...report.result, plan } } };
 }
 
-/** Shows the plan, and asks whether to run it. Rejects when the plan cannot be run. */
-async function isWanted(
+/** Shows the plan, and asks whether to run it. The user has to name the machines that leave. */
+async function agree(
   target: Target,
-  { report, locked, unfit }: Planned,
-  plan: Plan,
-  { confirm, name, remove = [], plan: show, reading = (work) => work }: ApplyRequest,
-  signal: AbortSignal,
+  report: PlanReport,
+  { confirm, name, remove = [], plan: show }: ApplyRequest,
 ): Promise<boolean> {
-  const { isDead } = await target.operator('apply');
-  await refuseLocked(locked, isDead, signal);
-  const blocking = await reading(unfit(signal));
-  if (blocking.length > 0) throw refused(blocking);
+  const plan = planOf(report.result);
   const unnamed = unnamedRemovals(plan, report, remove, target.hostsFile);
   if (name === undefined) refuseUnnamed(plan, unnamed, remove, target.hostsFile);
   show?.(report);
   if (name === undefined || unnamed.length === 0) return confirm(plan);
   for (const host of unnamed) if (!(await name(host))) return false;
   return true;
-}
-
-/** Backs up etcd if the plan needs a backup before its first step, and prints the backup's path. Returns whether the plan needs one. */
-async function saveFirst(
-  { name }: Target,
-  planned: Planned,
-  { note = () => {}, reading = (work) => work }: ApplyRequest,
-  signal: AbortSignal,
-): Promise<boolean> {
-  if (planned.saveFirst === undefined) return false;
-  const saved = await reading(planned.saveFirst(signal, note));
-  note(
-    saved === null
-      ? 'No new backup was made: the upgrade has already begun, and no etcd member answers.'
-      : `The data of ${name} is saved in ${saved.file}, for a rollback.`,
-  );
-  return true;
-}
-
-function nothingToDo({ report: { cluster, basis }, leftOut }: Planned): RunReport {
-  const notes = leftOut().map(({ host, message }) => ({ at: basis.at, text: `${host} is left out: ${message}` }));
-  return { ...noRun, command: 'apply', cluster, outcome: 'nothing-to-do', notes };
-}
-
-/** Does the final checks after the last run, and returns the report. Rejects if the verification fails, or if unreachable workers were skipped. */
-async function whole(
-  report: RunReport,
-  { leftOut, verify, testPods, awaitHealthy }: Planned,
-  { note = () => {} }: Tells,
-  signal: AbortSignal,
-): Promise<RunReport> {
-  await verify(signal);
-  await testPods?.(report, note, signal);
-  await awaitHealthy?.(report, note, signal);
-  const away = leftOut();
-  if (away.length > 0) throw notAll(away);
-  return report;
-}
-
-/** Returns the error for workers that were skipped because they were unreachable. */
-export function notAll(leftOut: readonly Finding[]): KeelsonError {
-  const [first, ...others] = leftOut;
-  if (first === undefined) throw new Error('nothing was left out');
-  const { code, message, action, host } = first;
-  if (others.length === 0) return new KeelsonError(code, message, { action, ...(host === undefined ? {} : { host }) });
-  const names = leftOut.map((found) => found.host).join(', ');
-  return new KeelsonError(code, `${leftOut.length} workers could not be reached: ${names}`, { action });
-}
-
-export function isStale(error: unknown): error is KeelsonError {
-  return error instanceof KeelsonError && error.code === 'plan.stale';
 }

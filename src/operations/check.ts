@@ -7,12 +7,12 @@ import type { Fact, View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
 import { finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
-import { isKnownMachine } from '../state/known-machine.ts';
-import { findBeforeUpgrade } from './findings/upgrade-findings.ts';
+import { checkSteps } from './findings/before-run.ts';
 import type { Context } from './open/context.ts';
 import { type Dial, tryForward } from './open/forwarding.ts';
 import type { CheckedHost, CheckReport } from './report-types.ts';
 import { type MadePlan, makePlan, type Subject } from './run/run.ts';
+import { isUntouched, stepsNeeding } from './safeguards.ts';
 
 export interface CheckOptions {
   /** A plan that was already made, with its facts. If absent, the check reads all machines and makes a plan itself. */
@@ -40,7 +40,7 @@ export async function unfitFindings(
   const { result, view } = made;
   if (!result.ok || result.plan.steps.length === 0) return [];
   const founding = view.desired.cluster.phase === 'new';
-  const { intent, steps } = result.plan;
+  const [{ intent }, steps] = [result.plan, stepsNeeding('preflight', made)];
   // One `apply` may run several plans in a row. So a machine without a step in this plan may still join in a later one, and is checked too. Other commands
   // leave such a machine alone.
   const isMeant = (host: HostId): boolean => intent.kind === 'apply' || steps.some(({ on }) => on === host);
@@ -49,12 +49,6 @@ export async function unfitFindings(
   const report = await checkCluster(subject, ports, signal, { made, quick: true, dial: dialOf({ machines }) });
   const found = blockingFindings(report);
   return founding ? found : found.filter(({ host }) => host !== undefined && joining.includes(host));
-}
-
-/** Whether the machine is new: keelson has never begun to set it up. */
-function isUntouched(view: View, host: HostId): boolean {
-  const record = view.facts.hosts.get(host)?.record;
-  return record?.is === 'known' && record.value.is === 'absent' && !isKnownMachine(view, host);
 }
 
 function dialOf({ machines }: Pick<Context, 'machines'>): Dial {
@@ -87,9 +81,10 @@ export async function checkCluster(
   const own = preflightFindings({ view, preflight });
   const planned = [...(result.ok ? [] : result.refusals), ...result.warnings];
   const others = planned.filter((found) => !explained(found, lost) && !isReported(found, own));
-  // A caller that passes its own plan has already collected the upgrade findings.
-  const upgrade = options.made === undefined ? await findBeforeUpgrade({ view, result }, ports, signal) : [];
-  const besides = upgrade.filter(({ code, host }) => !own.some((one) => one.code === code && one.host === host));
+  // A caller that passes its own plan has already checked its steps.
+  const ofSteps =
+    options.made === undefined ? (await checkSteps({ view, result }, { kind: 'apply' }, ports, signal)).found : [];
+  const besides = ofSteps.filter(({ code, host }) => !own.some((one) => one.code === code && one.host === host));
   const findings = sortFindings([...lost, ...others, ...besides, ...own], hosts);
   return {
     cluster: view.desired.cluster.name,

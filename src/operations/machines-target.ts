@@ -9,14 +9,11 @@ import { NO_HISTORY } from '../ports/history.ts';
 import { theftWork } from '../state/history.ts';
 import { revokedGrants } from '../state/revoked-rights.ts';
 import { keysMoved } from '../steps/rotation/keys-moved.ts';
-import { needsBackup } from './backup/before-upgrade.ts';
 import { unfitFindings } from './check.ts';
-import { findBeforeDrains } from './findings/drain-findings.ts';
+import { checkSteps } from './findings/before-run.ts';
 import { findLeftBehind } from './findings/left-behind.ts';
 import { findOtherBindings, rightsKept } from './findings/revocation-findings.ts';
-import { checkUpgrade, errorsIn, withFindings } from './findings/upgrade-findings.ts';
-import { mustBeHeldOnce } from './findings/virtual-ip-unique.ts';
-import { findAuditSpace } from './machines/audit-space.ts';
+import { errorsIn, withFindings } from './findings/upgrade-findings.ts';
 import { heldBy, idleChoice } from './machines/machine-choice.ts';
 import { type Means, standardMeans } from './means.ts';
 import type { Context } from './open/context.ts';
@@ -27,9 +24,11 @@ import { planReport } from './reports/plan-report.ts';
 import { planReset, resetLocks, runReset } from './reset.ts';
 import { machinesRestorer } from './restore/machines-restorer.ts';
 import { leftBy } from './revocation.ts';
+import { testsAfterRun } from './run/after-run.ts';
 import { planWithMembersBack } from './run/await-members.ts';
 import { askingBeforeLast } from './run/last-control-plane.ts';
 import { makePlan, runPlan, withoutDead } from './run/run.ts';
+import { stepsNeeding } from './safeguards.ts';
 import { readStatus } from './status/status.ts';
 import type { Planned, PlanRequest, Target, Wanted } from './target.ts';
 
@@ -136,7 +135,7 @@ async function planIntent(
     throw new KeelsonError('usage', 'keelson prepare is for the upgrade of a cluster, but no apply has finished yet', {
       action: 'Run keelson apply to create the cluster.',
     });
-  const { result, found, skipped = [] } = await checkUpgrade(made, intent, ports, signal, policy);
+  const { result, found, skipped = [] } = await checkSteps(made, intent, ports, signal, policy);
   const { held = [] } = 'held' in intent ? intent : {};
   // A machine that the user has excluded is not reported as unreachable.
   const isUnreachable = ({ code, host }: Finding): boolean =>
@@ -149,8 +148,6 @@ async function planIntent(
   };
   const before = [
     ...found,
-    ...(await findBeforeDrains(made, ports, signal)),
-    ...(await findAuditSpace(made, ports, signal)),
     ...(made.result.ok ? idleChoice(made.result.plan, view) : []),
     ...(kept.length === 0 ? [] : await findOtherBindings(view, ports.kube, signal)),
     ...(kept.length === 0 || result.ok ? [] : [rightsKept(kept)]),
@@ -173,7 +170,7 @@ async function planIntent(
     beforeNext: 'That plan is done. keelson reads the cluster again, and plans what is left.',
     unfit: async (asked) =>
       adopting.length > 0 ? adopting : [...errorsIn(before), ...(await unfitFindings(context, made, asked))],
-    ...(result.ok && needsBackup(result.plan, view) ? { saveFirst } : {}),
+    ...(stepsNeeding('backup', { result, view }).length > 0 ? { saveFirst } : {}),
     run: (approved, maxGap, lastControlPlane) => (operating, request) => {
       const leftOut = (more: readonly Finding[]): void => {
         away = oneOfEach([...away, ...more.filter(isUnreachable)]);
@@ -204,17 +201,7 @@ async function planIntent(
     },
     leftOut: () => away,
     ...(kept.length === 0 ? {} : { revocation }),
-    verify: (asked) => mustBeHeldOnce(view, ports, asked),
-    testPods: async (report, note, asked) => {
-      const steps = [...(report.earlier ?? []), report].flatMap((run) => run.steps);
-      const hosts = new Set(steps.flatMap(({ on, state }) => (state === 'changed' ? [on] : [])));
-      const changed = view.desired.nodes.flatMap(({ host }) => (hosts.has(host) ? [host] : []));
-      if (changed.length > 0 && intent.kind !== 'revoke') await means.testAfterRun(context, { changed, note }, asked);
-    },
-    awaitHealthy: async ({ outcome, earlier = [] }, note, asked) => {
-      const isIdle = outcome === 'nothing-to-do' && earlier.length === 0;
-      if (away.length === 0) await means.awaitHealthy(context, note, asked, isIdle ? view : undefined);
-    },
+    ...testsAfterRun(context, means, { view, intent, isWhole: () => away.length === 0 }),
   };
 }
 

@@ -9,11 +9,10 @@ import { revokedGrants } from '../state/revoked-rights.ts';
 import { rightsRevoked } from '../steps/access/rights-revoked.ts';
 import { rightsKept } from './findings/revocation-findings.ts';
 import type { RunReport } from './reports/run-report.ts';
-import { runAndReport, type Tells } from './run/run-and-report.ts';
+import { type CommandRequest, runCommand } from './run/command.ts';
 import type { Planned, Target } from './target.ts';
 
-interface Request extends Tells {
-  confirm: (plan: Plan) => Promise<boolean>;
+interface Request extends CommandRequest {
   approved?: Plan;
   signals: RunSignals;
 }
@@ -58,7 +57,7 @@ async function revokeAlone(
   revocation: NonNullable<Planned['revocation']>,
   request: Request,
 ): Promise<readonly Grant[]> {
-  const { confirm, signals, note, reading = (work) => work } = request;
+  const { signals, note, reading = (work) => work } = request;
   let { left } = revocation;
   try {
     const planned = await reading(revocation.plan(signals.cancel));
@@ -66,9 +65,7 @@ async function revokeAlone(
     if (!result.ok || result.plan.steps.length === 0) return left();
     left = planned.revocation?.left ?? left;
     note?.('The whole plan is refused, but revoking permissions needs only one API server.\n');
-    request.plan?.(planned.report);
-    if (await confirm(result.plan))
-      await runAndReport(target, { command: 'apply', run: planned.run(result.plan) }, signals, request);
+    await runCommand(target, { name: 'apply', plan: async () => planned, isFixed: true }, request);
   } catch (error) {
     note?.(`The permissions are not revoked: ${asKeelsonError(error).message}`);
   }

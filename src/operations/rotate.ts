@@ -9,12 +9,12 @@ import { clusterKeyNames } from '../ports/vault.ts';
 import { encryptionRotated } from '../steps/encryption/encryption-moved.ts';
 import { keysEnded } from '../steps/rotation/keys-ended.ts';
 import { rotationEnded } from '../steps/rotation/rotation-ended.ts';
-import { type Asks, isStale, MOST_CHANGES } from './apply.ts';
-import { refuseLocked } from './lock.ts';
+import type { Asks } from './apply.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import type { RunReport } from './reports/run-report.ts';
-import { planOf, refused } from './run/run.ts';
-import { runAndReport, type Tells } from './run/run-and-report.ts';
+import { type Command, type Previewing, previewCommand, runCommand } from './run/command.ts';
+import { planOf } from './run/run.ts';
+import type { Tells } from './run/run-and-report.ts';
 import type { Target } from './target.ts';
 
 /** The keys that a rotation can replace. `all` stands for each of them that the cluster has. */
@@ -39,7 +39,6 @@ export interface RotateRequest extends Pick<Asks, 'confirm'>, Tells {
 
 type Rotate = IntentOf<'rotate'>;
 
-const never = new AbortController().signal;
 const WAITS_FOR_OTHERS = 'The rotation is paused, because keelson does not know etcd’s other clients.';
 const COPY_NOW =
   '\nThe keys have changed, so older copies of the vault are useless. Copy or commit its whole directory now, and run keelson backup create.';
@@ -53,81 +52,65 @@ const FOR_OTHERS: Readonly<Record<Target['kind'], string>> = {
  * confirmed. An unfinished rotation can stay paused for days. The same request resumes it.
  */
 export async function rotate(target: Target, request: RotateRequest): Promise<RunReport | null> {
-  const [first, ...later] = await intentsOf(target, request);
-  let ended = await runPasses(target, first, request);
-  for (const intent of later) {
-    if (!ended.isOver) break;
-    const own = intent.encryption === true ? [] : (intent.keys?.map((name) => keyWords[name]) ?? ['etcd-ca']);
-    const words = [...own, ...(later.some(({ encryption }) => encryption === true) ? ['encryption-key'] : [])];
-    const command = ['keelson rotate', ...words, ...(intent.stolen === true ? ['--stolen'] : [])].join(' ');
-    request.note?.(`\nThat rotation has ended, and the next one follows. To begin it later, run ${command}.`);
-    ended = await runPasses(target, intent, request);
+  const intents = await intentsOf(target, request);
+  let report: RunReport | null = null;
+  for (const [n, intent] of intents.entries()) {
+    const { command, state } = passesOf(target, intent, request);
+    try {
+      report = await runCommand(target, command, request);
+    } finally {
+      // The user needs these messages even if the pod test has failed.
+      const later = intents.slice(n + 1);
+      if (state.pause !== undefined) request.note?.(state.pause);
+      else if (state.isOver && later[0] !== undefined) request.note?.(nextFollows(later[0], later));
+      else if (state.isOver && target.kind === 'cluster') request.note?.(COPY_NOW);
+    }
+    if (!state.isOver) break;
   }
-  if (ended.isOver && target.kind === 'cluster') request.note?.(COPY_NOW);
-  return ended.report;
+  return report;
 }
 
-async function runPasses(
-  target: Target,
-  intent: Rotate,
-  request: RotateRequest,
-): Promise<{ report: RunReport | null; isOver: boolean }> {
-  const { confirm, note = () => {}, reading = (work) => work, signals = { cancel: never, stop: never } } = request;
-  const isCareful = request.unasked === true && intent.stolen !== true;
+function nextFollows(intent: Rotate, later: readonly Rotate[]): string {
+  const own = intent.encryption === true ? [] : (intent.keys?.map((name) => keyWords[name]) ?? ['etcd-ca']);
+  const words = [...own, ...(later.some(({ encryption }) => encryption === true) ? ['encryption-key'] : [])];
+  const command = ['keelson rotate', ...words, ...(intent.stolen === true ? ['--stolen'] : [])].join(' ');
+  return `\nThat rotation has ended, and the next one follows. To begin it later, run ${command}.`;
+}
+
+/** Returns the command that runs the passes of one rotation. Afterwards, `state` says whether the rotation is over, or why it pauses. */
+function passesOf(target: Target, intent: Rotate, { unasked }: RotateRequest) {
+  const isCareful = unasked === true && intent.stolen !== true;
   const pauses = isCareful && target.servesOthers === true;
-  let before: RunReport | null = null;
-  let changes = 0;
-  try {
-    for (;;) {
-      const planned = await reading(target.plan(intent, { signal: signals.cancel, onWait: note }));
-      const plan = planOf(planned.report.result);
-      if (plan.steps.length === 0) throw notProved(planned.leftOut());
-      const behind = planned.report.result.warnings.filter(({ code }) => code.startsWith('rotate.old-'));
-      if (isCareful && before !== null && behind.length > 0 && isLast(plan)) {
-        await planned.awaitHealthy?.(before, note, signals.cancel);
-        note(waitsFor(behind));
-        return { report: before, isOver: false };
-      }
-      await refuseLocked(planned.locked, (await target.operator('rotate')).isDead, signals.cancel);
-      const blocking = await reading(planned.unfit(signals.cancel));
-      if (blocking.length > 0) throw refused(blocking);
-      request.plan?.(planned.report);
-      if (!(await confirm(plan))) {
-        note(before === null ? 'Nothing was changed.' : 'The rotation is paused. Run the same command to continue it.');
-        return { report: null, isOver: false };
-      }
-      const held: RunReport | null = before;
-      before = null;
-      try {
-        const isOver = isLast(plan);
-        const more = !isOver && !pauses;
-        const next = plan.later === undefined ? 'status' : 'apply';
-        const run = { command: 'rotate', run: planned.run(plan), next, more, before: held };
-        const report = await runAndReport(target, run, signals, request);
-        if (!more) await planned.awaitHealthy?.(report, note, signals.cancel);
-        if (!isOver && pauses) note(`${WAITS_FOR_OTHERS} ${FOR_OTHERS[target.kind]}`);
-        if (!more) return { report, isOver };
-        before = report;
-      } catch (error) {
-        changes += 1;
-        if (!isStale(error) || changes > MOST_CHANGES) throw error;
-        before = held;
-        note(`\nThis pass has not begun: ${error.message}.`);
-      }
-    }
-  } finally {
-    if (before !== null) await request.report?.(before);
-  }
+  const state: { isOver: boolean; pause?: string } = { isOver: false };
+  const command: Command = {
+    name: 'rotate',
+    plan: (asked) => target.plan(intent, asked),
+    next: 'status',
+    paused: 'The rotation is paused. Run the same command to continue it.',
+    idle: ({ leftOut }) => {
+      throw notProved(leftOut?.() ?? []);
+    },
+    stopsBefore: ({ report: { result } }) => {
+      const behind = result.warnings.filter(({ code }) => code.startsWith('rotate.old-'));
+      if (isCareful && behind.length > 0 && isLast(planOf(result))) state.pause = waitsFor(behind);
+      return state.pause !== undefined;
+    },
+    more: (plan) => !isLast(plan) && !pauses,
+    ran: ({ report }) => {
+      state.isOver = isLast(planOf(report.result));
+      if (pauses && !state.isOver) state.pause = `${WAITS_FOR_OTHERS} ${FOR_OTHERS[target.kind]}`;
+    },
+  };
+  return { command, state };
 }
 
 /** Returns the plan for the next pass (phase) of a key rotation. Changes nothing. */
 export async function previewRotation(
   target: Target,
-  request: Pick<RotateRequest, 'names' | 'undo' | 'stolen' | 'reading'> & { signal?: AbortSignal },
+  request: Pick<RotateRequest, 'names' | 'undo' | 'stolen'> & Previewing,
 ): Promise<PlanReport> {
-  const { reading = (work) => work, signal = never } = request;
   const [intent] = await intentsOf(target, request);
-  return (await reading(target.plan(intent, { signal }))).report;
+  return previewCommand(target, intent, request);
 }
 
 /**

@@ -9,7 +9,7 @@ import type { Handler } from '../define.ts';
 import { loginOf } from '../foreign.ts';
 import { DEFAULT_FILE, nextCommand } from '../next-command.ts';
 import { withTarget } from '../open.ts';
-import { runAndShow } from '../run-and-show.ts';
+import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
 import { count, harmlessReport, list, bytes as size } from '../views/human/text.ts';
 
@@ -109,11 +109,8 @@ function backUpToTargets(session: Session, other: Record<string, unknown>): Prom
       action: 'Leave out --out and --force, or leave out --to-targets.',
     });
   const run = async (target: Target): Promise<number> => {
-    const { planOf } = await import('../../operations/run/run.ts');
-    const planning = target.plan({ kind: 'back-up' }, { signal: session.interruption.cancel });
-    const planned = await session.during(target.waitsFor, planning);
-    const plan = planOf(planned.report.result);
-    await runAndShow(session, target, { command: 'backup', run: planned.run(plan), next: 'backup list' });
+    const { backUpToTargets } = await import('../../operations/backup/to-targets.ts');
+    await backUpToTargets(target, { ...shownBy(session, target), signals: session.interruption });
     return 0;
   };
   return withTarget(session, run, { leaving: false, lenient: true });

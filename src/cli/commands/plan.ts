@@ -52,10 +52,10 @@ export function exitOf(findings: readonly Finding[]): number {
 }
 
 /** Prints the plan of a command with `--dry-run`, and returns the exit code. */
-export async function showDryRun(session: Session, report: PlanReport): Promise<number> {
+export async function showDryRun(session: Session, report: PlanReport, diff = false): Promise<number> {
   const { out: style, columns } = session;
   await session.print(planDocument(report), () =>
-    planLines(report, { style, columns, diff: false, verbose: session.options.verbose }),
+    planLines(report, { style, columns, diff, verbose: session.options.verbose }),
   );
   const refusals = report.result.ok ? report.unfit : report.result.refusals;
   return refusals.length === 0 ? 0 : exitOf(refusals);

@@ -1,22 +1,19 @@
 import type { ReleaseReport } from '../../operations/release/release.ts';
 import { document } from '../../operations/reports/document.ts';
-import { planDocument } from '../../operations/reports/plan-document.ts';
 import type { Handler } from '../define.ts';
 import { withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
-import { planLines } from '../views/human/plan.ts';
 import { releaseLines } from '../views/human/release.ts';
-import { exitOf } from './plan.ts';
+import { showDryRun } from './plan.ts';
 
 export const release: Handler = async (session, _arguments, options) =>
   withTarget(session, async (target) => {
     const tells = shownBy(session, { waitsFor: target.waitsFor, diff: options.diff });
     const { out: style, columns, interruption: signals } = session;
     if (options.dryRun === true) {
-      const { report } = await tells.reading(target.plan({ kind: 'release' }, { signal: signals.cancel }));
-      const view = { style, columns, diff: options.diff === true, verbose: session.options.verbose };
-      await session.print(planDocument(report), () => planLines(report, view));
-      return report.result.ok ? 0 : exitOf(report.result.refusals);
+      const { previewCommand } = await import('../../operations/run/command.ts');
+      const report = await previewCommand(target, { kind: 'release' }, { ...tells, signal: signals.cancel });
+      return showDryRun(session, report, options.diff === true);
     }
     const operations = await import('../../operations/release/release.ts');
     const report = await operations.release(target, {

@@ -1,14 +1,12 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { document } from '../../operations/reports/document.ts';
-import { planDocument } from '../../operations/reports/plan-document.ts';
 import type { RotatedName } from '../../operations/rotate.ts';
 import type { Handler } from '../define.ts';
 import { openOptions, withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
-import { planLines } from '../views/human/plan.ts';
 import { rotationLines } from '../views/human/rotation.ts';
-import { exitOf } from './plan.ts';
+import { showDryRun } from './plan.ts';
 
 export const rotate: Handler = async (session, [named], options) => {
   if (options.status === true) return showStatus(session);
@@ -41,16 +39,8 @@ export const rotate: Handler = async (session, [named], options) => {
       const operations = await import('../../operations/rotate.ts');
       const tells = shownBy(session, target);
       if (options.dryRun === true) {
-        const { out: style, columns, interruption } = session;
-        const report = await operations.previewRotation(target, {
-          ...wanted,
-          reading: tells.reading,
-          signal: interruption.cancel,
-        });
-        await session.print(planDocument(report), () =>
-          planLines(report, { style, columns, diff: false, verbose: session.options.verbose }),
-        );
-        return report.result.ok ? 0 : exitOf(report.result.refusals);
+        const request = { ...wanted, reading: tells.reading, signal: session.interruption.cancel };
+        return showDryRun(session, await operations.previewRotation(target, request));
       }
       const report = await operations.rotate(target, {
         ...tells,

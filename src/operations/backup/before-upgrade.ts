@@ -1,24 +1,11 @@
 import { join } from 'node:path';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import type { Plan } from '../../plan/types.ts';
 import { isConverting, isService } from '../../state/conversion.ts';
 import { nextEtcd } from '../../state/etcd-change.ts';
 import { hasBegun, savedBeforeUpgrade, versionChangeOf } from '../../state/upgrade.ts';
-import { etcdConverted } from '../../steps/conversion/etcd-converted.ts';
-import { etcdMemberRun } from '../../steps/etcd/etcd-member.ts';
-import { controlPlaneUpgraded } from '../../steps/upgrade/control-plane-upgraded.ts';
 import { type BackupContext, type BackupReport, type BackupRequest, createBackup } from './create.ts';
 import { verifyBackup } from './verify.ts';
-
-/**
- * Whether the plan changes the Kubernetes version of a control plane, or the minor version of etcd. Such a plan needs a backup, because the new version may
- * store data in a format that the old version cannot read.
- */
-export function needsBackup({ steps }: Pick<Plan, 'steps'>, view: View): boolean {
-  const has = (step: { kind: string }): boolean => steps.some(({ kind }) => kind === step.kind);
-  return has(controlPlaneUpgraded) || has(etcdConverted) || (has(etcdMemberRun) && nextEtcd(view) !== null);
-}
 
 /**
  * Backs up the cluster's data to `folder`, and verifies the file. This happens before an upgrade, and before etcd is converted from a service to a static pod.
@@ -64,7 +51,7 @@ export async function verifiedBackup(backup: Promise<BackupReport>, identityFile
     // The default advice for `backup.unwritten` mentions `--out`, but `apply` has no such flag.
     const advice =
       error.code === 'backup.unwritten' ? 'Free disk space in that directory, or make it writable.' : error.action;
-    const action = `${advice} To upgrade without a backup, give --skip-backup.`;
+    const action = `${advice} To upgrade without a backup, run keelson apply --skip-backup.`;
     throw new KeelsonError(error.code, error.message, { ...error.details, action });
   }
 }

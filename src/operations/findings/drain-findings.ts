@@ -8,11 +8,10 @@ import type { Intent, PlannedStep } from '../../plan/types.ts';
 import { awayWorkers } from '../../plan/unreachable.ts';
 import { nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
 import { isClosed, LEAVING } from '../../state/cordoned.ts';
-import { drainsForKubelet, nodeKubeletConfig } from '../../steps/kubernetes/kubelet/node-kubelet-config.ts';
 import { nodeDrain } from '../../steps/kubernetes/node/node-drain.ts';
 import { movingNode } from '../../steps/reboot/leave-machine.ts';
-import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
 import type { MadePlan } from '../run/run.ts';
+import { stepsNeeding } from '../safeguards.ts';
 
 /** Checks whether nodes can be drained before they reboot, get a new kubelet policy or leave the cluster. Drains for an upgrade are covered by the upgrade checks instead. */
 export async function findBeforeDrains(
@@ -21,14 +20,13 @@ export async function findBeforeDrains(
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
   if (!result.ok) return [];
-  const drainedBy = ({ kind, on, risk, params }: PlannedStep): readonly (readonly [string, HostId])[] => {
-    const drains = kind === machineRebooted.kind || (kind === nodeKubeletConfig.kind && drainsForKubelet(view, on));
-    const node = drains && risk !== 'safe' ? movingNode(view, on) : undefined;
+  const drainedBy = ({ kind, on, params }: PlannedStep): readonly (readonly [string, HostId])[] => {
+    const node = kind === nodeDrain.kind ? undefined : movingNode(view, on);
     if (node !== undefined) return [[node.name, on]];
     const { host = '', machine } = params as { host?: string; machine?: string };
     return kind === nodeDrain.kind && machine !== 'away' ? [[host, hostId(host)]] : [];
   };
-  const nodes = new Map(result.plan.steps.flatMap(drainedBy));
+  const nodes = new Map(stepsNeeding('drain', { result, view }).flatMap(drainedBy));
   if (nodes.size === 0) return [];
   const removes = result.plan.steps.some(({ kind }) => kind === nodeDrain.kind);
   const purpose = result.plan.intent.kind === 'reboot' ? 'reboot' : removes ? 'removal' : 'kubelet';

@@ -7,7 +7,6 @@ import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isSameMinor } from '../../model/version.ts';
 import { heldIn, stayingBehind } from '../../plan/held.ts';
-import { isOfUpgrade } from '../../plan/later.ts';
 import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import type { Intent, PlanResult } from '../../plan/types.ts';
@@ -18,6 +17,7 @@ import { isDrained, type VersionChange, versionChangeOf, versionsOfServers } fro
 import { imageSettings } from '../../state/upgrade-images.ts';
 import { workersChangeOf } from '../../state/workers-behind.ts';
 import type { MadePlan } from '../run/run.ts';
+import { stepsNeeding } from '../safeguards.ts';
 import { lostWhileDrained } from './drain-findings.ts';
 
 type Asked = Pick<Ports, 'machines' | 'kube' | 'clock'>;
@@ -46,9 +46,9 @@ export async function checkUpgrade(
 ): Promise<CheckedPlan> {
   const { result, view } = made;
   if (intent.kind === 'prepare') return checkPreparation(made, ports, signal, policy);
-  const found = intent.kind === 'apply' && isUpgradeMeant(result) ? await runChecks(made, intent, ports, signal) : [];
+  const found = isUpgradeMeant(made, intent) ? await runChecks(made, intent, ports, signal) : [];
   const blocked = blockedBy(errorsIn(found), view);
-  if (!result.ok || blocked === null) return { result, found };
+  if (!result.ok || blocked === null || intent.kind !== 'apply') return { result, found };
   const { basis } = result.plan;
   const unchecked = plannedView(view, intent).desired.away.map(({ id }) => id);
   const held = [...new Set([...heldIn(view, intent), ...blocked, ...unchecked])];
@@ -91,24 +91,15 @@ async function checkPreparation(
   return { result: rest, found: [...skipped, ...others], skipped };
 }
 
-function asWarning(found: Finding): Finding {
+export function asWarning(found: Finding): Finding {
   return found.severity === 'error' ? { ...found, severity: 'warning' } : found;
 }
 
-/** Returns the findings of {@link checkUpgrade} for an `apply` that excludes no node from the upgrade. */
-export async function findBeforeUpgrade(
-  made: MadePlan,
-  ports: Asked,
-  signal: AbortSignal,
-): Promise<readonly Finding[]> {
-  return (await checkUpgrade(made, { kind: 'apply' }, ports, signal)).found;
-}
-
-/** Whether the plan upgrades something. A refused plan counts too, unless the new version itself was refused. */
-function isUpgradeMeant(result: PlanResult): boolean {
+/** Whether the plan upgrades something. A refused plan of `apply` counts too, unless the new version itself was refused. */
+function isUpgradeMeant({ result, view }: MadePlan, { kind }: Intent): boolean {
   return result.ok
-    ? result.plan.steps.some(isOfUpgrade)
-    : !result.refusals.some(({ code }) => code === 'change.kubernetes-version');
+    ? stepsNeeding('upgrade', { result, view }).length > 0
+    : kind === 'apply' && !result.refusals.some(({ code }) => code === 'change.kubernetes-version');
 }
 
 /** Runs the upgrade checks. Queries no worker that the plan does not upgrade. */

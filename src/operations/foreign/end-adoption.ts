@@ -2,12 +2,11 @@ import { existsSync } from 'node:fs';
 import type { RunSignals } from '../../engine/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Asks } from '../apply.ts';
-import { refuseLocked } from '../lock.ts';
 import { locate, type OpenOptions } from '../open/context.ts';
 import { openVault } from '../open/ports.ts';
-import { noRun, type RunReport } from '../reports/run-report.ts';
-import { planOf } from '../run/run.ts';
-import { runAndReport, type Tells } from '../run/run-and-report.ts';
+import type { RunReport } from '../reports/run-report.ts';
+import { type Command, runCommand } from '../run/command.ts';
+import type { Tells } from '../run/run-and-report.ts';
 import type { Target } from '../target.ts';
 import { noteAdoptionFiles, readAdoptionFiles, removeAdoptionFiles } from './adoption-files.ts';
 
@@ -19,20 +18,18 @@ export interface FinishRequest extends Pick<Asks, 'confirm'>, Tells {
 
 /** Writes keelson's records to the machines of an adopted cluster, and restarts nothing. Returns null if the user did not confirm. */
 export async function finishAdoption(target: Target, request: FinishRequest): Promise<RunReport | null> {
-  const { file, confirm, signals, reading = (work) => work } = request;
+  const { file } = request;
   const files = await readAdoptionFiles(file);
-  const planned = await reading(target.plan({ kind: 'adopt' }, { signal: signals.cancel }));
-  const plan = planOf(planned.report.result);
-  let report: RunReport = { ...noRun, command: 'adopt', cluster: target.name, outcome: 'nothing-to-do' };
-  if (plan.steps.length === 0) await request.report?.(report);
-  else {
-    await refuseLocked(planned.locked, (await target.operator('adopt')).isDead, signals.cancel);
-    request.plan?.(planned.report);
-    if (!(await confirm(plan))) return null;
-    if (files !== null) await noteAdoptionFiles(file, { ...files, state: 'finishing' });
-    report = await runAndReport(target, { command: 'adopt', run: planned.run(plan), next: 'plan' }, signals, request);
-  }
-  await removeAdoptionFiles(file, []);
+  const command: Command = {
+    name: 'adopt',
+    plan: ({ signal }) => target.plan({ kind: 'adopt' }, { signal }),
+    next: 'plan',
+    begin: async () => {
+      if (files !== null) await noteAdoptionFiles(file, { ...files, state: 'finishing' });
+    },
+  };
+  const report = await runCommand(target, command, request);
+  if (report !== null) await removeAdoptionFiles(file, []);
   return report;
 }
 

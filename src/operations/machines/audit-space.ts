@@ -7,21 +7,18 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
 import { diskSpace } from '../../ports/commands/preflight/preflight.ts';
-import { auditGrows } from '../../state/audit-log.ts';
 import type { MadePlan } from '../run/run.ts';
+import { stepsNeeding } from '../safeguards.ts';
 
-/**
- * Checks that `spec.audit.space` fits on the control planes' disks if the plan enables or enlarges the audit log. During a certificate renewal, all findings
- * are only warnings.
- */
+/** Checks that `spec.audit.space` fits on the control planes' disks if the plan enables or enlarges the audit log. */
 export async function findAuditSpace(
-  { result, view }: MadePlan,
+  made: MadePlan,
   { machines }: Pick<Ports, 'machines'>,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
-  const { config, controlPlanes, renewal } = view.desired;
+  const { config, controlPlanes } = made.view.desired;
   const space = config.spec.audit?.space;
-  if (space === undefined || !result.ok || result.plan.intent.kind !== 'apply' || !auditGrows(view)) return [];
+  if (space === undefined || stepsNeeding('auditSpace', made).length === 0) return [];
   const judge = async (host: HostId): Promise<Finding | null> => {
     const machine = machines.get(host);
     if (machine === undefined) return null;
@@ -34,6 +31,5 @@ export async function findAuditSpace(
       return finding('check.unknown', 'warning', message, { host });
     }
   };
-  const found = (await Promise.all([...controlPlanes.keys()].map(judge))).filter((one) => one !== null);
-  return renewal === undefined ? found : found.map((one) => ({ ...one, severity: 'warning' }));
+  return (await Promise.all([...controlPlanes.keys()].map(judge))).filter((one) => one !== null);
 }

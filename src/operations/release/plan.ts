@@ -1,5 +1,7 @@
 import { finding } from '../../model/finding.ts';
 import { moment } from '../../model/text.ts';
+import { checkSteps } from '../findings/before-run.ts';
+import { errorsIn, withFindings } from '../findings/upgrade-findings.ts';
 import type { Means } from '../means.ts';
 import type { Context } from '../open/context.ts';
 import { planReport } from '../reports/plan-report.ts';
@@ -22,11 +24,12 @@ export async function planRelease(context: Context, { policy }: Means, request: 
   const { result, view } = await planWithMembersBack(make, { clock: ports.clock, note, signal });
   const handover = result.ok && result.plan.steps.length > 0 ? await readHandover(context, view, signal) : undefined;
   const warnings = [...result.warnings, ...(handover === undefined ? [] : warningsOf(handover))];
+  const { found } = await checkSteps({ result, view }, intent, ports, signal, policy);
   return {
-    report: planReport(context, intent, { ...result, warnings }),
+    report: planReport(context, intent, withFindings({ ...result, warnings }, found)),
     ...(handover && { handover }),
     locked: withoutDead(ports, view, intent).machines,
-    unfit: async () => [],
+    unfit: async () => errorsIn(found),
     run: (approved) => (operator, run) =>
       runPlan(subject, ports, operator, { ...run, intent, approved, seen: view }, policy),
     leftOut: () => [],

@@ -1,10 +1,9 @@
 import type { RunSignals } from '../../engine/types.ts';
 import { KEPT_IN, vaultRetire } from '../../steps/vault/vault-retire.ts';
 import type { Asks } from '../apply.ts';
-import { refuseLocked } from '../lock.ts';
-import { noRun, type RunReport } from '../reports/run-report.ts';
-import { planOf } from '../run/run.ts';
-import { runAndReport, type Tells } from '../run/run-and-report.ts';
+import type { RunReport } from '../reports/run-report.ts';
+import { type Command, runCommand } from '../run/command.ts';
+import type { Tells } from '../run/run-and-report.ts';
 import type { Target } from '../target.ts';
 import type { Handover } from './handover.ts';
 
@@ -20,33 +19,27 @@ export interface ReleaseReport extends RunReport {
   handover?: Handover & { vault: string | null };
 }
 
-const never = new AbortController().signal;
-
 /**
  * Hands a cluster back to plain kubeadm, and sets its vault aside. The cluster keeps running. Returns the report of the run, or null if the plan was not
  * confirmed. The same request continues an interrupted release.
  */
 export async function release(target: Target, request: ReleaseRequest): Promise<ReleaseReport | null> {
-  const { confirm, note = () => {}, reading = (work) => work, signals = { cancel: never, stop: never } } = request;
-  const planned = await reading(target.plan({ kind: 'release' }, { signal: signals.cancel, onWait: note }));
-  const plan = planOf(planned.report.result);
-  const { handover } = planned;
-  if (handover === undefined) {
-    const report: RunReport = { ...noRun, command: 'release', cluster: target.name, outcome: 'nothing-to-do' };
-    await request.report?.(report);
-    return report;
-  }
-  await refuseLocked(planned.locked, (await target.operator('release')).isDead, signals.cancel);
-  request.plan?.(planned.report);
-  if (!(await confirm(plan))) {
-    note('Nothing was changed.');
-    return null;
-  }
-  const run = await runAndReport(target, { command: 'release', run: planned.run(plan), more: true }, signals, request);
+  let handover = undefined as Handover | undefined;
+  const command: Command = {
+    name: 'release',
+    plan: (asked) => target.plan({ kind: 'release' }, asked),
+    isPart: true,
+    ran: (planned) => {
+      handover = planned.handover;
+    },
+  };
+  const run = await runCommand(target, command, request);
+  if (run === null) return null;
   const kept = run.steps
     .find(({ kind }) => kind === vaultRetire.kind)
     ?.notes.findLast(({ text }) => text.startsWith(KEPT_IN));
-  const report = { ...run, handover: { ...handover, vault: kept?.text.slice(KEPT_IN.length) ?? null } };
+  const vault = kept?.text.slice(KEPT_IN.length) ?? null;
+  const report = handover === undefined ? run : { ...run, handover: { ...handover, vault } };
   await request.report?.(report);
   return report;
 }

@@ -6,10 +6,9 @@ import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
 import { apply } from '../apply.ts';
 import type { SavedBefore } from '../backup/before-restore.ts';
 import { stopsIn } from '../backup/restore.ts';
-import { refuseLocked } from '../lock.ts';
-import { noRun, type RunReport } from '../reports/run-report.ts';
+import type { RunReport } from '../reports/run-report.ts';
+import { type Command, runCommand, UNINTERRUPTED } from '../run/command.ts';
 import { planOf } from '../run/run.ts';
-import { type OneRun, runAndReport } from '../run/run-and-report.ts';
 import { sparingWorkers } from '../run/sparing-workers.ts';
 import type { Target } from '../target.ts';
 import { checkRestore, type RestoreTargetRequest } from './restore-request.ts';
@@ -21,8 +20,6 @@ type Job = RestoreTargetRequest &
     target: Target;
   };
 
-const never = new AbortController().signal;
-
 /**
  * Restores a backup: plans, asks for confirmation, saves the current data, and restores etcd's data. In a cluster of machines, only one member is restored,
  * and an `apply` then adds the other members again. Returns the report of the last run; null when a plan was not confirmed.
@@ -32,7 +29,7 @@ export async function restore(target: Target, request: RestoreTargetRequest): Pr
   const {
     note = () => {},
     reading = (work) => work,
-    signals = { cancel: never, stop: never },
+    signals = UNINTERRUPTED,
     commandLine = (command) => `keelson ${command}`,
     destroyed = [],
   } = request;
@@ -47,8 +44,7 @@ export async function restore(target: Target, request: RestoreTargetRequest): Pr
     const back = job.undo === true ? await reading(machines.planOldData('put-back', signals.cancel)) : null;
     if (back !== null && planOf(back.report.result).steps.length > 0) {
       const consequence = 'The cluster continues with the data that it had when the restore stopped it.';
-      if (!(await isWanted(back, consequence, job))) return null;
-      await run(back, { more: true }, job);
+      if ((await run(back, consequence, { isPart: true }, job)) === null) return null;
       return applyRest(machines, job);
     }
   }
@@ -59,55 +55,69 @@ export async function restore(target: Target, request: RestoreTargetRequest): Pr
 }
 
 async function restoreFile({ plan, machines }: Restorer, file: string, job: Job): Promise<RunReport | null> {
-  const { target, destroyed, note, reading, signals } = job;
+  const { destroyed, note, reading, signals } = job;
   const planned = await reading(plan({ file, destroyed }, signals.cancel));
   if (planned.is === 'rebuild') {
     if (machines === undefined || !(await beginRebuild(planned, job))) return null;
     return applyRest(machines, job, `The cluster is not rebuilt yet, so keep ${planned.seed.file}.`);
   }
-  const { report } = planned;
-  const shown = job.skipBackup === true ? { ...report, result: withoutSaving(report.result) } : report;
-  const consequence = `This replaces everything that the ${target.kind} holds.`;
-  if (!(await isWanted({ ...planned, report: shown }, consequence, job))) return null;
-  if (job.skipBackup !== true) {
-    const request = { undoes: job.undo === true, note, ...progressOf(job) };
-    const saved = await reading(planned.saveFirst(request, signals.cancel));
-    if (saved !== null) note(savedLine(target.kind, saved));
-  }
-  if (machines === undefined) return run(planned, { next: 'status' }, job);
-  await restoreMember(planned, job);
+  if (machines === undefined) return replaceData(planned, { next: 'status' }, job);
+  if ((await restoreMember(planned, job)) === null) return null;
   note(
     `\nThe data of ${planned.createdAt} is restored. keelson now restores the rest of the cluster. If this fails or is interrupted, run keelson apply.`,
   );
   return applyRest(machines, job);
 }
 
-/** Shows the plan, and asks whether to run it. Rejects when the plan is refused, or another run has the lock. */
-async function isWanted({ report, locked }: PlannedRun, consequence: string, job: Job): Promise<boolean> {
-  const plan = planOf(report.result);
-  await refuseLocked(locked, (await job.target.operator('restore')).isDead, job.signals.cancel);
-  job.plan?.(report);
-  return plan.steps.length === 0 || job.confirm(plan, consequence);
+/** Runs one of the restore's plans. The user is asked about it if it has a `consequence`. */
+function run(
+  { report, locked, run }: PlannedRun,
+  consequence: string | null,
+  more: Partial<Command>,
+  job: Job,
+): Promise<RunReport | null> {
+  const command: Command = {
+    name: 'restore',
+    plan: async () => ({ report, locked, run }),
+    isFixed: true,
+    ...(consequence === null ? { agree: async () => true } : { idle: () => job.plan?.(report) }),
+    ...more,
+  };
+  return runCommand(job.target, command, { ...job, confirm: (plan) => job.confirm(plan, consequence ?? '') });
 }
 
-function run(planned: PlannedRun, after: Pick<OneRun, 'more' | 'next'>, job: Job): Promise<RunReport> {
-  const one = { command: 'restore', run: planned.run(planOf(planned.report.result)), ...after };
-  return runAndReport(job.target, one, job.signals, job);
+/** Saves the current data, and replaces it with the backup's. */
+function replaceData(planned: PlannedBackup, more: Partial<Command>, job: Job): Promise<RunReport | null> {
+  const { target, note, reading, signals } = job;
+  const { report } = planned;
+  const consequence = `This replaces everything that the ${target.kind} holds.`;
+  if (job.skipBackup === true)
+    return run({ ...planned, report: { ...report, result: withoutSaving(report.result) } }, consequence, more, job);
+  const begin = async (): Promise<void> => {
+    const request = { undoes: job.undo === true, note, ...progressOf(job) };
+    const saved = await reading(planned.saveFirst(request, signals.cancel));
+    if (saved !== null) note(savedLine(target.kind, saved));
+  };
+  return run(planned, consequence, { ...more, begin }, job);
 }
 
 /** Restores the data on one member. An error also says whether etcd is stopped, and how to continue or undo the restore. */
-async function restoreMember(planned: PlannedBackup, job: Job): Promise<void> {
+async function restoreMember(planned: PlannedBackup, job: Job): Promise<RunReport | null> {
   const plan = planOf(planned.report.result);
   const stopping = stopsIn(plan);
   const copy = plan.steps.find(({ kind }) => kind === etcdDataBrought.kind);
-  let [isStopped, hasCopied] = [false, false];
+  let [hasBegun, isStopped, hasCopied] = [false, false, false];
+  const begun: PlannedRun['run'] = (approved) => {
+    hasBegun = true;
+    return planned.run(approved);
+  };
   const event: Job['event'] = (one) => {
     isStopped ||= one.type === 'step.started' && stopping.has(one.step);
     hasCopied ||= one.type === 'step.started' && one.step === copy?.id;
     job.event?.(one);
   };
-  await run(planned, { more: true }, { ...job, event }).catch((error: unknown) => {
-    if (!(error instanceof KeelsonError)) throw error;
+  return replaceData({ ...planned, run: begun }, { isPart: true }, { ...job, event }).catch((error: unknown) => {
+    if (!(error instanceof KeelsonError) || !hasBegun) throw error;
     const part = ` If you abandon the restore, delete ${paths.restoreDirectory} on ${copy?.on}: it may hold an unencrypted part of the backup.`;
     const now = isStopped
       ? `etcd stays stopped until a restore has finished. Run the same command again, or ${job.commandLine('restore --undo')}, which brings back the old data.`
@@ -156,9 +166,7 @@ async function applyRest(
 /** Deletes the data that earlier restores have moved aside. */
 async function discardOld({ planOldData }: MachinesRestorer, job: Job): Promise<RunReport | null> {
   const planned = await job.reading(planOldData('discard-old', job.signals.cancel));
-  if (!(await isWanted(planned, 'This cannot be undone.', job))) return null;
-  if (planOf(planned.report.result).steps.length > 0) return run(planned, {}, job);
-  return { ...noRun, command: 'restore', cluster: job.target.name, outcome: 'nothing-to-do' };
+  return run(planned, 'This cannot be undone.', {}, job);
 }
 
 /** Backs up an etcd that has lost its quorum, from the member with the most recent Raft log. Returns the path of the backup. */
@@ -167,7 +175,7 @@ async function saveSurvivor({ planSurvivors }: MachinesRestorer, job: Job): Prom
   const survivors = async (work: 'begin' | 'end') => {
     const intent = { kind: 'survivors', work, destroyed: job.destroyed.map(hostId) } as const;
     const planned = await reading(planSurvivors(intent, signals.cancel));
-    if (planOf(planned.report.result).steps.length > 0) await run(planned, { more: true }, job);
+    await run(planned, null, { isPart: true }, job);
     return planned;
   };
   // An interrupted run may have left copies of etcd's data on the machines. They are outdated, so they are removed first.

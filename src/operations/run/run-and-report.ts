@@ -33,11 +33,11 @@ export type RunOnce = (
   request: Pick<RunRequest, 'emit' | 'note' | 'signals'>,
 ) => Promise<Ended | 'nothing-to-do'>;
 
-export interface OneRun {
+interface OneRun {
   command: string;
   run: RunOnce;
   /** The command that continues the work after a successful run. */
-  next?: string;
+  next?: string | undefined;
   /** Whether another run follows if this run succeeds. In that case this run is not reported. */
   more?: boolean;
   /** The report of the command's previous run, if that was not reported. This run's report includes it. */

@@ -4,7 +4,7 @@ import type { OperatorFiles } from '../../../src/desired/operator-files.ts';
 import type { Fields } from '../../../src/model/fields.ts';
 import type { Finding } from '../../../src/model/finding.ts';
 import { hostId } from '../../../src/model/ids.ts';
-import { findBeforeUpgrade } from '../../../src/operations/findings/upgrade-findings.ts';
+import { checkUpgrade } from '../../../src/operations/findings/upgrade-findings.ts';
 import { makePlan, type Subject } from '../../../src/operations/run/run.ts';
 import { merge } from '../../../src/render/merge.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
@@ -62,7 +62,7 @@ export async function planFile(
   const { ports, exit } = sim.process();
   const { signal } = new AbortController();
   const made = await sim.clock.drive(makePlan(subject, ports, { kind: 'apply' }, signal));
-  const findings = await sim.clock.drive(findBeforeUpgrade(made, ports, signal));
+  const { found: findings } = await sim.clock.drive(checkUpgrade(made, { kind: 'apply' }, ports, signal));
   exit();
   const changes = made.result.ok ? made.result.plan.steps.flatMap((step) => step.changes) : [];
   return { lines: changes.flatMap(({ summary, diff = [] }) => [summary, ...diff]), findings };

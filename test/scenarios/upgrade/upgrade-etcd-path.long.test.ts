@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
-import { findBeforeUpgrade } from '../../../src/operations/findings/upgrade-findings.ts';
+import { checkUpgrade } from '../../../src/operations/findings/upgrade-findings.ts';
 import { makePlan } from '../../../src/operations/run/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
@@ -119,7 +119,7 @@ it('a member that still runs etcd 3.5 is told only its next version, whatever it
   become(sim, to);
   const [{ ports }, { signal }] = [sim.process(), new AbortController()];
   const made = await sim.clock.drive(makePlan(subjectOf(to), ports, { kind: 'apply' }, signal));
-  const found = await sim.clock.drive(findBeforeUpgrade(made, ports, signal));
+  const { found } = await sim.clock.drive(checkUpgrade(made, { kind: 'apply' }, ports, signal));
   expect(found.filter(({ code }) => code === 'upgrade.etcd').map(({ action }) => action)).toEqual([
     expect.stringContaining('imageTag: v3.6.11'),
   ]);

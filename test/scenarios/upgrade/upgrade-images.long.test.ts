@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { findBeforeUpgrade } from '../../../src/operations/findings/upgrade-findings.ts';
+import { checkUpgrade } from '../../../src/operations/findings/upgrade-findings.ts';
 import { makePlan } from '../../../src/operations/run/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { installPackage } from '../../../src/testing/sim/write-handlers.ts';
@@ -53,7 +53,7 @@ async function namedByPlan(sim: SimCluster, to: Shape): Promise<readonly string[
   become(sim, to);
   const [{ ports }, { signal }] = [sim.process(), new AbortController()];
   const made = await sim.clock.drive(makePlan(subjectOf(to), ports, { kind: 'apply' }, signal));
-  const found = await sim.clock.drive(findBeforeUpgrade(made, ports, signal));
+  const { found } = await sim.clock.drive(checkUpgrade(made, { kind: 'apply' }, ports, signal));
   return found.filter(({ code }) => code === 'check.images').map(({ message }) => message);
 }
 

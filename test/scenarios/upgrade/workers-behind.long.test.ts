@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { paths } from '../../../src/desired/paths.ts';
 import { apply as applyTo } from '../../../src/operations/apply.ts';
-import { needsBackup } from '../../../src/operations/backup/before-upgrade.ts';
 import { checkCluster } from '../../../src/operations/check.ts';
-import { makePlan, planOf } from '../../../src/operations/run/run.ts';
+import { makePlan } from '../../../src/operations/run/run.ts';
 import { sparingWorkers } from '../../../src/operations/run/sparing-workers.ts';
+import { stepsNeeding } from '../../../src/operations/safeguards.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import { KUBELET_CONFIG } from '../../../src/testing/sim/kubelet.ts';
 import { control, unitOf } from '../../../src/testing/sim/systemd.ts';
@@ -139,7 +139,7 @@ describe('while a worker is behind', () => {
       warnings: [{ code: 'status.behind', message: expect.stringMatching(/^worker-0 stays behind/) }],
     });
     const { result, view } = await sim.clock.drive(makePlan(subjectOf(to), ports, { kind: 'apply' }, never));
-    expect(needsBackup(planOf(result), view)).toBe(false);
+    expect(stepsNeeding('backup', { result, view })).toEqual([]);
     const { findings } = await sim.clock.drive(checkCluster(subjectOf(to), ports, never, { quick: true }));
     expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
   });

@@ -94,12 +94,7 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
     ...disturbance(plan, report.voters, style, columns),
     ...(pace.length === 0 ? [] : [...pace.flatMap((line) => wrap(line, columns)), '']),
     ...warned,
-    ...findingsBlock(
-      `keelson ${intent.kind === 'reboot' || intent.kind === 'prepare' ? intent.kind : 'apply'} refuses this plan until these are fixed`,
-      report.unfit,
-      style,
-      columns,
-    ),
+    ...findingsBlock(`keelson ${intent.kind} refuses this plan until these are fixed`, report.unfit, style, columns),
     ...(report.savesFirst === true ? [...wrap(SAVES_FIRST, columns), ''] : []),
     ...laterLines(plan, columns),
     ...totals(plan, options),
@@ -407,7 +402,7 @@ export function disturbed({ on, params }: PlannedStep): string {
   return on === KUBERNETES ? (pod ?? on) : on;
 }
 
-export const SAVES_FIRST = 'Before the first step, apply saves the data of etcd to a file.';
+export const SAVES_FIRST = 'Before the first step, keelson saves the data of etcd to a file.';
 
 /** Returns a line that announces a follow-up plan, and names the machines that wait for that plan. */
 export function laterLines({ later }: Plan, columns: number): string[] {

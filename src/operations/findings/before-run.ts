@@ -1,0 +1,27 @@
+import type { Ports } from '../../engine/types.ts';
+import type { Policy } from '../../plan/policy.ts';
+import type { Intent } from '../../plan/types.ts';
+import { findAuditSpace } from '../machines/audit-space.ts';
+import type { MadePlan } from '../run/run.ts';
+import { findBeforeDrains } from './drain-findings.ts';
+import { asWarning, type CheckedPlan, checkUpgrade } from './upgrade-findings.ts';
+
+/** Runs the checks that the plan's steps need, for `check`, dry runs and runs alike. The preflight checks follow later, because they take seconds. */
+export async function checkSteps(
+  made: MadePlan,
+  intent: Intent,
+  ports: Ports,
+  signal: AbortSignal,
+  policy?: Policy,
+): Promise<CheckedPlan> {
+  const checked = await checkUpgrade(made, intent, ports, signal, policy);
+  const drains = await findBeforeDrains(made, ports, signal);
+  const space = await findAuditSpace(made, ports, signal);
+  // An audit log needs days to fill a disk, so it delays no emergency.
+  const isUrgent = made.view.desired.renewal !== undefined || isAfterTheft(intent);
+  return { ...checked, found: [...checked.found, ...drains, ...(isUrgent ? space.map(asWarning) : space)] };
+}
+
+export function isAfterTheft(intent: Intent): boolean {
+  return intent.kind === 'rotate' && intent.stolen === true;
+}

@@ -1,0 +1,42 @@
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { Intent } from '../../plan/types.ts';
+import { isAfterTheft } from '../findings/before-run.ts';
+import { mustBeHeldOnce } from '../findings/virtual-ip-unique.ts';
+import type { Means } from '../means.ts';
+import type { Context } from '../open/context.ts';
+import type { RunReport } from '../reports/run-report.ts';
+import { nodesChangedBy, safeguards } from '../safeguards.ts';
+import type { Planned } from '../target.ts';
+
+/** Returns the tests that follow a command's last run. `isWhole` says whether the runs have reached all machines. */
+export function testsAfterRun(
+  context: Context,
+  means: Means,
+  { view, intent, isWhole }: { view: View; intent: Intent; isWhole: () => boolean },
+): Pick<Planned, 'verify' | 'testPods' | 'awaitHealthy'> {
+  const isApply = intent.kind === 'apply';
+  const changesIn = (report: RunReport) =>
+    [...(report.earlier ?? []), report].flatMap(({ steps }) => steps).filter(({ state }) => state === 'changed');
+  // A revocation runs alone only in a cluster that is known to be broken.
+  const isNeeded = (report: RunReport): boolean =>
+    isApply || (intent.kind !== 'revoke' && changesIn(report).some(safeguards.podTest));
+  return {
+    verify: async (signal) => {
+      if (isApply) await mustBeHeldOnce(view, context.ports, signal);
+    },
+    testPods: async (report, note, signal) => {
+      const changed = isNeeded(report) ? nodesChangedBy(changesIn(report), view) : [];
+      if (changed.length === 0) return;
+      await means.testAfterRun(context, { changed, note }, signal).catch((error: unknown) => {
+        // The other stolen keys must be replaced, even if pods fail.
+        if (!isAfterTheft(intent) || !(error instanceof KeelsonError)) throw error;
+        note(`The pod test has not passed: ${error.message}. Run keelson test.`);
+      });
+    },
+    awaitHealthy: async (report, note, signal) => {
+      const isIdle = report.outcome === 'nothing-to-do' && (report.earlier ?? []).length === 0;
+      if (isNeeded(report) && isWhole()) await means.awaitHealthy(context, note, signal, isIdle ? view : undefined);
+    },
+  };
+}

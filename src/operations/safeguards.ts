@@ -1,0 +1,67 @@
+import type { View } from '../facts/types.ts';
+import type { HostId } from '../model/ids.ts';
+import { isOfUpgrade } from '../plan/later.ts';
+import type { PlannedStep, PlanResult } from '../plan/types.ts';
+import { unfinishedAdoption } from '../state/adoption.ts';
+import { auditGrows } from '../state/audit-log.ts';
+import { nextEtcd } from '../state/etcd-change.ts';
+import { isKnownMachine } from '../state/known-machine.ts';
+import { etcdConverted } from '../steps/conversion/etcd-converted.ts';
+import { etcdMemberRun } from '../steps/etcd/etcd-member.ts';
+import { controlPlaneComponent } from '../steps/kubernetes/control-plane/control-plane-component.ts';
+import { drainsForKubelet, nodeKubeletConfig } from '../steps/kubernetes/kubelet/node-kubelet-config.ts';
+import { kubeProxyConfig } from '../steps/kubernetes/node/kube-proxy-config.ts';
+import { nodeDrain } from '../steps/kubernetes/node/node-drain.ts';
+import { machineRebooted } from '../steps/reboot/machine-rebooted.ts';
+import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
+
+type Step = Pick<PlannedStep, 'kind' | 'on' | 'risk'>;
+
+const is = (step: Step, ...kinds: readonly { kind: string }[]): boolean => kinds.some(({ kind }) => kind === step.kind);
+
+/**
+ * Says which steps need each safeguard, whichever command has planned them. The test of Services is missing here, because it is part of kube-proxy's rollout:
+ * see steps/kube-proxy/rollout.ts.
+ */
+export const safeguards = {
+  /** The preflight checks, before keelson first changes a machine. */
+  preflight: ({ on }, view) => view.desired.cluster.phase === 'new' || isUntouched(view, on),
+  /** The checks before a new Kubernetes version. They include those of its drains. */
+  upgrade: (step) => isOfUpgrade(step),
+  /** The check that a node's pods can be evicted. */
+  drain: (step, view) =>
+    is(step, nodeDrain) ||
+    (step.risk !== 'safe' &&
+      (is(step, machineRebooted) || (is(step, nodeKubeletConfig) && drainsForKubelet(view, step.on)))),
+  /** The check that the audit log fits on its disk. */
+  auditSpace: (step, view) => is(step, controlPlaneComponent, controlPlaneUpgraded) && auditGrows(view),
+  /** A backup, before a new version stores data that the old one may be unable to read. */
+  backup: (step, view) =>
+    is(step, controlPlaneUpgraded, etcdConverted) || (is(step, etcdMemberRun) && nextEtcd(view) !== null),
+  /** Test pods, and the wait for a healthy cluster. `apply` has them after safe steps too, because it promises a cluster that works. */
+  podTest: ({ risk }) => risk !== 'safe',
+} satisfies Record<string, (step: Step, view: View) => boolean>;
+
+export type Safeguard = keyof typeof safeguards;
+
+/** Returns the steps that need the safeguard. A refused plan has none. */
+export function stepsNeeding(
+  safeguard: Safeguard,
+  { result, view }: { result: PlanResult; view: View },
+): readonly PlannedStep[] {
+  return result.ok ? result.plan.steps.filter((step) => safeguards[safeguard](step, view)) : [];
+}
+
+/** Whether the machine is new: keelson has never begun to set it up, and is not adopting it. */
+export function isUntouched(view: View, host: HostId): boolean {
+  const record = view.facts.hosts.get(host)?.record;
+  const hasNoRecord = record?.is === 'known' && record.value.is === 'absent';
+  return hasNoRecord && !isKnownMachine(view, host) && unfinishedAdoption(view) === undefined;
+}
+
+/** Returns the nodes that get a test pod after these steps. */
+export function nodesChangedBy(steps: readonly Step[], { desired }: View): readonly HostId[] {
+  const hosts = new Set(steps.map(({ on }) => on));
+  const isEverywhere = steps.some((step) => is(step, kubeProxyConfig));
+  return desired.nodes.flatMap(({ host }) => (isEverywhere || hosts.has(host) ? [host] : []));
+}
