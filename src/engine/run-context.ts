@@ -66,6 +66,7 @@ export function worldFor<V>(ctx: RunContext<V>, step: StepId, on: HostId): World
   const { patience = 1 } = ctx.deps.limits;
   return {
     host,
+    reader: (id) => machineOf(ctx, id).read,
     etcd,
     kube,
     pki,

@@ -257,18 +257,11 @@ function dataOf(object: KubeObject, key: string): string | null {
 }
 
 interface DaemonSetShape {
-  metadata: { generation?: number; annotations?: Readonly<Record<string, string>> };
   spec?: {
     template?: {
       metadata?: { annotations?: Readonly<Record<string, string>> };
       spec?: { containers?: readonly { name?: string; image?: string }[] };
     };
-  };
-  status?: {
-    observedGeneration?: number;
-    desiredNumberScheduled?: number;
-    updatedNumberScheduled?: number;
-    numberAvailable?: number;
   };
 }
 
@@ -276,9 +269,7 @@ interface DaemonSetShape {
 export function kubeProxyFact(map: KubeObject, daemonSet: KubeObject | null): KubeProxyFact | null {
   const config = dataOf(map, 'config.conf');
   if (config === null || daemonSet === null) return null;
-  const { metadata, spec, status = {} } = daemonSet as KubeObject & DaemonSetShape;
-  const { desiredNumberScheduled: all = 0, updatedNumberScheduled: updated = 0, numberAvailable: up = 0 } = status;
-  const seen = (status.observedGeneration ?? 0) >= (metadata.generation ?? 0);
+  const { metadata, spec } = daemonSet as KubeObject & DaemonSetShape;
   const image = spec?.template?.spec?.containers?.find(({ name }) => name === 'kube-proxy')?.image;
   const server = /^ *server: *["']?([^"'\s]+)/m.exec(dataOf(map, 'kubeconfig.conf') ?? '')?.[1];
   return {
@@ -287,7 +278,6 @@ export function kubeProxyFact(map: KubeObject, daemonSet: KubeObject | null): Ku
     changed: map.metadata.annotations?.[PROXY_CONFIG] ?? '',
     rolled: spec?.template?.metadata?.annotations?.[PROXY_CONFIG] ?? '',
     runs: metadata.annotations?.[PROXY_CONFIG] ?? '',
-    pending: seen ? Math.max(0, all - Math.min(updated, up)) : Math.max(1, all),
     ...(image === undefined ? {} : { image }),
   };
 }

@@ -443,8 +443,6 @@ export interface KubeProxyFact {
   rolled: string;
   /** Digest of the configuration with which kube-proxy is known to run on all nodes. */
   runs: string;
-  /** The number of kube-proxy pods that must still restart, or have not yet been ready for the DaemonSet's `minReadySeconds`. */
-  pending: number;
   /** The server URL in kube-proxy's kubeconfig. */
   server?: string;
   /** The image that kube-proxy's pods run. */

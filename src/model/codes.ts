@@ -1791,7 +1791,7 @@ export const errorCodes = {
   },
   'upgrade.services': {
     exit: 1,
-    when: 'Services stopped working on a control plane while the new kube-proxy rolled out. keelson has drained no worker.',
+    when: 'Services stopped working on a control plane while a new image or new settings of kube-proxy rolled out. keelson has not continued.',
     action:
       'Check the new image, and whether kube-proxy’s mode and the machine’s kernel suit the new version. Then run the same command again, and watch kubectl -n kube-system logs -l k8s-app=kube-proxy.',
   },

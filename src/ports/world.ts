@@ -1,7 +1,8 @@
 import type { Note } from '../model/events.ts';
+import type { HostId } from '../model/ids.ts';
 import type { Clock } from './clock.ts';
 import type { EtcdAdmin } from './etcd-admin.ts';
-import type { CommandResult, WriteHost } from './host.ts';
+import type { CommandResult, ReadHost, WriteHost } from './host.ts';
 import type { Issuer } from './issuer.ts';
 import type { KubeApi } from './kube-api.ts';
 import type { Random } from './random.ts';
@@ -28,6 +29,8 @@ export type RunLocally = (
 export interface World {
   /** The step's own machine. A step that runs on the user's computer must not use it. */
   readonly host: WriteHost;
+  /** Returns another machine of the run, which the step may only read. */
+  readonly reader: (host: HostId) => ReadHost;
   readonly etcd: EtcdAdmin;
   readonly kube: KubeApi;
   readonly pki: Issuer;

@@ -12,6 +12,7 @@ export function worldWith({ host, etcd, kube, pki, vault, clock, random, ...more
   const { signal } = new AbortController();
   return {
     host: portWith('host', { id: hostId('cp-0'), ...host }),
+    reader: (id) => portWith('host', { id, ...host }),
     etcd: portWith('etcd', etcd),
     kube: portWith('kube', kube),
     pki: portWith('pki', pki),

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { kubeProxyFact } from '../../../facts/kube.ts';
 import type { KubeProxyFact } from '../../../facts/types.ts';
 import { OPERATOR } from '../../../model/ids.ts';
 import { openVault } from '../../../testing/views/scene.ts';
@@ -7,7 +6,7 @@ import { nodesView, stackedConfig } from '../../../testing/views/stacked.ts';
 import { kubeProxyConfig } from './kube-proxy-config.ts';
 
 const step = kubeProxyConfig.bind({}, OPERATOR);
-const good: KubeProxyFact = { config: 'mode: ""\n', changed: '', rolled: '', runs: '', pending: 0 };
+const good: KubeProxyFact = { config: 'mode: ""\n', changed: '', rolled: '', runs: '' };
 
 function verdict(kubeProxy: KubeProxyFact | null, wanted: object = {}): unknown {
   const config = stackedConfig({ source: 'preinstalled' });
@@ -39,16 +38,4 @@ describe('kube-proxy', () => {
     ['runs so', { ...good, changed: 'sha256:a', rolled: 'sha256:a', runs: 'sha256:a' }, {}, 'satisfied'],
     ['is somebody else’s', null, { mode: 'nftables' }, 'satisfied'],
   ])('%s', (_what, fact, wanted, expected) => expect(verdict(fact, wanted)).toEqual(expected));
-
-  it.each<[string, object, number]>([
-    ['all are new and ready', { desiredNumberScheduled: 3, updatedNumberScheduled: 3, numberAvailable: 3 }, 0],
-    ['one is to be made anew', { desiredNumberScheduled: 3, updatedNumberScheduled: 2, numberAvailable: 3 }, 1],
-    ['one is not ready', { desiredNumberScheduled: 3, updatedNumberScheduled: 3, numberAvailable: 2 }, 1],
-    ['the change was not looked at', { observedGeneration: 1, desiredNumberScheduled: 3 }, 3],
-  ])('counts the pods that are still to come when %s', (_when, status, pending) => {
-    const metadata = { name: 'kube-proxy', namespace: 'kube-system', generation: 2 };
-    const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'config.conf': 'mode: ""\n' } };
-    const set = { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata, status: { observedGeneration: 2, ...status } };
-    expect(kubeProxyFact(map, set)?.pending).toBe(pending);
-  });
 });

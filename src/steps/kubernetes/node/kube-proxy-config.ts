@@ -1,31 +1,41 @@
-import { podTroubles } from '../../../diagnosis/pod-trouble.ts';
-import { kubeProxyFact, PROXY_CONFIG, PROXY_DAEMON_SET, PROXY_MAP } from '../../../facts/kube.ts';
+import { kubeProxyFact, PROXY_CONFIG, PROXY_MAP } from '../../../facts/kube.ts';
 import { SERVER_LINE } from '../../../facts/kube-trust.ts';
 import type { KubeProxyFact, View } from '../../../facts/types.ts';
+import { mustGet } from '../../../facts/upgrade/node-pods.ts';
 import { digestOf } from '../../../model/canonical-json.ts';
-import { KeelsonError } from '../../../model/errors.ts';
-import type { KubeCall, KubePatched } from '../../../ports/kube-api.ts';
-import type { World } from '../../../ports/world.ts';
+import { parseJson } from '../../../model/fields.ts';
+import type { KubeObject } from '../../../model/kube-object.ts';
 import { type FieldPath, fieldDifferences, withFields } from '../../../render/fields.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { endpointUrl, isToMove } from '../../../state/endpoint-change.ts';
 import { possiblyApplied, wasApplied } from '../../../state/last-applied.ts';
-import { changeConfigMap } from '../../lib/config-map.ts';
+import { patchProxy, readProxy } from '../../kube-proxy/objects.ts';
+import { alreadyFailing, type Revision, rollOut, type Site, STAYS_S, siteOf } from '../../kube-proxy/rollout.ts';
 import { diffLines } from '../../lib/diff.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Change, type Check, defineStep } from '../../lib/types.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 
-/** How long a rollout of kube-proxy may go without progress. The time starts again whenever one more node has finished. */
-const ROLLED_MS = 300_000;
-const POLL_MS = 1_000;
-const LOOK_MS = 10_000;
-/**
- * How long a new kube-proxy has to run before the DaemonSet replaces the pod on the next node. kube-proxy has no readiness probe, so it would count as ready
- * even if its configuration made it exit at once.
- */
-export const STAYS_S = 5;
+/** The annotation on the DaemonSet that stores {@link Before} until a rollout has succeeded, so that a resumed run can still roll back. */
+const BEFORE = 'keelson.dev/before-settings';
+
+/** The content of kube-proxy's ConfigMap. Its digest marks the pods that have read it. */
+interface Settings {
+  digest: string;
+  data: Readonly<Record<string, string>>;
+}
+
+interface Before extends Settings {
+  failed: number;
+}
+
+const ADVICE = {
+  rolledBack: 'Correct spec.kubeProxy in cluster.yaml, then run the same command again.',
+  byHand: 'Revert the settings with kubectl -n kube-system edit configmap kube-proxy',
+  otherCause:
+    'Look at the pods of kube-proxy, CoreDNS and the pod network. When the Services work, run the same command again.',
+};
 
 /** Runs kube-proxy with the settings of spec.kubeProxy on all nodes. Its DaemonSet replaces the pods one node at a time. */
 export const kubeProxyConfig = defineStep({
@@ -68,81 +78,65 @@ export const kubeProxyConfig = defineStep({
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
-    let digest = cluster.kubeProxy?.changed ?? '';
-    if (cluster.kubeProxy !== null && wantedText(view, cluster.kubeProxy.config) !== cluster.kubeProxy.config) {
-      await recordLastApplied(world, view);
-      await changeConfigMap(world, cluster.through, { name: PROXY_MAP.name, key: 'config.conf' }, (text) => {
-        const wanted = wantedText(view, text);
-        digest = digestOf(wanted);
-        return { text: wanted, annotations: { [PROXY_CONFIG]: digest } };
-      });
-    }
-    if (isToMove(view, cluster.kubeProxy?.server)) {
-      digest = digestOf([digest, endpointUrl(view)]);
-      await changeConfigMap(world, cluster.through, { name: PROXY_MAP.name, key: 'kubeconfig.conf' }, (text) => ({
-        text: text.replace(SERVER_LINE, `$1${endpointUrl(view)}`),
-        annotations: { [PROXY_CONFIG]: digest },
-      }));
-    }
-    const annotations = { [PROXY_CONFIG]: digest };
-    const patched = await world.kube.mergePatch(call, PROXY_DAEMON_SET, {
-      spec: { minReadySeconds: STAYS_S, template: { metadata: { annotations } } },
-    });
-    if (patched.is !== 'ok') throw proxyNotChanged(patched);
-    await rolled(world, view, call);
-    // This annotation records that kube-proxy runs with these settings. Without it, the next apply checks again.
-    const noted = await world.kube.mergePatch(call, PROXY_DAEMON_SET, { metadata: { annotations } });
-    if (noted.is !== 'ok') throw proxyNotChanged(noted);
+    await changeSettings(siteOf(world, view, world.reader(cluster.through)));
   },
 });
 
-export function proxyNotChanged(answer: Exclude<KubePatched, { is: 'ok' }>): KeelsonError {
-  const why = answer.is === 'absent' ? 'it is gone' : answer.message;
-  return new KeelsonError('kube.refused', `the API server refused to change DaemonSet kube-system/kube-proxy: ${why}`);
+async function changeSettings(site: Site): Promise<void> {
+  const { world, view, api } = site;
+  const failed = await alreadyFailing(site);
+  const [daemonSet, map] = [await readProxy(api), await api.ask((call) => mustGet(api.kube, call, PROXY_MAP))];
+  const proxy = map === null ? null : kubeProxyFact(map, daemonSet);
+  if (map === null || daemonSet === null || proxy === null) return;
+  const present = { digest: proxy.changed, data: map.data as Settings['data'] };
+  const isUnfinished = proxy.changed !== proxy.runs || proxy.rolled !== proxy.runs;
+  const before = (isUnfinished ? notedIn(daemonSet) : null) ?? { ...present, failed };
+  const wanted = wantedSettings(view, proxy, present);
+  if (wanted.data['config.conf'] !== proxy.config) await recordLastApplied(world, view);
+  await patchProxy(api, { metadata: { annotations: { [BEFORE]: JSON.stringify(before) } } });
+  const minReadySeconds = Math.max(daemonSet.spec?.minReadySeconds ?? 0, STAYS_S);
+  const revision = (name: string, { digest, data }: Settings, resourceVersion?: string): Revision => ({
+    name,
+    isIn: ({ object }) => (object.metadata.annotations?.[PROXY_CONFIG] ?? '') === digest,
+    set: async () => {
+      const annotations = { [PROXY_CONFIG]: digest || null };
+      await patchProxy(
+        api,
+        { metadata: { annotations, ...(resourceVersion && { resourceVersion }) }, data },
+        PROXY_MAP,
+      );
+      await patchProxy(api, { spec: { minReadySeconds, template: { metadata: { annotations } } } });
+    },
+  });
+  await rollOut(site, {
+    from: revision('its previous settings', before),
+    to: revision('kube-proxy’s new settings', wanted, map.metadata.resourceVersion),
+    isRolling: daemonSet.spec?.updateStrategy?.type !== 'OnDelete',
+    failed: before.failed,
+    until: 'all',
+    advice: ADVICE,
+  });
+  // This annotation records that kube-proxy runs with these settings. Without it, the next apply checks again.
+  await patchProxy(api, { metadata: { annotations: { [PROXY_CONFIG]: wanted.digest || null, [BEFORE]: null } } });
+}
+
+function notedIn({ metadata }: KubeObject): Before | null {
+  const { digest, data, failed } = Object(parseJson(metadata.annotations?.[BEFORE] ?? ''));
+  const isWhole = typeof digest === 'string' && typeof data?.['config.conf'] === 'string' && typeof failed === 'number';
+  return isWhole ? { digest, data, failed } : null;
+}
+
+function wantedSettings(view: View, { config, server }: KubeProxyFact, present: Settings): Settings {
+  const text = wantedText(view, config);
+  const digest = text === config ? present.digest : digestOf(text);
+  const data = { ...present.data, 'config.conf': text };
+  if (!isToMove(view, server)) return { digest, data };
+  const kubeconfig = (present.data['kubeconfig.conf'] ?? '').replace(SERVER_LINE, `$1${endpointUrl(view)}`);
+  return { digest: digestOf([digest, endpointUrl(view)]), data: { ...data, 'kubeconfig.conf': kubeconfig } };
 }
 
 function wantedText(view: View, text: string): string {
   const isLeftOut = (path: FieldPath, value: unknown) => wasApplied(view, 'kubeProxy', path, value);
   const former = possiblyApplied(view).kubeProxy;
   return withFields(text, fieldDifferences(text, view.desired.config.spec.kubeProxy, former, isLeftOut));
-}
-
-async function rolled(world: World, view: View, call: KubeCall): Promise<void> {
-  const { clock, patience = 1 } = world;
-  let [end, looked, least] = [
-    clock.monotonicMs() + ROLLED_MS * patience,
-    clock.monotonicMs(),
-    Number.POSITIVE_INFINITY,
-  ];
-  world.note('waiting for kube-proxy on every node');
-  for (;;) {
-    const fact = await asked(world, call);
-    if (fact?.pending === 0) return;
-    const now = clock.monotonicMs();
-    if (fact !== null && fact.pending < least) [least, end] = [fact.pending, now + ROLLED_MS * patience];
-    if (now >= looked + LOOK_MS) {
-      looked = now;
-      const troubles = await podTroubles(world, view.desired, call.on, 'all');
-      const trouble = troubles.find(({ pod, lasting }) => lasting && pod.startsWith('kube-system/kube-proxy-'));
-      if (trouble !== undefined)
-        throw new KeelsonError(
-          'kube.component-down',
-          `kube-proxy does not come up on ${trouble.node}: ${trouble.why}`,
-          {
-            action: 'Correct spec.kubeProxy in cluster.yaml, then run the same command again.',
-          },
-        );
-    }
-    if (now >= end) {
-      const many = fact === null ? 'some' : String(fact.pending);
-      throw new KeelsonError('kube.component-down', `kube-proxy does not come up on ${many} of the nodes`);
-    }
-    await clock.sleep(POLL_MS, world.idle);
-  }
-}
-
-async function asked(world: World, call: KubeCall): Promise<KubeProxyFact | null> {
-  const [map, daemonSet] = await Promise.all([world.kube.get(call, PROXY_MAP), world.kube.get(call, PROXY_DAEMON_SET)]);
-  return map.is === 'ok' && daemonSet.is === 'ok' ? kubeProxyFact(map.object, daemonSet.object) : null;
 }

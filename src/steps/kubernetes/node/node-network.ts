@@ -5,6 +5,7 @@ import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { ask, ifAnswered } from '../../../ports/answer.ts';
 import { reachProblems, serviceReach } from '../../../ports/commands/node/service-reach.ts';
+import type { ReadHost } from '../../../ports/host.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
 import { isNetworkSeen, networkSeenOn } from '../../../state/network-seen.ts';
@@ -69,14 +70,14 @@ export const nodeNetwork = defineStep({
   },
 });
 
-/** Tests the Services of the API and of DNS from the step's machine, and describes those that do not work. Returns null if the test cannot run. */
+/** Tests the Services of the API and of DNS from a machine, and describes those that do not work. Returns null if the test cannot run. */
 export async function unreachedServices(
-  world: World,
+  { host, signal }: { host: ReadHost; signal: AbortSignal },
   { desired: { config } }: View,
 ): Promise<readonly string[] | null> {
   const { api, dns } = serviceAddresses(config);
   const question = serviceReach(api, dns, `kubernetes.default.svc.${config.spec.network.dnsDomain}`);
-  const answer = await ifAnswered(ask(world.host, question, world.signal));
+  const answer = await ifAnswered(ask(host, question, signal));
   return answer === null ? null : reachProblems(answer.stdout);
 }
 

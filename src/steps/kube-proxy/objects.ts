@@ -3,11 +3,10 @@ import { refOf } from '../../facts/kube-refs.ts';
 import { mustGet, mustList } from '../../facts/upgrade/node-pods.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import type { KubeApi, KubeCall, KubePatched, KubeRemoved } from '../../ports/kube-api.ts';
+import type { KubeApi, KubeCall, KubePatched, KubeRef, KubeRemoved } from '../../ports/kube-api.ts';
 import type { AnyServer } from '../drain/any-server.ts';
-import { proxyNotChanged } from '../kubernetes/node/kube-proxy-config.ts';
 
-// An upgrade reads and changes kube-proxy's objects with these functions. Each tries all API servers, because the rollout takes hours in a large cluster.
+// A rollout reads and changes kube-proxy's objects with these functions. Each tries all API servers, because the rollout takes hours in a large cluster.
 
 export interface Api {
   kube: KubeApi;
@@ -34,7 +33,7 @@ interface PodShape {
   status?: { conditions?: readonly { type: string; status: string }[] };
 }
 
-interface ProxyPod {
+export interface ProxyPod {
   object: KubeObject;
   /** The image, as {@link nameOf} returns it. */
   name: string;
@@ -73,15 +72,21 @@ export function readUnready({ kube, ask }: Api): Promise<readonly string[]> {
   return ask((call) => mustList(kube, call, { apiVersion: 'v1', kind: 'Node' }, {}, unready));
 }
 
-export async function patchProxy(api: Api, patch: Parameters<KubeApi['mergePatch']>[2]): Promise<void> {
-  const patched = await change(api, (call) => api.kube.mergePatch(call, PROXY_DAEMON_SET, patch));
-  if (patched.is !== 'ok') throw proxyNotChanged(patched);
+/** Changes kube-proxy's DaemonSet, or the object `ref`. */
+export async function patchProxy(
+  api: Api,
+  patch: Parameters<KubeApi['mergePatch']>[2],
+  ref: KubeRef = PROXY_DAEMON_SET,
+): Promise<void> {
+  const patched = await change(api, (call) => api.kube.mergePatch(call, ref, patch));
+  if (patched.is === 'ok') return;
+  const why = patched.is === 'absent' ? 'it is gone' : patched.message;
+  throw new KeelsonError('kube.refused', `the API server refused to change ${ref.kind} kube-system/kube-proxy: ${why}`);
 }
 
-/** Deletes the pods that do not have this image. The DaemonSet then replaces them at once, even while its rollout is paused. */
-export async function replaceOthers(api: Api, pods: readonly ProxyPod[], image: string): Promise<void> {
-  for (const { object } of pods.filter(({ name }) => name !== nameOf(image)))
-    await change(api, (call) => api.kube.remove(call, refOf(object)));
+/** Deletes the pods. The DaemonSet then replaces them at once, even while its rollout is paused. */
+export async function replacePods(api: Api, pods: readonly ProxyPod[]): Promise<void> {
+  for (const { object } of pods) await change(api, (call) => api.kube.remove(call, refOf(object)));
 }
 
 /** Sends an idempotent change. The next API server gets it if one is overloaded, or cannot reach etcd or an admission webhook. */

@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+import { PROXY_DAEMON_SET, PROXY_MAP } from '../../../src/facts/kube.ts';
+import { runningCluster } from '../sim/founded.ts';
+import { applied, having } from '../sim/having.ts';
+import { shapeOf, subjectOf } from '../sim/world.ts';
+
+const shape = shapeOf('stacked-1+1', 'preinstalled');
+const changed = having(shape, { kubeProxy: { mode: 'nftables' } });
+
+async function withBrokenNftables() {
+  const sim = await runningCluster(shape, 1);
+  const settings = () => JSON.stringify(sim.kube.stores()[0]?.find(PROXY_MAP)?.data);
+  Object.defineProperty(sim.kube, 'areServicesBroken', { get: () => /mode: \W*nftables/.test(settings()) });
+  return { sim, settings, before: settings() };
+}
+
+it('settings that break the Services are rolled back, and corrected ones roll out', async () => {
+  const { sim, settings, before } = await withBrokenNftables();
+  expect(await applied(sim, shape, changed)).toMatch(/^upgrade\.services: .* work again/);
+  expect(settings()).toBe(before);
+  expect(await applied(sim, shape, subjectOf(shape))).toMatch(/^(done|nothing-to-do)$/);
+  expect(settings()).toBe(before);
+  expect(await applied(sim, shape, having(shape, { kubeProxy: { mode: 'iptables' } }))).toBe('done');
+  expect(JSON.stringify(sim.kube.stores()[0]?.find(PROXY_DAEMON_SET))).not.toContain('before-settings');
+});
+
+it('a run that resumes a broken rollout still rolls it back', async () => {
+  const { sim, settings, before } = await withBrokenNftables();
+  const stop = new AbortController();
+  const event = () => void (sim.kube.areServicesBroken && stop.abort());
+  await applied(sim, shape, changed, { stop: stop.signal, request: { event } });
+  expect(settings()).not.toBe(before);
+  expect(await applied(sim, shape, changed)).toMatch(/^upgrade\.services: .* work again/);
+  expect(settings()).toBe(before);
+});
