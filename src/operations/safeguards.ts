@@ -1,3 +1,4 @@
+import { apiServerResumed } from '../steps/kubernetes/control-plane/api-server-resumed.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { isOfUpgrade } from '../plan/later.ts';
@@ -34,7 +35,7 @@ export const safeguards = {
     (step.risk !== 'safe' &&
       (is(step, machineRebooted) || (is(step, nodeKubeletConfig) && drainsForKubelet(view, step.on)))),
   /** The check that the audit log fits on its disk. */
-  auditSpace: (step, view) => is(step, controlPlaneComponent, controlPlaneUpgraded) && auditGrows(view),
+  auditSpace: (step, view) => is(step, controlPlaneComponent, controlPlaneUpgraded, apiServerResumed) && auditGrows(view),
   /** A backup, before a new version stores data that the old one may be unable to read. */
   backup: (step, view) =>
     is(step, controlPlaneUpgraded, etcdConverted) || (is(step, etcdMemberRun) && nextEtcd(view) !== null),

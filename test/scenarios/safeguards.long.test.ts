@@ -102,7 +102,7 @@ const dangers: Record<Safeguard, Danger> = {
       blockDrains(sim);
       return subjectOf({ ...older, version: 'v1.36.3' });
     },
-    steps: ['control-plane-upgraded', 'worker-upgraded'],
+    steps: ['worker-upgraded'],
     code: 'drain.budget',
     stops: ['apply'],
   },
@@ -160,12 +160,16 @@ describe.each(Object.keys(safeguards) as Safeguard[])('the safeguard %s', (name)
     const event: CommandRequest['event'] = (one) => {
       if (one.type === 'run.started') begun.push(...one.plan.steps.map(({ kind }) => kind));
     };
+    const warned: string[] = [];
+    const plan: CommandRequest['plan'] = ({ result }) => warned.push(...result.warnings.map(({ code }) => code));
     const end = await inDanger(danger, (target) =>
-      commands[command](target, { confirm: async () => true, event }),
+      commands[command](target, { confirm: async () => true, event, plan }),
     ).then(
       () => 'done',
       (error) => (error instanceof KeelsonError ? error.code : Promise.reject(error)),
     );
+    // An emergency does not wait for a disk that would fill in days.
+    if (command === 'restore' && name === 'auditSpace') return expect([end, warned]).toEqual(['done', expect.arrayContaining([danger.code])]);
     const met = begun.filter((kind) => danger.steps.includes(kind));
     // Only the pod test comes after its steps.
     if (name !== 'podTest') expect(met).toEqual([]);

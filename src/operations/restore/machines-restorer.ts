@@ -1,3 +1,5 @@
+import { checkSteps } from '../findings/before-run.ts';
+import { asWarning, withFindings } from '../findings/upgrade-findings.ts';
 import type { Intent } from '../../plan/types.ts';
 import { withDiskSpace } from '../backup/disk-space.ts';
 import { refuseQuorum } from '../backup/from-member.ts';
@@ -29,9 +31,11 @@ export function machinesRestorer(context: Context, means: Means, reopen: () => P
         const { plan, ...rebuild } = await planRebirth(context, { view, intent }, signal);
         return { is: 'rebuild', ...rebuild, plan: planOf(plan.result) };
       }
+      // A restore is an emergency, so its checks only warn.
+      const { found } = await checkSteps(made, intent, ports, signal, means.policy);
       return {
         is: 'restore',
-        ...toRun(intent, made),
+        ...toRun(intent, { view, result: withFindings(made.result, found.map(asWarning)) }),
         createdAt: intent.backup.createdAt,
         saveFirst: ({ note: _note, ...asked }, limit) =>
           means.saveBeforeRestore(context, view, { ...asked, configuration }, limit),
