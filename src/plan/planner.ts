@@ -14,9 +14,12 @@ import type { Candidate } from './candidate.ts';
 import { factProblem } from './facts.ts';
 import { laterOf } from './later.ts';
 import { plannedStep, sealPlan } from './make-plan.ts';
+import { withoutMinority } from './minority.ts';
 import type { Policy } from './policy.ts';
 import { endsMember } from './rules/ends-member.ts';
 import { forgottenIn, leavingHostOf } from './rules/leaving.ts';
+import { renewsWithoutMinority } from './rules/renews-only.ts';
+import type { Stage } from './stage.ts';
 import type { Intent, LeavingMachine, PlannedStep, PlanResult } from './types.ts';
 import { awayFinding, plannedView } from './unreachable.ts';
 import { untestedVersion } from './untested-version.ts';
@@ -34,17 +37,27 @@ export function plan(
   now: string,
 ): { result: PlanResult; view: View } {
   const view = plannedView(all, intent);
-  return { result: planFor(view, intent, policy, config, now), view };
+  const whole = planFor(view, intent, policy, config, now);
+  const part = (stages: readonly Stage[]) =>
+    planFor(view, intent, { ...policy, refusals: () => [] }, config, now, stages);
+  return { result: withoutMinority(whole, view, intent, part), view };
 }
 
-function planFor(view: View, intent: Intent, policy: Policy, config: Digest, now: string): PlanResult {
+function planFor(
+  view: View,
+  intent: Intent,
+  policy: Policy,
+  config: Digest,
+  now: string,
+  only?: readonly Stage[],
+): PlanResult {
   const leftOut = view.desired.away.map(({ id }) => awayFinding(view, id, intent));
   const early = policy.refusals(view, intent);
   const restShown = intent.kind === 'apply' && intent.restartFounding !== true && early.every(isOfOneMachine);
   if (early.length > 0 && !restShown) return { ok: false, refusals: unique(early), warnings: leftOut };
 
   const workflow = workflowOf(intent);
-  const stages = workflow.stages(view, intent, policy);
+  const stages = only ?? workflow.stages(view, intent, policy);
   const judged = stages.flatMap((stage) => stage.candidates.map((candidate) => judge(candidate, stage.view, policy)));
   const refusals = judged.flatMap((j) => (j.is === 'refused' ? [j.finding] : []));
   const drafts = judged.flatMap((j) => (j.is === 'needed' ? [j] : []));
@@ -146,7 +159,7 @@ function order(drafts: readonly Draft[], candidates: readonly Candidate[], view:
 /** Whether the quorum must be checked before this step. That is the case if etcd is bootstrapped, and the step disturbs a member that stays in the cluster. */
 function keepsQuorum(step: PlannedStep, view: View): boolean {
   const disturbs = step.on !== OPERATOR && !endsMember(step) && traitsOf(step).besideEtcd !== true;
-  return disturbs && isBootstrapped(view.desired.cluster.phase);
+  return disturbs && isBootstrapped(view.desired.cluster.phase) && !renewsWithoutMinority(step, view);
 }
 
 /**

@@ -1,8 +1,9 @@
+import { exchangeAll } from '../e2e/other-times.ts';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { expectFailover, expectHighlyAvailable } from '../e2e/ha-cases.ts';
 import { CONTROL_PLANES, createHaNodes, watchHaCluster } from '../e2e/ha-cluster.ts';
-import type { TestCluster } from '../e2e/harness.ts';
+import type { ClusterYaml, TestCluster } from '../e2e/harness.ts';
 import { ended, KILLED } from '../e2e/keelson-process.ts';
 import { applyKilledAt } from '../e2e/killed-apply.ts';
 import { kubectl } from '../e2e/nodes.ts';
@@ -12,6 +13,8 @@ import { journey } from './journey.ts';
 import { becomesHealthy } from './settled.ts';
 
 // Four bare machines become three control planes and a worker, and end as bare machines.
+
+const DAY_S = 86_400;
 
 let bare: Bare;
 
@@ -31,6 +34,13 @@ async function applyKilledIn(cluster: TestCluster, wanted: string): Promise<void
   ended(await running.done, KILLED);
 }
 
+/** Returns the machines with a certificate that `apply` renews, and that expires within a month. */
+async function dueIn(cluster: TestCluster): Promise<string[]> {
+  const { certificates } = await cluster.document(0, ['certificates']);
+  const isDue = ({ renewedBy, notAfter }: ClusterYaml) => renewedBy === 'apply' && Date.parse(notAfter) < Date.now() + 30 * DAY_S * 1000;
+  return [...new Set<string>(certificates.filter(isDue).map(({ host }: ClusterYaml) => host))].sort();
+}
+
 journey(create, [
   {
     name: 'a killed apply resumes, and makes a highly available cluster',
@@ -48,6 +58,34 @@ journey(create, [
       await using ha = await watchHaCluster(cluster, 'power-cut', 200);
       await expectFailover(ha);
       await becomesHealthy(cluster);
+      await ha.expectNothingLost();
+    },
+  },
+  {
+    name: 'without one control plane, certificates are renewed and a worker joins',
+    run: async (cluster) => {
+      let worker: ClusterYaml;
+      cluster.editConfig(({ spec }) => {
+        worker = spec.hosts.pop();
+      });
+      await cluster.keelsonEnds(0, ['apply', '--yes', '--remove', 'worker-0']);
+      for (const name of ['cp-1', 'cp-2'])
+        await exchangeAll({ validitySeconds: 20 * DAY_S, backdateSeconds: 345 * DAY_S }, cluster.machine(name), []);
+      expect(await dueIn(cluster)).toEqual(['cp-1', 'cp-2']);
+      cluster.editConfig(({ spec }) => spec.hosts.push(worker));
+      await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
+      await using ha = await watchHaCluster(cluster, 'minority', 500);
+      await ha.measured('apply without cp-2', async () => {
+        await cluster.machine('cp-2').powerOff();
+        const { stderr } = await cluster.keelsonEnds(1, ['apply', '--yes']);
+        expect(stderr.trimEnd().split('\n').slice(-3).join()).toContain('host.unreachable');
+      });
+      expect(await dueIn(cluster)).toEqual([]);
+      await kubectl(cluster.machine('cp-0'), 'wait', '--for=condition=Ready', '--timeout=0', 'node/worker-0');
+      await cluster.machine('cp-2').boot();
+      await ha.allBack();
+      await cluster.keelsonEnds(0, ['apply', '--yes']);
+      expect(await dueIn(cluster)).toEqual([]);
       await ha.expectNothingLost();
     },
   },

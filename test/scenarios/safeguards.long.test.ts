@@ -148,7 +148,12 @@ async function inDanger<T>({ shape, arrange, means }: Danger, use: (target: Targ
   const saved = await restoreIntent({ file: await backUp(sim, shape, store), destroyed: [] }, store.identityFile);
   sim.reconfigure(subject.config, subject.software);
   const process = sim.process();
-  const target = targetIn(process, subject, { ...means, restoreIntent: async () => saved }, { reopen: async () => contextOf(process, subject) });
+  const target = targetIn(
+    process,
+    subject,
+    { ...means, restoreIntent: async () => saved },
+    { reopen: async () => contextOf(process, subject) },
+  );
   return await sim.clock.drive(use(target).finally(process.exit), 6 * 3_600_000);
 }
 
@@ -169,7 +174,8 @@ describe.each(Object.keys(safeguards) as Safeguard[])('the safeguard %s', (name)
       (error) => (error instanceof KeelsonError ? error.code : Promise.reject(error)),
     );
     // An emergency does not wait for a disk that would fill in days.
-    if (command === 'restore' && name === 'auditSpace') return expect([end, warned]).toEqual(['done', expect.arrayContaining([danger.code])]);
+    if (command === 'restore' && name === 'auditSpace')
+      return expect([end, warned]).toEqual(['done', expect.arrayContaining([danger.code])]);
     const met = begun.filter((kind) => danger.steps.includes(kind));
     // Only the pod test comes after its steps.
     if (name !== 'podTest') expect(met).toEqual([]);

@@ -1,9 +1,9 @@
-import { checkSteps } from '../findings/before-run.ts';
-import { asWarning, withFindings } from '../findings/upgrade-findings.ts';
 import type { Intent } from '../../plan/types.ts';
 import { withDiskSpace } from '../backup/disk-space.ts';
 import { refuseQuorum } from '../backup/from-member.ts';
 import { isGone, planRebirth } from '../backup/rebuild-cluster.ts';
+import { checkSteps } from '../findings/before-run.ts';
+import { asWarning, withFindings } from '../findings/upgrade-findings.ts';
 import type { Means } from '../means.ts';
 import type { Context } from '../open/context.ts';
 import { planReport } from '../reports/plan-report.ts';

@@ -4,6 +4,7 @@ import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { appliedLast } from '../../state/last-applied.ts';
+import { downMinority } from '../../state/minority.ts';
 import { voters } from '../../state/new-member.ts';
 import { versionChangeOf } from '../../state/upgrade.ts';
 import type { PlanRefusal } from './types.ts';
@@ -19,8 +20,12 @@ export const unreached: PlanRefusal = (view, { kind }) => {
     const found = finding(fact.code ?? 'safety.unknown-fact', 'error', fact.because, { host, action: fact.action });
     if (fact.code !== 'host.unreachable') return [found];
     // Users do not expect a refusal when a machine is only temporarily unreachable, so the advice explains the refusal.
+    const does =
+      kind === 'apply' && downMinority(view).length > 0
+        ? 'only renews certificates, frees space in etcd, and changes workers and permissions'
+        : 'does nothing';
     const refuses = founded
-      ? `keelson ${kind} does nothing while this machine cannot be reached, because a change could disturb it. Bring the machine back with its disk, then run the same command again.`
+      ? `keelson ${kind} ${does} while this machine cannot be reached, because a change could disturb it. Bring the machine back with its disk, then run the same command again.`
       : 'keelson creates a cluster only when it can reach all machines.';
     const other =
       appliedLast(view)?.includes(host) === true

@@ -5,11 +5,13 @@ import { memberHealth } from '../../state/member-health.ts';
 import { voters } from '../../state/new-member.ts';
 import type { SafetyRule } from '../types.ts';
 import { endsMember } from './ends-member.ts';
+import { renewsWithoutMinority } from './renews-only.ts';
 
 /** A step may disrupt a healthy etcd member only while all other members are healthy. An unhealthy member may be repaired while another one is unhealthy. */
 export const othersHealthy: SafetyRule = (step, view) => {
   if (endsMember(step) || !isBootstrapped(view.desired.cluster.phase) || memberHealth(view, step.on) !== null)
     return [];
+  if (renewsWithoutMinority(step, view)) return [];
   return voters(view)
     .filter((m) => m.host !== step.on)
     .flatMap((m) => {

@@ -10,6 +10,7 @@ import { memberLags } from '../../state/rotation.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import type { PlannedStep, SafetyRule } from '../types.ts';
 import { endsMember } from './ends-member.ts';
+import { renewsWithoutMinority } from './renews-only.ts';
 
 function etcdGoesOn(step: PlannedStep, view: View): boolean {
   const { sparesEtcd = false } = traitsOf(step);
@@ -27,7 +28,7 @@ export const quorum: SafetyRule = (step, view) => {
   // A single-member etcd has no quorum to keep. The person who approves the plan accepts that etcd is unavailable for a moment.
   if (voters(view).length === 1) return [];
   const { stay, need, healthy } = quorumMargin(view, step.on);
-  if (stay >= need) return [];
+  if (stay >= need || renewsWithoutMinority(step, view)) return [];
   // In a two-member etcd, the other member alone is never a quorum. A step is still allowed if it keeps etcd running. Otherwise the members could never get new
   // certificates, and would fail when the present ones expire.
   if (

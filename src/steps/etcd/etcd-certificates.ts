@@ -28,7 +28,7 @@ const NO_QUORUM = 'etcd serves no client until most members have restarted with 
  */
 export const etcdCertificates = defineStep({
   kind: 'etcd-certificates',
-  traits: { sparesEtcd: true },
+  traits: { sparesEtcd: true, renews: true },
   risk: 'safe',
   attempts: 2,
   settleMs: 0,

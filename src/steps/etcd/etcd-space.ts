@@ -7,6 +7,7 @@ import { size } from '../../model/text.ts';
 import type { EtcdEndpoint } from '../../ports/etcd-admin.ts';
 import type { World } from '../../ports/world.ts';
 import { etcdQuota, isFull, spaceBounds, wastedSpace } from '../../state/etcd-space.ts';
+import { downMinority } from '../../state/minority.ts';
 import { careOrder } from '../../state/quorum.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
@@ -35,13 +36,13 @@ export const etcdSpace = defineStep({
       isFull(view)
         ? [
             { summary: 'compact the history: discard the earlier values of all keys' },
-            ...careOrder(view).map(({ name }) => ({ summary: `defragment the database of ${name}` })),
+            ...reachable(view).map(({ name }) => ({ summary: `defragment the database of ${name}` })),
             { summary: 'disarm the alarm NOSPACE' },
           ]
         : [],
     ),
   apply: async (_params, world, view) => {
-    const members = careOrder(view);
+    const members = reachable(view);
     const [first] = members;
     if (first === undefined) throw new Error('etcd has no members');
     const through = clientEndpoint(view.desired, first);
@@ -87,15 +88,21 @@ export const etcdDefragment = defineStep({
   },
 });
 
+function reachable(view: View): readonly Member[] {
+  const down = downMinority(view);
+  return careOrder(view).filter(({ host }) => !down.includes(host));
+}
+
 async function defragment(world: World, { desired }: View, member: Member): Promise<void> {
   world.note(`defragmenting ${member.name}`);
   memberDoes(member, await world.etcd.defragment(clientEndpoint(desired, member), world.signal));
 }
 
-/** Rejects unless all other members answer. A member does not vote during defragmentation, so the quorum depends on the others. */
-async function mustAllAnswer(world: World, { desired }: View, but: HostId): Promise<void> {
+/** Rejects unless all other reachable members answer. A member does not vote during defragmentation, so the quorum depends on the others. */
+async function mustAllAnswer(world: World, view: View, but: HostId): Promise<void> {
+  const [{ desired }, down] = [view, downMinority(view)];
   for (const member of desired.members) {
-    if (member.host === but) continue;
+    if (member.host === but || down.includes(member.host)) continue;
     const endpoint: EtcdEndpoint = clientEndpoint(desired, member);
     memberDoes(member, await world.etcd.get(endpoint, PROBE_KEY, world.signal, { linearizable: true }));
   }

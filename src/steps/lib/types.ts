@@ -61,6 +61,8 @@ export interface StepTraits {
   besideEtcd?: true;
   /** A running etcd keeps running during the step, even if the step disturbs other software. */
   sparesEtcd?: true | ((view: View, on: HostId) => boolean);
+  /** Outside of a rotation, the step only replaces certificates, and restarts neither etcd nor an API server. */
+  renews?: true;
   /** The step writes through the Kubernetes API, and not to a machine or the vault. */
   changesCluster?: true;
   /** The step applies Kubernetes manifests. Its risk depends on which objects already exist in the cluster. */

@@ -134,7 +134,8 @@ export function simEtcdAdmin(own: InProcess, borrowed?: { ca: string; cert: stri
   function put(e: EtcdEndpoint, key: string, value: string): Promise<Reply<string>> {
     return quorate(key === HOLDS_TIMERS ? 'hold timers' : 'put', e, (data) => {
       if (etcd.corruption.alarm) return failed('other', 'etcdserver: corrupt cluster');
-      if (etcd.space.isFull()) return failed('other', 'etcdserver: mvcc: database space exceeded');
+      if (etcd.space.isFull((host) => etcd.answers(host)))
+        return failed('other', 'etcdserver: mvcc: database space exceeded');
       return etcd.clientPut(e.host, key, value) ? okay(revisionOf(data)) : failed('timeout', 'no quorum');
     });
   }

@@ -17,9 +17,9 @@ export class SimSpace {
     for (const host of hosts) this.#sizes.set(host, { dbSizeBytes: bytes, dbSizeInUseBytes: inUse });
   }
 
-  /** Whether etcd refuses writes because a database has reached its quota. Like etcd, raises the NOSPACE alarm only when a write is attempted. */
-  isFull(): boolean {
-    this.alarm ||= [...this.#sizes.values()].some(({ dbSizeBytes }) => dbSizeBytes >= QUOTA);
+  /** Whether etcd refuses writes because a database has reached its quota. Like etcd, raises the NOSPACE alarm only when a write is attempted, and only for a member that runs. */
+  isFull(runs: (host: HostId) => boolean = () => true): boolean {
+    this.alarm ||= [...this.#sizes].some(([host, { dbSizeBytes }]) => dbSizeBytes >= QUOTA && runs(host));
     return this.alarm;
   }
 

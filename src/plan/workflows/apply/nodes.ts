@@ -22,9 +22,9 @@ export interface JoinedNodes {
 
 /** Lists the steps that join the workers in parallel. Further steps then give every node its labels, its taints, and any settings that have changed since it joined. */
 export function joinNodes(
-  { view, add, made, ready, standing }: Site,
-  { reached, upkept }: OpenCluster,
-  { joined, hardened }: JoinedControlPlanes,
+  { view, add, made, ready, standing }: Pick<Site, 'view' | 'add' | 'made' | 'ready' | 'standing'>,
+  { reached, upkept }: Omit<OpenCluster, 'replaced'>,
+  { joined, hardened }: Pick<JoinedControlPlanes, 'joined' | 'hardened'>,
 ): JoinedNodes {
   const { nodes } = view.desired;
   // In a new cluster, workers join in parallel with control planes, because nobody uses the cluster yet.
@@ -54,9 +54,16 @@ export function joinNodes(
  * Lists the steps that verify the nodes. In the result, `ready` is the key of the step that waits until every node is Ready. `reached` has the keys of the
  * steps that test whether each node reaches Services and DNS.
  */
-export function seeNodes({ view, add }: Site, after: readonly string[]): { ready: string; reached: readonly string[] } {
+export function seeNodes(
+  { view, add }: Pick<Site, 'view' | 'add'>,
+  after: readonly string[],
+  except: readonly HostId[] = [],
+): { ready: string; reached: readonly string[] } {
   const { nodes, config } = view.desired;
-  const waits = { within: config.spec.timeouts.nodeReady };
+  const waits = {
+    within: config.spec.timeouts.nodeReady,
+    ...(except.length === 0 ? {} : { except: except.join(',') }),
+  };
   const awaitsController =
     config.spec.cloudProvider !== undefined &&
     nodes.some(({ name }) => nodeFactOf(view, name)?.taints.some(({ key }) => key === UNINITIALIZED) !== false);

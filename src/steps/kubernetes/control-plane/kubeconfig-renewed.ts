@@ -17,7 +17,7 @@ import { kubeconfigPath, kubeVipRestart, makeKubeconfigs, userOf } from './contr
  */
 export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
   kind: 'kubeconfig-renewed',
-  traits: { besideEtcd: true },
+  traits: { besideEtcd: true, renews: true },
   risk: 'disruptive',
   attempts: 2,
   settleMs: 10_000,

@@ -4,13 +4,14 @@ import type { PodTrouble } from '../../../diagnosis/pod-trouble.ts';
 import { readKube } from '../../../facts/kube.ts';
 import type { KubeNodeFact, MachineFacts, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
+import type { HostId } from '../../../model/ids.ts';
 import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
 import { isNodeGone } from '../../../state/known-machine.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import { becauseOfLoad } from '../../../state/overload.ts';
 import { machineFacts } from '../../../state/reboot.ts';
 import { workersBehind } from '../../../state/workers-behind.ts';
-import { waitParam } from '../../lib/params.ts';
+import { optionalHosts, waitParam } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { watchPods } from './pod-watch.ts';
 
@@ -23,22 +24,25 @@ export const UNINITIALIZED = 'node.cloudprovider.kubernetes.io/uninitialized';
  * Waits until every configured node is Ready. After this step the cluster may be used, and pods can move to these nodes. If the user installs the pod network,
  * nodes cannot become Ready before that installation. In that case the step only waits until all nodes have joined.
  */
-export const nodesReady = defineStep<{ within: string }, { within: string }>({
+export const nodesReady = defineStep<
+  { within: string; except: readonly HostId[] | null },
+  { within: string; except?: string }
+>({
   kind: 'nodes-ready',
   traits: { onlyWaits: true },
   risk: 'safe',
   attempts: 1,
   settleMs: 30_000,
-  parse: waitParam,
-  title: () => 'wait until every node is Ready',
+  parse: (params) => ({ ...waitParam(params), ...optionalHosts({ except: Object(params).except }, 'except') }),
+  title: ({ except }) => `wait until every ${except === null ? 'node' : 'worker'} is Ready`,
   reads: () => ['kube'],
-  judge: (_params, view): Check => {
-    const waiting = waitingIn(view);
+  judge: ({ except }, view): Check => {
+    const waiting = waitingIn(view, except);
     return waiting.length === 0
       ? { is: 'satisfied' }
       : { is: 'needed', changes: waiting.map(({ why }) => ({ summary: why })) };
   },
-  apply: async ({ within }, world, view) => {
+  apply: async ({ within, except }, world, view) => {
     const patience = becauseOfLoad(view) === '' ? 1 : WHEN_OVERLOADED;
     const end = world.clock.monotonicMs() + patience * goDurationSeconds(within) * 1000;
     const look = watchPods(world, view.desired);
@@ -46,7 +50,7 @@ export const nodesReady = defineStep<{ within: string }, { within: string }>({
     for (;;) {
       const kube = await readKube(view.desired, world.kube, world.signal);
       const seen: View = { ...view, facts: { ...view.facts, kube: { is: 'known', value: kube, at: '' } } };
-      const waiting = waitingNow(seen);
+      const waiting = waitingNow(seen, except);
       if (waiting.length === 0) return;
       const nodes = waiting.map(({ node }) => node);
       const pods = await look(clusterOf(seen)?.through, nodes);
@@ -73,19 +77,20 @@ interface Waiting {
  * Returns the nodes that a run waits for. While no API server answers, the nodes' state is unknown. The result then has a single entry that says so, and
  * reports no node as missing.
  */
-export function waitingNow(view: View): Waiting[] {
+export function waitingNow(view: View, except: readonly HostId[] | null = null): Waiting[] {
   const [first] = view.desired.nodes;
-  if (clusterOf(view) !== null || first === undefined) return waitingIn(view);
+  if (clusterOf(view) !== null || first === undefined) return waitingIn(view, except);
   return [{ node: first.name, why: `the API server does not answer just now${becauseOfLoad(view)}` }];
 }
 
 /** Returns the nodes that cannot run pods yet, with the reasons. */
-export function waitingIn(view: View): Waiting[] {
+export function waitingIn(view: View, except: readonly HostId[] | null = null): Waiting[] {
   const joined = isOthersNetwork(view) && !podsMove(view);
   // keelson waits for the removal of the `UNINITIALIZED` taint only if `spec.cloudProvider` is set. Otherwise the taint comes from the user's own kubelet flag,
   // and the user may install the cloud controller manager later.
   const hasCloud = view.desired.config.spec.cloudProvider !== undefined;
   return view.desired.nodes.flatMap(({ name, host }) => {
+    if (except?.includes(host) === true) return [];
     const node = nodeFactOf(view, name);
     if (node === undefined)
       return [{ node: name, why: isNodeGone(view, host) ? `the Node ${name} was deleted` : `${name} has not joined` }];

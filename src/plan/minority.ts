@@ -1,0 +1,36 @@
+import type { View } from '../facts/types.ts';
+import { list } from '../model/text.ts';
+import { downMinority } from '../state/minority.ts';
+import { traitsOf } from '../steps/registry.ts';
+import type { Stage } from './stage.ts';
+import type { Intent, PlanResult } from './types.ts';
+import { candidatesWithout } from './workflows/apply/minority.ts';
+
+/**
+ * Returns the part of an `apply` that can run while a minority of the machines is down. `whole` is the result for all machines. It stands if it has any other
+ * refusal, or if that part has no work. `planOf` judges steps, and asks the safety rules.
+ */
+export function withoutMinority(
+  whole: PlanResult,
+  view: View,
+  intent: Intent,
+  planOf: (stages: readonly Stage[]) => PlanResult,
+): PlanResult {
+  if (whole.ok || intent.kind !== 'apply' || intent.restartFounding === true) return whole;
+  const down = downMinority(view);
+  if (!whole.refusals.every(({ code, host }) => code.startsWith('host.') && down.some((one) => one === host)))
+    return whole;
+  const part = planOf([{ view, candidates: candidatesWithout(view, down) }]);
+  if (!part.ok) return { ...whole, refusals: [...whole.refusals, ...part.refusals] };
+  const { steps } = part.plan;
+  if (steps.every((step) => traitsOf(step).onlyWaits === true)) return whole;
+  const planned = new Set(steps.map(({ id }) => id));
+  const left = (whole.wanted ?? []).filter((step) => !planned.has(step.id) && traitsOf(step).onlyWaits !== true);
+  const titles = list(
+    left.map(({ title }) => `“${title}”`),
+    8,
+  );
+  const waits = left.length === 0 ? '' : ` These steps wait: ${titles}.`;
+  const warnings = whole.refusals.map((one) => ({ ...one, severity: 'warning' as const, action: one.action + waits }));
+  return { ...part, warnings: [...warnings, ...part.warnings] };
+}

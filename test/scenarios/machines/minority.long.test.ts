@@ -1,0 +1,93 @@
+import { describe, expect, it } from 'vitest';
+import { hostId } from '../../../src/model/ids.ts';
+import type { Subject } from '../../../src/operations/run/run.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { age, oldCertificates } from '../sim/ageing.ts';
+import { runningCluster } from '../sim/founded.ts';
+import { applied, having } from '../sim/having.ts';
+import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
+
+const GIB = 2 ** 30;
+
+async function without(shape: Shape, ...down: readonly string[]) {
+  const sim = await runningCluster(shape, 1);
+  for (const name of down) sim.powerOff(hostId(name));
+  await sim.clock.advance(60_000);
+  return sim;
+}
+
+/** Applies, expects the machine's error, and returns the kinds of step that have changed something. */
+async function partly(sim: SimCluster, shape: Shape, subject: Subject = subjectOf(shape)): Promise<string[]> {
+  const kinds: string[] = [];
+  const end = await applied(sim, shape, subject, {
+    request: {
+      report: async (report) => {
+        expect(report.error).toBeUndefined();
+        const steps = [...(report.earlier ?? []), report].flatMap((run) => run.steps);
+        kinds.push(...steps.flatMap(({ kind, state }) => (state === 'changed' ? [kind] : [])));
+      },
+    },
+  });
+  expect(end).toMatch(/^host\.unreachable/);
+  return kinds;
+}
+
+async function expectToCatchUp(sim: SimCluster, shape: Shape, down: string, subject: Subject = subjectOf(shape)) {
+  expect(await partly(sim, shape, subject)).toEqual([]);
+  sim.powerOn(hostId(down));
+  await sim.clock.advance(120_000);
+  expect(await applied(sim, shape, subject)).toMatch(/^(done|nothing-to-do)$/);
+  expect([await applied(sim, shape, subject), sim.check()]).toEqual(['nothing-to-do', []]);
+}
+
+describe.each([
+  ['stacked-3+1@services', 'cp-0'],
+  ['external-3+2+1@hosts', 'etcd-0'],
+  ['external-3+2+1@hosts', 'lb-1'],
+])('%s without %s', (text, down) => {
+  const shape = shapeOf(text, 'preinstalled');
+
+  it.each([360, 370])('renews its certificates after %i days, and restarts no member', async (days) => {
+    const sim = await without(shape, down);
+    await age(sim, days);
+    const members = () => [...sim.machines.keys()].map((id) => sim.etcd.process(id)?.pid);
+    const before = members();
+    expect(await partly(sim, shape)).toEqual(expect.arrayContaining(['etcd-certificates', 'kubeconfig-renewed']));
+    expect(oldCertificates(sim).filter((line) => !line.includes(` on ${down} `))).toEqual([]);
+    expect([members(), sim.answers(hostId(down))]).toEqual([before, false]);
+    await expectToCatchUp(sim, shape, down);
+  });
+
+  it('adds and changes workers, while a change of etcd waits', async () => {
+    const sim = await without(shape, down);
+    const changed = ['what nodes are given', 'a field of the kubelet', 'an argument of etcd'] as const;
+    const subject = having({ ...shapeOf(text.replace('+1@', '+2@'), 'preinstalled'), changed }, {});
+    const kinds = await partly(sim, shape, subject);
+    expect(kinds).toEqual(expect.arrayContaining(['worker-join', 'node-settings', 'node-kubelet-config']));
+    expect(kinds).not.toContain('etcd-member-run');
+    await expectToCatchUp(sim, shape, down, subject);
+  });
+
+  it('clears NOSPACE', async () => {
+    const sim = await without(shape, down);
+    sim.etcd.space.grow(
+      [...sim.machines.keys()].filter((id) => sim.etcd.data(id)),
+      2 * GIB,
+      1.9 * GIB,
+    );
+    expect(sim.etcd.space.isFull()).toBe(true);
+    expect([await partly(sim, shape), sim.etcd.space.alarm]).toEqual([['etcd-space'], false]);
+    await expectToCatchUp(sim, shape, down);
+  });
+});
+
+it.each<[string, Partial<Shape>, string[]]>([
+  ['a majority is down', {}, ['etcd-0', 'etcd-1']],
+  ['a member is to join', { members: 4 }, ['etcd-0']],
+  ['another member is to leave', { withoutMembers: ['etcd-2'] }, ['etcd-0']],
+])('nothing is renewed if %s', async (_what, change, down) => {
+  const shape = shapeOf('3', 'preinstalled');
+  const sim = await without(shape, ...down);
+  await age(sim, 360);
+  expect(await partly(sim, { ...shape, ...change })).toEqual([]);
+});
