@@ -1,6 +1,7 @@
 import { KeelsonError } from '../model/errors.ts';
 import { type Note, type RunEvent, type RunEventBody, recordedEvent } from '../model/events.ts';
 import type { RunId, StepId } from '../model/ids.ts';
+import { withoutSecrets, withoutSecretValues } from '../model/redact.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { JournalWriter } from '../ports/run-store.ts';
 import { oneLine } from './one-line.ts';
@@ -64,8 +65,8 @@ export function eventLog({ run, clock, journal, emit, onFailure }: EventLogOptio
   return {
     record,
     note: (step, text, level) =>
-      keep({ type: 'step.note', step, text: oneLine(text), ...(level === undefined ? {} : { level }) }),
-    output: (step, text) => keep({ type: 'step.output', step, text }),
+      keep({ type: 'step.note', step, text: oneLine(withoutSecrets(text)), ...(level === undefined ? {} : { level }) }),
+    output: (step, text) => keep({ type: 'step.output', step, text: withoutSecretValues(text) }),
     close: async () => {
       closed = true;
       await told;

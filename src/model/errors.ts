@@ -1,6 +1,7 @@
 import { type ErrorCode, errorCodes } from './codes.ts';
 import type { Finding } from './finding.ts';
 import type { HostId } from './ids.ts';
+import { withoutSecrets, withoutSecretValues } from './redact.ts';
 
 export interface ErrorDetails {
   /** The place in a file: `cluster.yaml:12:5`. */
@@ -49,16 +50,17 @@ export class KeelsonError extends Error {
     return this.details.action ?? errorCodes[this.code].action;
   }
 
+  /** Returns the error as the terminal, JSON and the journal have it: without the secrets that another program has quoted. */
   toJSON(): ErrorJson {
     const { where, host, step, output, findings } = this.details;
     return {
       code: this.code,
-      message: this.message,
+      message: withoutSecrets(this.message),
       action: this.action,
       ...(where === undefined ? {} : { where }),
       ...(host === undefined ? {} : { host }),
       ...(step === undefined ? {} : { step }),
-      ...(output === undefined ? {} : { output }),
+      ...(output === undefined ? {} : { output: withoutSecretValues(output) }),
       ...(findings === undefined ? {} : { findings }),
     };
   }

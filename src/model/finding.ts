@@ -1,5 +1,6 @@
 import { type ErrorCode, errorCodes } from './codes.ts';
 import type { HostId } from './ids.ts';
+import { withoutSecrets } from './redact.ts';
 
 export type Severity = 'error' | 'warning' | 'info';
 
@@ -19,7 +20,7 @@ export function finding(
   message: string,
   { host, action = errorCodes[code].action }: { host?: HostId; action?: string | undefined } = {},
 ): Finding {
-  return { code, severity, ...(host === undefined ? {} : { host }), message, action };
+  return { code, severity, ...(host === undefined ? {} : { host }), message: withoutSecrets(message), action };
 }
 
 /** Makes a finding with the reason why keelson refuses to do something. */

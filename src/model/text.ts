@@ -18,8 +18,8 @@ export function moment(iso: string): string {
   return iso.replace('T', ' ').replace(/\.\d+Z$/, 'Z');
 }
 
-/** The user and the password in a URL. Many programs print the whole URL of a server or a proxy. */
-const PASSWORD = /(\w:\/\/)[^\s/"']*@/g;
+/** The user and the password in a URL. Many programs print the whole URL of a server or a proxy. A user alone may be a token, except with SSH. */
+const PASSWORD = /(\w:\/\/)(?:[^\s/"']*:[^\s/"]*|(?<!ssh:\/\/)[^\s/"']*)@/g;
 
 export function withoutPasswords(text: string): string {
   return text.replaceAll(PASSWORD, '$1[redacted]@');
@@ -30,8 +30,8 @@ const PRIVATE_KEY =
   /-----BEGIN [A-Z ]*PRIVATE KEY-----(?:(?:[\s\w+/=\\#-]|Proc-Type: 4,|DEK-Info: [\w-]+,)*?-----END [A-Z ]*PRIVATE KEY-----|[\s\w+/=\\-]*)|AGE-SECRET-KEY-[A-Z0-9-]+/g;
 
 /** Hides private keys in PEM, and age identities. */
-export function withoutPrivateKeys(text: string): string {
-  return text.replace(PRIVATE_KEY, '[redacted]');
+export function withoutPrivateKeys(text: string, masked: (key: string) => string = () => '[redacted]'): string {
+  return text.replace(PRIVATE_KEY, masked);
 }
 
 /** Returns a size as text: `1.5 GiB`, `300 MiB`. */

@@ -1,5 +1,6 @@
 import { digestOf } from '../model/canonical-json.ts';
 import type { Digest, HostId, StepId } from '../model/ids.ts';
+import { withoutSecrets } from '../model/redact.ts';
 import type { BoundStep, Check } from '../steps/lib/types.ts';
 import type { Intent, Plan, PlannedStep } from './types.ts';
 
@@ -11,10 +12,11 @@ export function stepId(kind: string, on: HostId, params: unknown): StepId {
 export function plannedStep(
   { on, params, why }: Pick<PlannedStep, 'on' | 'params' | 'why'>,
   { kind, ...usual }: Pick<BoundStep, 'kind' | 'title' | 'risk'>,
-  { changes, title = usual.title, risk = usual.risk, effect }: Extract<Check, { is: 'needed' }>,
+  { changes: found, title = usual.title, risk = usual.risk, effect }: Extract<Check, { is: 'needed' }>,
   needs: readonly StepId[] = [],
 ): PlannedStep {
   const id = stepId(kind, on, params);
+  const changes = found.map((change) => ({ ...change, summary: withoutSecrets(change.summary) }));
   return { id, kind, on, params, title, risk, changes, ...(effect === undefined ? {} : { effect }), needs, why };
 }
 

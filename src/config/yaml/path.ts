@@ -1,3 +1,5 @@
+import { withoutSecretFields, withoutSecrets } from '../../model/redact.ts';
+
 /** The path of a value in the configuration: the keys and indexes, starting at the root. */
 export type Path = readonly (string | number)[];
 
@@ -19,9 +21,8 @@ const SHOWN = 60;
 export function quote(value: unknown): string {
   // Users may paste a private key instead of a public one. It must not appear in terminals and logs.
   if (typeof value === 'string' && /SECRET|PRIVATE KEY/i.test(value) && !/^secrets?$/i.test(value)) return '[redacted]';
-  if (typeof value !== 'string') return JSON.stringify(value) ?? String(value);
-  // A URL may contain a password. It is masked, so that it does not appear in terminals and logs.
-  const characters = Array.from(value.replace(/(?<=:\/\/[^/@\s]*:)[^/@\s]+(?=@)/g, '…').slice(0, SHOWN + 1));
+  if (typeof value !== 'string') return JSON.stringify(withoutSecretFields(value)) ?? String(value);
+  const characters = Array.from(withoutSecrets(value).slice(0, SHOWN + 1));
   const shown = JSON.stringify(characters.slice(0, SHOWN).join('')).replace(
     /[^\x20-\x7e\p{L}\p{M}\p{N}\p{P}\p{S}]/gu,
     escapeCharacter,

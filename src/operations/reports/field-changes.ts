@@ -5,9 +5,10 @@ import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import { isMap } from '../../model/fields.ts';
+import { withoutSecretFields } from '../../model/redact.ts';
 import type { Vault } from '../../ports/vault.ts';
 
-/** A field of cluster.yaml that has changed since the last apply. */
+/** A field of cluster.yaml that has changed since the last apply. Secrets in its values are masked. */
 export interface FieldChange {
   /** The field's path. A list entry is written as `[NAME]`: `['spec', 'hosts', '[cp-0]', 'address']`. */
   path: readonly string[];
@@ -37,7 +38,13 @@ export function fieldChanges(before: unknown, after: unknown, path: readonly str
   const isEntry = path.at(-1)?.startsWith('[') === true;
   const [old, now] = [before, after].map((value) => (value === undefined && !isEntry ? new Map() : partsOf(value)));
   if (old === undefined || now === undefined || old.size + now.size === 0)
-    return [{ path, ...(before === undefined ? {} : { before }), ...(after === undefined ? {} : { after }) }];
+    return [
+      {
+        path,
+        ...(before === undefined ? {} : { before: withoutSecretFields(before, path) }),
+        ...(after === undefined ? {} : { after: withoutSecretFields(after, path) }),
+      },
+    ];
   const names = new Set([...now.keys(), ...old.keys()]);
   const changes = [...names].flatMap((name) => fieldChanges(old.get(name), now.get(name), [...path, name]));
   // If a whole section was added or removed, its empty values are only defaults, and are hidden. Elsewhere an empty list has a meaning, as in `taints: []`.

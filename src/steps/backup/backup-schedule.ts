@@ -33,6 +33,9 @@ const DESCRIPTION = 'Back up etcd';
 /** The file with the host keys of SSH backup targets. A key is recorded at the first connection, from the user's computer or from the machine. */
 const HOST_KEYS = `${paths.backupState}/known_hosts`;
 
+/** The copies of the user's files. They get no diff, because they may hold whole Secrets, and other steps show what changes in them. */
+const COPIES: readonly string[] = [paths.backupConfiguration, paths.backupFiles];
+
 /** Enables or disables scheduled backups on a machine with an etcd member. */
 export const backupSchedule = defineStep({
   kind: 'backup-schedule',
@@ -64,7 +67,9 @@ export const backupSchedule = defineStep({
     const timer = factOf(view, on, 'units').get(BACKUP_TIMER);
     const changes: Change[] = [
       ...(lacking ?? []).map((name) => ({ summary: `install ${name}` })),
-      ...backupFiles(view, on).flatMap((file) => fileChanges(files, file)),
+      ...backupFiles(view, on).flatMap((file) =>
+        fileChanges(files, file).map((change) => (COPIES.includes(file.path) ? { summary: change.summary } : change)),
+      ),
       ...accessFiles(view)
         .filter(({ path }) => !isThere(files, path))
         .map(({ path }) => ({ summary: `create ${path} (600)` })),

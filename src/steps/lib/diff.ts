@@ -1,3 +1,6 @@
+import { withoutSecretValues } from '../../model/redact.ts';
+import { remembered } from '../../model/remembered.ts';
+
 /** Unchanged lines shown around a difference. */
 const CONTEXT = 2;
 /**
@@ -6,32 +9,40 @@ const CONTEXT = 2;
  */
 const LIMIT = 4000;
 
-/** Returns the lines of a unified diff: `-old`, `+new`, ` same`, and `...` for omitted lines. The diff is based on the longest common subsequence. */
+/**
+ * Returns the lines of a unified diff: `-old`, `+new`, ` same`, and `...` for omitted lines. The diff is based on the longest common subsequence. It compares
+ * the real lines and shows them without secrets, so a changed password is still a changed line.
+ */
 export function diffLines(before: string, after: string): string[] {
   const a = split(before);
   const b = split(after);
   if (a.length + b.length > LIMIT) return [`(${a.length} lines become ${b.length} lines)`];
-  if (a.length === 0) return b.map((line) => `+${line}`);
+  const [old, now] = [shown(before), shown(after)];
+  if (a.length === 0) return now.map((line) => `+${line}`);
   const same = commonStart(a, b);
   const common = table(a, b, same);
-  const full = a.slice(0, same).map((line) => ` ${line}`);
+  // A line may be a secret in only one of the texts, because the name above it has changed.
+  const kept = (i: number, j: number): string => ` ${old[i] === a[i] ? now[j] : old[i]}`;
+  const full = a.slice(0, same).map((_line, n) => kept(n, n));
   let i = same;
   let j = same;
   while (i < a.length || j < b.length) {
     if (i < a.length && j < b.length && a[i] === b[j]) {
-      full.push(` ${a[i]}`);
+      full.push(kept(i, j));
       i += 1;
       j += 1;
     } else if (j >= b.length || (i < a.length && at(common, i + 1, j) >= at(common, i, j + 1))) {
-      full.push(`-${a[i]}`);
+      full.push(`-${old[i]}`);
       i += 1;
     } else {
-      full.push(`+${b[j]}`);
+      full.push(`+${now[j]}`);
       j += 1;
     }
   }
   return shorten(full);
 }
+
+const shown = remembered((text) => split(withoutSecretValues(text)));
 
 function split(text: string): string[] {
   if (text === '') return [];

@@ -10,7 +10,7 @@ export type Risk = 'safe' | 'disruptive' | 'destructive';
 export interface Change {
   /** For example `create /etc/keelson/host.json (0600)` or `restart kubelet`. */
   summary: string;
-  /** Lines of a unified diff without its header. They never contain secrets. */
+  /** Lines of a unified diff without its header. Make them with `diffLines`, which masks secrets. */
   diff?: readonly string[];
   /** Set if the change grants or revokes permissions. A plan lists these changes first. */
   rights?: true;

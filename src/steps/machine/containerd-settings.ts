@@ -7,6 +7,7 @@ import type { FileSpec } from '../../model/file.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { MARK } from '../../model/mark.ts';
+import { withoutSecretFields } from '../../model/redact.ts';
 import { ask } from '../../ports/answer.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { criPlugins } from '../../ports/commands/machine.ts';
@@ -161,7 +162,8 @@ function mergedOn(view: View, on: HostId, settings: readonly TomlSetting[]) {
   const lines = [...former, ...settings].flatMap(({ path }) => {
     const [name, value] = [pathIn(present, path).join('.'), valueIn(wanted, path)];
     if (sameValue(valueIn(present, path), value)) return [];
-    return [value === undefined ? `remove ${name} from ${PATH}` : `set ${name} = ${JSON.stringify(value)} in ${PATH}`];
+    const shown = JSON.stringify(withoutSecretFields(value, path));
+    return [value === undefined ? `remove ${name} from ${PATH}` : `set ${name} = ${shown} in ${PATH}`];
   });
   const fact = files.at.get(PATH);
   const file = { path: PATH, mode: fact?.is === 'file' ? fact.mode : '644', content: tomlText(wanted, text) };

@@ -61,6 +61,8 @@ export const IMPLIED: readonly (Expected & { readonly by: readonly string[] })[]
   // A rotation says that it makes these kubeconfigs again. It has no diff for them, because they hold keys.
   { by: ['control-plane-kubeconfigs'], name: /^\/etc\/kubernetes\/[\w-]+\.conf$/, field: /-data$/ },
   { by: ['kubelet-keys'], name: /^\/etc\/kubernetes\/kubelet\.conf$/ },
+  // The plan names the copies of the user's files, and shows no diff of them.
+  { by: ['backup-schedule'], name: /^\/etc\/keelson\/backup\/(cluster\.yaml|files\.json)$/ },
   // The plan names keelson's copies of the vault's records. Their content is known only when the step runs.
   { by: ['vault-copied'], name: /^\/etc\/keelson\/(history\.json|backup\/(keys\.json|vault\.age))$/ },
   // The name of an EncryptionConfiguration follows from a key that the run makes.

@@ -1,5 +1,5 @@
+import { withoutSecrets } from '../../../model/redact.ts';
 import { harmless } from '../human/text.ts';
-import { withoutSecrets } from './secrets.ts';
 
 /** Markup. Only {@link html} makes it, so no text from a report can become markup. */
 class Markup {

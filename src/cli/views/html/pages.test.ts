@@ -14,6 +14,7 @@ import {
 import { hostId } from '../../../model/ids.ts';
 import { noRun } from '../../../operations/reports/run-report.ts';
 import type { Plan } from '../../../plan/types.ts';
+import { diffLines } from '../../../steps/lib/diff.ts';
 import { emptyReport, healthyReport, plan, planReport, refusal, statusReport } from '../../testing/reports.ts';
 import { html } from './html.ts';
 import { planPage, runPage, setStatusPage, statusPage } from './index.ts';
@@ -84,15 +85,16 @@ describe('secrets that people have written into files', () => {
 
   it.each(diffs)('are hidden: %s', (...diff) => {
     const error = { code: 'step.not-settled', message: 'no', action: 'Look.', output: diff.join('\n') } as const;
-    for (const page of [withDiff([...diff, '+next: line']), textOf(runPage({ ...failedRun, error }, plainRun))]) {
+    const made = diffLines('', [...diff.map((line) => line.slice(1)), 'next: line'].join('\n'));
+    for (const page of [withDiff(made), textOf(runPage({ ...failedRun, error }, plainRun))]) {
       expect(page).not.toMatch(/s3cr3t/i);
       expect(page).toContain('[redacted]');
     }
-    expect(withDiff([...diff, '+next: line'])).toContain('+next: line');
+    expect(withDiff(made)).toContain('+next: line');
   });
   it('leave other settings readable', () => {
     const diff = ['+--token-auth-file=/etc/tokens', '+secretName: etcd-ca', '+automountServiceAccountToken: false'];
-    expect(withDiff(diff)).toContain(diff.join(' '));
+    expect(withDiff(diffLines('', diff.map((line) => line.slice(1)).join('\n')))).toContain(diff.join(' '));
   });
 });
 

@@ -1,9 +1,9 @@
 import type { Finding } from '../../../model/finding.ts';
+import { withoutSecretValues } from '../../../model/redact.ts';
 import { fold } from '../human/fold.ts';
 import { names } from '../human/host-names.ts';
 import { moment } from '../human/text.ts';
 import { type Content, type Html, html } from './html.ts';
-import { withoutSecretValues } from './secrets.ts';
 import type { Tone, Toned } from './tone.ts';
 
 const SIGNS = { good: '✓', warn: '!', bad: '✕', plain: '·' } as const;

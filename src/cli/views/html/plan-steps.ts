@@ -6,7 +6,6 @@ import { areMany, CREATES, marginText, signOf, sizeOf } from '../human/plan.ts';
 import { type Content, type Html, html } from './html.ts';
 import { nameList } from './machines.ts';
 import { badge } from './parts.ts';
-import { withoutSecretValues } from './secrets.ts';
 import { toned } from './tone.ts';
 
 export const RISK_TONES = { safe: 'good', disruptive: 'warn', destructive: 'bad' } as const;
@@ -59,12 +58,10 @@ export function changeOf({ summary, diff = [] }: PlannedStep['changes'][number])
   const { text, tone } = toned((style) => signOf(summary, style));
   const head = html`<p class="change"><span class="${tone}">${text}</span>${summary}</p>`;
   if (diff.length === 0) return head;
-  const lines = withoutSecretValues(diff.join('\n'))
-    .split('\n')
-    .map((line) => {
-      if (line.startsWith('+')) return html`<ins>${line}</ins>`;
-      return line.startsWith('-') ? html`<del>${line}</del>` : html`<span>${line}</span>`;
-    });
+  const lines = diff.map((line) => {
+    if (line.startsWith('+')) return html`<ins>${line}</ins>`;
+    return line.startsWith('-') ? html`<del>${line}</del>` : html`<span>${line}</span>`;
+  });
   const shown = html`<pre class="diff">${lines}</pre>`;
   if (!CREATES.test(summary) || diff.length <= MOST_NEW_LINES) return [head, shown];
   return [head, html`<details><summary>Contents ${sizeOf(diff)}</summary>${shown}</details>`];

@@ -11,7 +11,6 @@ import { machinesPicture, nameList, type Tile, tileOf } from './machines.ts';
 import { page } from './page.ts';
 import { entries, entry, findingsSection, section, table, voterDots } from './parts.ts';
 import { changeOf, RISK_TONES, stepList } from './plan-steps.ts';
-import { valueToShow } from './secrets.ts';
 import type { Toned } from './tone.ts';
 
 /** Returns the HTML report of a plan. An etcd on Kubernetes has no `layout`. */
@@ -71,12 +70,12 @@ function verdictOf({ result, unfit }: PlanReport): Toned {
 
 function fieldsSection({ changes }: PlanReport): Content {
   if (changes === undefined) return null;
-  const value = (field: string, text: string | null): Content => text && html`<code>${valueToShow(field, text)}</code>`;
+  const value = (text: string | null): Content => text && html`<code>${text}</code>`;
   const rows = table<FieldLine>(
     [
       ['Field', ({ field }) => html`<b>${field}</b>`],
-      ['Before', ({ field, before }) => value(field, before)],
-      ['After', ({ field, after }) => value(field, after)],
+      ['Before', ({ before }) => value(before)],
+      ['After', ({ after }) => value(after)],
     ],
     fieldLines(changes),
   );
