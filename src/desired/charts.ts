@@ -8,6 +8,7 @@ import type { Path } from '../config/yaml/path.ts';
 import { digestOf } from '../model/canonical-json.ts';
 import { isMap } from '../model/fields.ts';
 import type { Secret } from '../model/secret.ts';
+import type { Mask } from './chart-mask.ts';
 import { inNamespace } from './default-namespace.ts';
 import { controlPlaneEndpoint } from './kubeadm-cluster.ts';
 
@@ -19,6 +20,7 @@ export interface Chart {
   path: string;
   sha256: string;
   values: Secret;
+  mask: Mask;
   /** Maps each key in the chart's values, such as `ipam.mode`, to a digest of its value. */
   settings: ReadonlyMap<string, string>;
   /** A digest of the chart and its values. A digest of the rendered objects would not be stable, because many charts generate new keys each time. */

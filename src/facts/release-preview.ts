@@ -1,5 +1,6 @@
 import { gunzipSync } from 'node:zlib';
 import { identityOf, type KubeManifest } from '../config/fields/kube-manifests.ts';
+import { type Mask, maskOf } from '../desired/chart-mask.ts';
 import { type Chart, type Release, renderedManifests, settingsOf } from '../desired/charts.ts';
 import { stamped } from '../desired/network.ts';
 import { asKeelsonError } from '../model/errors.ts';
@@ -16,6 +17,7 @@ export const OF_RELEASE = 'keelson.dev/release';
 /** The revision of a Helm release that is currently deployed. */
 interface Deployed {
   title: string;
+  mask: Mask;
   settings: ReadonlyMap<string, string>;
   manifests: readonly KubeManifest[];
 }
@@ -137,6 +139,7 @@ function deployedIn({ data }: KubeObject, namespace: string): Deployed {
   } = JSON.parse(gunzipSync(Buffer.from(encoded, 'base64')).toString()) as HelmRecord;
   return {
     title: `${chart?.metadata?.name} ${chart?.metadata?.version}`,
+    mask: maskOf(config),
     settings: new Map(settingsOf(config)),
     manifests: renderedManifests(manifest, namespace),
   };

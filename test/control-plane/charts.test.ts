@@ -124,7 +124,9 @@ describe.concurrent('a chart', () => {
     const second = await listing('shop', files, { password: 'second-secret', tag: 2 }, '1.1.0');
     const check = await second.check();
     expect(check).toMatchObject({ risk: 'disruptive' });
-    expect(JSON.stringify(check)).not.toMatch(new RegExp(`-secret|${key}`));
+    expect(JSON.stringify(check)).not.toMatch(new RegExp(`-secret|blue|${key}`));
+    for (const line of ['-  colour: [redacted]', '+  colour: red', 'image: web:2'])
+      expect(JSON.stringify(check)).toContain(line);
     expect(await second.plan()).toEqual([
       'helm upgrades the release shop/shop: from shop 1.0.0 to shop 1.1.0',
       'new values for password and tag',

@@ -40,11 +40,11 @@ export async function readValues(file: string | undefined, folder: string): Prom
 }
 
 /**
- * Rewrites helm's message about values that violate the chart's schema, so that each violation names its line in the values file. Returns any other message
- * unchanged.
+ * Rewrites helm's message about values that violate the chart's schema, so that each violation names its line in the values file. Returns null for any other
+ * message.
  */
-export function valuesError(message: string, chart: string, { file, documents: [values] }: ChartValues): string {
-  if (file === undefined || values === undefined || !message.includes('specifications of the schema')) return message;
+export function valuesError(message: string, chart: string, { file, documents: [values] }: ChartValues): string | null {
+  if (file === undefined || values === undefined || !message.includes('specifications of the schema')) return null;
   let below: string[] = [];
   const lines = message.split('\n').flatMap((line) => {
     // helm groups the violations under a heading with each chart's name. In the values file, a subchart's values are nested under a key with the subchart's
@@ -59,5 +59,5 @@ export function valuesError(message: string, chart: string, { file, documents: [
     const path = [...below, ...keys, ...unknown];
     return [`${file}:${values.lineOf(path)}: ${path.join('.') || 'the values'}: ${text}`];
   });
-  return lines.length === 0 ? message : lines.join('\n');
+  return lines.length === 0 ? null : lines.join('\n');
 }

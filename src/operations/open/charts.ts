@@ -2,6 +2,7 @@ import { parse } from 'yaml';
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import type { FieldProblem } from '../../config/yaml/issues.ts';
+import { maskOf } from '../../desired/chart-mask.ts';
 import { type Chart, type Release, releasesOf, renderedManifests, settingsOf } from '../../desired/charts.ts';
 import { digestTree } from '../../files/digest.ts';
 import { type HelmResult, helmVersion, runHelm } from '../../kube/helm.ts';
@@ -69,22 +70,24 @@ async function readChart(release: Release, config: ClusterConfig, folder: string
   if (entry.version !== undefined && entry.version.replace(/^v/, '') !== version.replace(/^v/, ''))
     return problem('version', `is not the version of ${entry.chart}, which is ${version}`, 'correct or remove it');
   const title = `${name} ${version}`;
+  const documents = values.documents.map(({ value }) => value);
+  const mask = maskOf(documents);
   if (rendered.is === 'failed')
     throw new KeelsonError(
       'kube.chart',
-      `helm cannot render ${title} for ${release.id}:\n${valuesError(rendered.message, name, values)}`,
+      `helm cannot render ${title} for ${release.id}:\n${valuesError(rendered.message, name, values) ?? mask(rendered.message)}`,
       {
         where: entry.values ?? entry.chart,
         action: `Correct ${entry.values ?? 'the chart, or give it values'}. helm show values ${entry.chart} lists the defaults.`,
       },
     );
   const all = Object.groupBy(renderedManifests(rendered.stdout, entry.namespace), partOf);
-  const documents = values.documents.map(({ value }) => value);
   return {
     title,
     path,
     sha256,
     values: values.text,
+    mask,
     settings: new Map(documents.flatMap((value) => settingsOf(value))),
     // Shortened, because the digest is stored in a label, whose value is limited to 63 characters.
     digest: digestOf([sha256, documents]).slice(-32),

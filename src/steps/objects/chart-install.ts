@@ -11,7 +11,7 @@ import type { World } from '../../ports/world.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { rollsOut } from '../lib/rollout.ts';
 import { waitUntil } from '../lib/wait.ts';
-import { isCrdNeeded, NOT_SERVED_YET } from './chart-plan.ts';
+import { isCrdNeeded, NOT_SERVED_YET, releaseMask } from './chart-plan.ts';
 import { mustApply, mustRemove, START_MS, titleOf } from './manifest-changes.ts';
 
 /**
@@ -40,6 +40,7 @@ export async function installChart(
     crds.map(({ sent }) => sent),
   );
   world.note(`helm installs ${chart.title} as ${id}`);
+  const mask = releaseMask(view, id, chart);
   let [failure, tries] = [null as string | null, 0];
   await waitUntil(world, { withinMs: START_MS, everyMs: 5000, mayStop: true, tells: true }, async () => {
     failure = await runHelm(world, call, release, chart);
@@ -48,10 +49,10 @@ export async function installChart(
     if (/\bhook .* already exists/is.test(failure) && ++tries < HOOK_TRIES)
       return 'waiting until the earlier hook is deleted';
     const mayPass = (followsOthers || crds.length > 0) && NOT_SERVED_YET.test(failure);
-    return mayPass ? `waiting for earlier add-ons: ${said(failure)}` : null;
+    return mayPass ? `waiting for earlier add-ons: ${said(mask(failure))}` : null;
   });
   if (failure !== null)
-    throw new KeelsonError('kube.chart', `helm cannot install ${chart.title} as ${id}: ${failure}`, {
+    throw new KeelsonError('kube.chart', `helm cannot install ${chart.title} as ${id}: ${mask(failure)}`, {
       action: `Fix the cause that helm reports, in ${entry.values ?? 'the chart'} or in the cluster. Then run keelson apply again. helm history ${entry.name} -n ${entry.namespace} lists the revisions for a rollback.`,
     });
   // keelson does not wait for the pods when it first installs a pod network. They become ready only after the other nodes have joined.

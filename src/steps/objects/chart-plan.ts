@@ -1,4 +1,5 @@
 import { identityOf, type KubeManifest } from '../../config/fields/kube-manifests.ts';
+import type { Mask } from '../../desired/chart-mask.ts';
 import type { Chart, Release } from '../../desired/charts.ts';
 import { imagesIn } from '../../desired/images.ts';
 import { APPLIED } from '../../desired/network.ts';
@@ -32,6 +33,7 @@ export function chartChanges(view: View, { id, chart }: Release): readonly Chart
   const { revisions = [], preview } = clusterOf(view)?.releases?.get(id) ?? {};
   if (chart === undefined || isSettled(chart, revisions)) return [];
   const { deployed, failure, manifests = chart.manifests, dropped = [] } = preview ?? {};
+  const mask = releaseMask(view, id, chart);
   const isNew = upgradedRevision(revisions) === undefined;
   const from = deployed === undefined || deployed.title === chart.title ? '' : `from ${deployed.title} to `;
   const summaries = [
@@ -40,7 +42,7 @@ export function chartChanges(view: View, { id, chart }: Release): readonly Chart
     ...(deployed === undefined ? [] : changedValues(deployed.settings, chart)),
     ...(failure === undefined || (isNew && NOT_SERVED_YET.test(failure))
       ? []
-      : [`warning for ${id}: its dry run fails: ${said(failure)}`]),
+      : [`warning for ${id}: its dry run fails: ${said(mask(failure))}`]),
     ...hooksOf(chart, isNew ? 'install' : 'upgrade'),
     ...unbundled(view, chart),
   ];
@@ -50,8 +52,17 @@ export function chartChanges(view: View, { id, chart }: Release): readonly Chart
     ...(isNew || deployed !== undefined ? [] : [{ summary: 'its pods may restart', risk: 'disruptive' as const }]),
     ...(preview?.crds ?? chart.crds.map((sent) => ({ sent, live: null }))).flatMap((crd) => crdChanges(crd, id)),
     ...dropped.map(deletionOf),
-    ...objectChanges(deployed?.manifests ?? [], manifests),
+    ...objectChanges(deployed?.manifests ?? [], manifests).map((change) =>
+      // A reviewer must see who gets which permissions.
+      change.diff === undefined || change.rights ? change : { ...change, diff: change.diff.map(mask) },
+    ),
   ];
+}
+
+/** Returns the mask for both the new values of a release and its deployed ones. */
+export function releaseMask(view: View, id: string, chart: Chart): Mask {
+  const deployed = clusterOf(view)?.releases?.get(id)?.preview?.deployed;
+  return (text) => chart.mask(deployed?.mask(text) ?? text);
 }
 
 /** Returns the highest risk of the changes; undefined if they are safe. */
