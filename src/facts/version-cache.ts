@@ -2,7 +2,9 @@ import * as z from 'zod';
 import { components } from '../desired/components.ts';
 import { parseJson } from '../model/fields.ts';
 import { type HostId, hostId } from '../model/ids.ts';
+import { hasSecrets } from '../model/redact.ts';
 import type { Cache } from '../ports/cache.ts';
+import { embeddedPatches } from '../render/patches.ts';
 import type { ComponentsFact, HostFacts, ManifestFact, ToolFact } from './types.ts';
 
 /**
@@ -66,9 +68,19 @@ export async function recall(cache: Cache): Promise<ReadonlyMap<HostId, Remember
   return new Map(
     Object.entries(parsed.data.hosts).map(([name, { tools, ...made }]) => [
       hostId(name),
-      { tools: new Map(Object.entries(tools)), ...made },
+      { tools: new Map(Object.entries(tools)), ...storable(made) },
     ]),
   );
+}
+
+/** Leaves out the manifests that hold a secret, because the cache is not encrypted. kubeadm generates those again for each command. */
+function storable({ manifests, components: made }: Omit<Remembered, 'tools'>): Omit<Remembered, 'tools'> {
+  return {
+    manifests: manifests.filter(({ config, text }) => ![config, ...embeddedPatches(config), text].some(hasSecrets)),
+    components: made.filter(
+      ({ config, texts }) => ![config, ...embeddedPatches(config), ...Object.values(texts)].some(hasSecrets),
+    ),
+  };
 }
 
 /** Whether `a` and `b` would give the same cache text. Comparing them is cheaper than creating the text, which is long. */
@@ -100,6 +112,9 @@ function isSameOf({ tools, manifests, components: made }: Remembered, other: Rem
 
 /** Returns the text that {@link recall} reads. */
 export function memoryText(hosts: ReadonlyMap<HostId, Remembered>): string {
-  const kept = [...hosts].map(([id, { tools, ...made }]) => [id, { tools: Object.fromEntries(tools), ...made }]);
+  const kept = [...hosts].map(([id, { tools, ...made }]) => [
+    id,
+    { tools: Object.fromEntries(tools), ...storable(made) },
+  ]);
   return JSON.stringify({ version: VERSION, hosts: Object.fromEntries(kept) });
 }

@@ -6,6 +6,11 @@ export function withPatches(config: string, patches: readonly { name: string; co
   return config + patches.map(({ name, content }) => `#patch ${name} ${base64(content)}\n`).join('');
 }
 
+/** Returns the contents of the patches that {@link withPatches} has embedded. */
+export function embeddedPatches(config: string): readonly string[] {
+  return [...config.matchAll(/^#patch .* (\S+)$/gm)].map(([, text = '']) => Buffer.from(text, 'base64').toString());
+}
+
 function base64(text: string): string {
   return btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''));
 }

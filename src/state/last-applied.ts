@@ -1,20 +1,25 @@
 import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
+import { withoutSecretFields } from '../model/redact.ts';
+import { rememberedByIdentity } from '../model/remembered.ts';
 import type { AppliedSettings, InventorySettings } from '../ports/vault.ts';
 import { at, type FieldPath, sameValue } from '../render/fields.ts';
 import { merge } from '../render/merge.ts';
 
+/** The vault's records of settings are not encrypted, so secrets are masked in them. Records of earlier versions are masked when they are read. */
+const masked = rememberedByIdentity<object, object>(withoutSecretFields) as <T extends object>(record: T) => T;
+
 /** Returns the settings that an interrupted apply may have written to nodes since the inventory was last saved; null when there are none. */
 export function appliedSince({ facts }: View): AppliedSettings | null {
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : null;
-  return vault?.told ?? null;
+  return vault?.told === undefined ? null : masked(vault.told);
 }
 
 /** Returns the node settings of the last finished apply; null when they were not recorded. */
 export function lastApplied({ facts }: View): InventorySettings | null {
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : null;
-  return vault?.inventory?.settings ?? null;
+  return vault?.inventory?.settings === undefined ? null : masked(vault.inventory.settings);
 }
 
 /** Returns all settings that nodes may have from an earlier cluster.yaml, whether its apply finished or not. */
@@ -32,7 +37,7 @@ export function possiblyApplied(view: View): AppliedSettings {
  */
 export function wasApplied(view: View, of: 'kubelet' | 'kubeProxy', path: FieldPath, value: unknown): boolean {
   const before = lastApplied(view);
-  return before === null || sameValue(at(before[of], path), value);
+  return before === null || sameValue(at(before[of], path), withoutSecretFields(value, path));
 }
 
 /**

@@ -10,6 +10,7 @@ import { inventoryIn } from '../facts/inventory.ts';
 import type { FilesFact, View } from '../facts/types.ts';
 import { digestOf } from '../model/canonical-json.ts';
 import type { HostId } from '../model/ids.ts';
+import { withoutSecretValues } from '../model/redact.ts';
 import { rememberedByIdentity } from '../model/remembered.ts';
 import { asV1beta4, settingIn } from '../render/cluster-configuration.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
@@ -64,7 +65,7 @@ interface Judged {
   foreign: readonly SecurityFlag[];
   /**
    * keelson's own security flags that a manifest has now, but a new manifest would lack. Each has the form `HOST POD --NAME=VALUE`, as in the vault's
-   * `told.json`.
+   * `told.json`, with secrets masked.
    */
   retired: readonly string[];
   /** The flags that cluster.yaml has and the last apply did not have, in the same form. */
@@ -114,7 +115,8 @@ function judgePod(view: View, host: HostId, files: FilesFact, { pod, of, places 
   const common = flagsOf(view, config, of);
   const placed = patches.flatMap(({ name }) => flagsInPatch(files.text.get(`${paths.patchDirectory}/${name}`) ?? ''));
   const applied = new Set([...lastFlags(view, of, host), ...placed].map(key));
-  const known = new Set([...applied, ...(appliedSince(view)?.flags ?? [])]);
+  const isKnown = (flag: NameValue): boolean =>
+    applied.has(key(flag)) || appliedSince(view)?.flags?.includes(withoutSecretValues(key(flag))) === true;
   const omitted = entriesOf(config, of, host).filter(({ value }) => value === undefined);
   const path = places.find((place) => files.text.has(place)) ?? '';
   const lost = [...flagsIn(manifestCommand(files.text.get(path) ?? ''))]
@@ -123,12 +125,12 @@ function judgePod(view: View, host: HostId, files: FilesFact, { pod, of, places 
     .filter((flag) => !omitted.some(({ name }) => name === flag.name));
   // Whether keelson may drop a flag. It may if it has set the flag itself, or if cluster.yaml now gives the flag a new value.
   const isOwn = (flag: NameValue): boolean =>
-    isFirstApply(view) || known.has(key(flag)) || wanted.some((one) => one.name === flag.name && !known.has(key(one)));
+    isFirstApply(view) || isKnown(flag) || wanted.some((one) => one.name === flag.name && !isKnown(one));
   const added = new Set([...wanted, ...common].filter((flag) => isGuarded(config, flag)).map(key));
   return {
     foreign: lost.filter((flag) => !isOwn(flag)),
-    retired: lost.filter(isOwn).map(key),
-    added: [...added].filter((flag) => !applied.has(flag)),
+    retired: lost.filter(isOwn).map(key).map(withoutSecretValues),
+    added: [...added].filter((flag) => !applied.has(flag)).map(withoutSecretValues),
   };
 }
 

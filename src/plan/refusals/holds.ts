@@ -7,6 +7,7 @@ import { dutiesOf } from '../../desired/upkeep.ts';
 import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
+import { withoutSecretFields } from '../../model/redact.ts';
 import { list } from '../../model/text.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { fieldDifferences, sameValue } from '../../render/fields.ts';
@@ -155,7 +156,7 @@ function getsSettings(view: View, on: HostId): boolean {
   const { config } = view.desired;
   const { argv = [] } = unitOn(view, on, KUBELET) ?? {};
   if (!hasForeignKubelet(view, on) || argv.length === 0) return false;
-  const common = nodeKubeletSettings(config);
+  const common = withoutSecretFields(nodeKubeletSettings(config));
   const isChanged = !sameValue(common, lastApplied(view)?.kubelet ?? common);
   const wanted = isChanged ? kubeletOf(view.desired, on) : ownKubeletFields(config, on);
   return (

@@ -7,6 +7,7 @@ import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
+import { withoutSecretFields } from '../../model/redact.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import type { AppliedSettings, Inventory, InventoryHost, InventorySettings } from '../../ports/vault.ts';
 import { appliedSince, lastApplied } from '../../state/last-applied.ts';
@@ -224,22 +225,18 @@ function stillTold(view: View): AppliedSettings | null {
   };
 }
 
-function isRecorded(
-  { inventory, told }: { inventory?: Inventory; told?: AppliedSettings },
-  view: View,
-  keep: boolean,
-): boolean {
+function isRecorded({ told }: { told?: AppliedSettings }, view: View, keep: boolean): boolean {
   if (keep) return true;
-  const settings = inventory?.settings;
+  const settings = lastApplied(view);
   const isTold = (told === undefined || stillTold(view) !== null) && unrecordedFlags(view).length === 0;
-  return isTold && settings !== undefined && canonicalJson(settings) === canonicalJson(wantedSettings(view, keep));
+  return isTold && settings !== null && canonicalJson(settings) === canonicalJson(wantedSettings(view, keep));
 }
 
 export function settingsOf({ desired }: Pick<View, 'desired'>): InventorySettings {
   const { spec } = desired.config;
   return {
-    kubelet: nodeKubeletSettings(desired.config),
-    kubeProxy: spec.kubeProxy,
+    kubelet: withoutSecretFields(nodeKubeletSettings(desired.config)),
+    kubeProxy: withoutSecretFields(spec.kubeProxy),
     certSANs: kubeadmClusterOf(desired.config).apiServer.certSANs,
     cni: podNetworkName(desired.config),
     criSocket: desired.criSocket,

@@ -1,6 +1,7 @@
 import { nodeKubeletSettings } from '../../desired/hardening.ts';
 import type { View } from '../../facts/types.ts';
 import type { Fields } from '../../model/fields.ts';
+import { withoutSecretFields } from '../../model/redact.ts';
 import type { Vault } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { at, leavesOf } from '../../render/fields.ts';
@@ -20,8 +21,8 @@ export async function recordLastApplied(world: World, view: View): Promise<void>
   const since = appliedSince(view);
   await world.vault.saveTold({
     ...since,
-    kubelet: merge(since?.kubelet ?? {}, kubelet),
-    kubeProxy: merge(since?.kubeProxy ?? {}, kubeProxy),
+    kubelet: merge(since?.kubelet ?? {}, withoutSecretFields(kubelet)),
+    kubeProxy: merge(since?.kubeProxy ?? {}, withoutSecretFields(kubeProxy)),
   });
 }
 
