@@ -1434,6 +1434,12 @@ export const errorCodes = {
     when: 'The actual state of a machine or of the cluster differs from what cluster.yaml describes.',
     action: 'Run keelson plan to see the differences. keelson apply repairs them, one etcd member at a time.',
   },
+  'status.stored-secrets': {
+    exit: 0,
+    when: 'An earlier version of keelson has stored a plan in the vault without masking passwords in it.',
+    action:
+      'Look for passwords in these files, and then delete the files: keelson does not need them. If the vault was committed or shared, also change those passwords.',
+  },
   'status.rotation': {
     exit: 0,
     when: 'A rotation of a CA or of a key, or a change of spec.encryption, was started, and is not finished yet. A rotation has three stages, which keelson calls passes.',

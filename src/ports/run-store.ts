@@ -26,4 +26,6 @@ export interface RunStore<Event, Plan> {
   readonly read: (run: RunId) => Promise<RunRecord<Event>>;
   readonly savePlan: (digest: Digest, plan: Plan) => Promise<void>;
   readonly readPlan: (digest: Digest) => Promise<Plan | null>;
+  /** Searches the plans that earlier versions have stored without masking secrets. Returns the paths of those that match, or that cannot be read. */
+  readonly findUnmasked?: (matches: (plan: Plan) => boolean) => Promise<readonly string[]>;
 }

@@ -326,12 +326,13 @@ export function decodeCopy(text: Secret, where: string): Readonly<Record<string,
 }
 
 export function encodePlan(digest: Digest, plan: unknown): string {
-  return encode('plan', { digest, plan });
+  return encode('plan', { digest, masked: true, plan });
 }
 
-const planSchema = z.strictObject({ digest: z.string(), plan: z.unknown() });
+/** `masked` is absent in the plans of earlier versions, which did not mask secrets. */
+const planSchema = z.strictObject({ digest: z.string(), masked: z.literal(true).optional(), plan: z.unknown() });
 
-export function decodePlan(text: string, where: string): { digest: string; plan: unknown } {
+export function decodePlan(text: string, where: string): z.infer<typeof planSchema> {
   return decode('plan', planSchema, text, where);
 }
 

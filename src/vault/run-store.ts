@@ -26,10 +26,7 @@ export function createRunStore<Event, Plan>(options: RunStoreOptions): RunStore<
   return {
     open: (run) => openJournal<Event>(fs, runs, run),
     list: async () => {
-      const names = await fs.readdir(runs).catch((error: unknown) => {
-        if (errorCode(error) === 'ENOENT') return [];
-        throw new KeelsonError('vault.unreadable', cannotRead(runs, error), { where: runs });
-      });
+      const names = await namesIn(fs, runs);
       const ids = names.filter((name) => name.endsWith(SUFFIX)).map((name) => name.slice(0, -SUFFIX.length));
       return ids.filter(isRunId).sort().reverse();
     },
@@ -46,7 +43,27 @@ export function createRunStore<Event, Plan>(options: RunStoreOptions): RunStore<
       if (saved.digest !== digest) throw damaged(path, `it holds the plan ${saved.digest}`);
       return saved.plan as Plan;
     },
+    findUnmasked: async (matches) => {
+      const found: string[] = [];
+      for (const name of (await namesIn(fs, plans)).filter((one) => one.endsWith('.json')).sort()) {
+        const path = join(plans, name);
+        try {
+          const { masked, plan } = decodePlan((await readOptional(fs, path)) ?? '', path);
+          if (masked !== true && matches(plan as Plan)) found.push(path);
+        } catch {
+          found.push(path);
+        }
+      }
+      return found;
+    },
   };
+}
+
+function namesIn(fs: FileSystem, folder: string): Promise<string[]> {
+  return fs.readdir(folder).catch((error: unknown) => {
+    if (errorCode(error) === 'ENOENT') return [];
+    throw new KeelsonError('vault.unreadable', cannotRead(folder, error), { where: folder });
+  });
 }
 
 interface Pending {

@@ -20,6 +20,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { PlanResult } from '../../plan/types.ts';
+import { storedPlanFindings } from '../status/stored-plans.ts';
 import { authenticationFindings } from './authentication.ts';
 import { readBackupStatus } from './backup-status.ts';
 import { caFindings } from './ca-status.ts';
@@ -108,7 +109,7 @@ export async function readEtcdClusterStatus(
     members,
     certificates,
     ...(backups === null ? {} : { backup: backups.backup }),
-    findings,
+    findings: [...findings, ...(await storedPlanFindings(context.runStore))],
   };
 }
 

@@ -36,6 +36,7 @@ import type { Context } from '../open/context.ts';
 import type { KubernetesReport, StatusReport } from '../report-types.ts';
 import { type MadePlan, makePlan, type Subject } from '../run/run.ts';
 import { componentCauses, kubeletErrorsOf } from './component-causes.ts';
+import { storedPlanFindings } from './stored-plans.ts';
 import { foreignHolders } from './virtual-ip-strangers.ts';
 
 interface Opened {
@@ -56,7 +57,10 @@ export async function readStatus(opened: Opened, signal: AbortSignal): Promise<S
     await ports.clock.sleep(PAUSE_MS, signal);
     made = await makePlan(subject, ports, { kind: 'apply' }, signal);
   }
-  return statusOf(made, opened, signal);
+  const report = await statusOf(made, opened, signal);
+  const findings = [...report.findings, ...(await storedPlanFindings(ports.runStore))];
+  const hosts = made.view.desired.machines.map(({ id }) => id);
+  return { ...report, findings: sortFindings(findings, hosts) };
 }
 
 /** Reads the facts that `status` needs beyond those of a plan, and returns the report. */

@@ -96,6 +96,7 @@ export function contextOf(
     runStore: portWith<RunStore<RunEvent, Plan>>('run store', {
       open: async () => ({ append: async () => undefined, close: async () => undefined }),
       savePlan: async () => undefined,
+      findUnmasked: async () => [],
     }),
     // Whoever had the lock before is dead: each test has one process at a time.
     operator: async () => ({ owner, isDead: () => true }),
