@@ -7,6 +7,7 @@ import { tryParseCertificate } from '../../model/x509.ts';
 import type { EtcdEnvelope } from '../../ports/etcd-admin.ts';
 import type { KubeDeprecatedUse } from '../../ports/kube-api.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
+import { admitAgain } from './admission.ts';
 import { flagsOf } from './bootstrap.ts';
 import { initialiseNodes } from './cloud-controller.ts';
 import { ClusterClients } from './cluster-clients.ts';
@@ -501,6 +502,7 @@ export class SimKube {
     const { nodeName: name, labels, taints, version } = kubelet;
     const nodeInfo = { kubeletVersion: gitVersion(version), machineID: machine.machineId, bootID: machine.bootId };
     const own = { 'kubernetes.io/hostname': machine.id, 'kubernetes.io/os': 'linux' };
+    if (!hasRegistered) admitAgain(store, name, machine.files.get(paths.nodeKubeletConfig)?.content ?? '');
     const node = store.find({ apiVersion: 'v1', kind: 'Node', name });
     if (node !== undefined) {
       const { metadata } = node;

@@ -4,6 +4,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { selects } from '../../model/label-selector.ts';
 import type { KubeEvicted, KubeEviction, KubePodRef, KubeRef, KubeRemoval, KubeRemoved } from '../../ports/kube-api.ts';
 import { TEST_LABEL } from '../../render/test-pod.ts';
+import { admits } from './admission.ts';
 import type { KubeStore } from './kube-store.ts';
 import { type BudgetSpec, crashesOn, desiredHealthyOf, runControllers } from './workloads.ts';
 
@@ -15,7 +16,6 @@ const END_MS = 3_000;
 interface PodShape {
   spec?: {
     nodeName?: string;
-    nodeSelector?: Readonly<Record<string, string>>;
     tolerations?: readonly object[];
     terminationGracePeriodSeconds?: number;
   };
@@ -68,7 +68,7 @@ function settlePod(store: KubeStore, pod: KubeObject, { nowMs, speaks }: PodsWor
   const { deletionTimestamp } = pod.metadata;
   const given = node !== undefined && isOutOfService(node) && !isReady(node);
   const ended = deletionTimestamp !== undefined && speaks(nodeName) && nowMs >= Date.parse(deletionTimestamp) + END_MS;
-  if (node === undefined || given || ended) {
+  if (node === undefined || given || ended || isTaintedAway(pod, node)) {
     drop(store, pod);
     return;
   }
@@ -101,15 +101,15 @@ function place(store: KubeStore, pod: KubeObject, nowMs: number): void {
     drop(store, pod);
     return;
   }
-  const load = (name: string): number => store.all('Pod').filter((p) => shapeOf(p).spec?.nodeName === name).length;
+  const podsOn = (name: string) => store.all('Pod').filter((p) => shapeOf(p).spec?.nodeName === name);
   // Any toleration stands for one of all taints.
-  const { nodeSelector = {}, tolerations = [] } = shapeOf(pod).spec ?? {};
+  const { tolerations = [] } = shapeOf(pod).spec ?? {};
   const [node] = store
     .all('Node')
     .filter((n) => isReady(n) && (tolerations.length > 0 || !isClosed(n)))
-    .filter((n) => selects({ matchLabels: nodeSelector }, n.metadata.labels ?? {}))
+    .filter((n) => admits(n, pod, () => podsOn(n.metadata.name)))
     .map(({ metadata }) => metadata.name)
-    .sort((a, b) => load(a) - load(b) || (a < b ? -1 : 1));
+    .sort((a, b) => podsOn(a).length - podsOn(b).length || (a < b ? -1 : 1));
   if (node === undefined) return;
   const annotations = { ...pod.metadata.annotations, [PLACED]: String(nowMs) };
   store.put(
@@ -192,6 +192,13 @@ function drop(store: KubeStore, { metadata: { name, namespace = 'default' } }: K
 
 function shapeOf(pod: KubeObject): PodShape {
   return pod as PodShape;
+}
+
+/** Whether a user's `NoExecute` taint deletes the pod. No budget prevents that. */
+function isTaintedAway(pod: KubeObject, node: KubeObject): boolean {
+  const { taints = [] } = (node as NodeShape).spec ?? {};
+  const evicts = taints.some(({ key, effect }) => effect === 'NoExecute' && !key.startsWith('node.kubernetes.io/'));
+  return evicts && (shapeOf(pod).spec?.tolerations ?? []).length === 0;
 }
 
 function isOutOfService(node: KubeObject): boolean {
