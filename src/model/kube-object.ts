@@ -48,9 +48,10 @@ export function withoutServerFields(
   { status: _status, ...object }: KubeObject,
   ignored: readonly string[],
 ): Readonly<Record<string, unknown>> {
-  const { annotations: all = {}, ...metadata } = object.metadata;
+  const { annotations: all, ...metadata } = object.metadata;
   const rest = Object.fromEntries(Object.entries(metadata).filter(([name]) => !BY_SERVER.includes(name)));
-  const annotations = Object.entries(all).filter(([name]) => name !== LAST_APPLIED && !ignored.includes(name));
+  // A chart may render `annotations:` without a value.
+  const annotations = Object.entries(all ?? {}).filter(([name]) => name !== LAST_APPLIED && !ignored.includes(name));
   return {
     ...object,
     metadata: annotations.length === 0 ? rest : { ...rest, annotations: Object.fromEntries(annotations) },
