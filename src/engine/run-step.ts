@@ -25,6 +25,7 @@ const FINAL: ReadonlySet<ErrorCode> = new Set([
   'drain.late',
   'drain.alone',
   'drain.alive',
+  'drain.stranded',
   'drain.worse-off',
   'upgrade.command',
   'upgrade.webhook',

@@ -297,7 +297,8 @@ interface NodeShape {
       lastTransitionTime?: string;
     }[];
     addresses?: readonly { type: string; address: string }[];
-    capacity?: { cpu?: string };
+    capacity?: Readonly<Record<string, string>>;
+    allocatable?: Readonly<Record<string, string>>;
     nodeInfo?: { kubeletVersion?: string; machineID?: string; bootID?: string };
   };
 }
@@ -334,6 +335,8 @@ export function nodeFact(object: KubeObject): KubeNodeFact {
       .map(({ type, message }) => message ?? type),
     troubles: (status.conditions ?? []).filter(isTrouble).map(({ type, message = '' }) => ({ type, message })),
     cores: readQuantity(status.capacity?.cpu ?? '0'),
+    ...(status.capacity && { capacity: status.capacity }),
+    ...(status.allocatable && { allocatable: status.allocatable }),
     resourceVersion: object.metadata.resourceVersion ?? '',
     labels: object.metadata.labels ?? {},
     annotations: object.metadata.annotations ?? {},

@@ -13,6 +13,7 @@ import type { KubeChangeFact } from './kube-changes.ts';
 import type { ReleaseFact } from './kube-releases.ts';
 import type { KubeTrustFact } from './kube-trust.ts';
 import type { DiskFact } from './preflight/types.ts';
+import type { RunningPod } from './running-pods.ts';
 
 /** A value that keelson has tried to read. Unknown is not the same as absent: if a machine is unreachable, keelson must never conclude that it has no etcd. */
 export type Fact<T> =
@@ -372,6 +373,9 @@ export interface KubeNodeFact {
   troubles: readonly { type: string; message: string }[];
   /** The number of CPUs; 0 until the kubelet has reported. */
   cores: number;
+  /** The node's resources, as quantities; absent until the kubelet has reported. */
+  capacity?: Readonly<Record<string, string>>;
+  allocatable?: Readonly<Record<string, string>>;
   labels: Readonly<Record<string, string>>;
   annotations: Readonly<Record<string, string>>;
   taints: readonly { key: string; value: string; effect: string }[];
@@ -474,6 +478,8 @@ export interface KubeClusterFact {
   nodes: ReadonlyMap<string, KubeNodeFact>;
   /** The pods on machines that leave. The key is the node's name. Other nodes are left out, so that an ordinary plan need not read any pods. */
   pods: ReadonlyMap<string, readonly KubePodFact[]>;
+  /** The pods of the nodes whose settings a plan changes, by node name; null if they could not be read. They are read only for planning. */
+  running?: ReadonlyMap<string, readonly RunningPod[] | null>;
   /** The leader election leases. The key is the component: `kube-controller-manager`, `kube-scheduler`. A component without a lease has no entry. */
   leases: ReadonlyMap<string, KubeLeaseFact>;
   /** The objects that a complete `kubeadm init` creates, but that are missing in the cluster. */

@@ -846,9 +846,15 @@ export const errorCodes = {
     action:
       'Save the data of these pods and delete them, or create them with a controller such as a Deployment. For an upgrade, you can also name them in spec.upgrade.accept. Then run the same command again.',
   },
+  'drain.stranded': {
+    exit: 5,
+    when: 'New labels, taints or kubelet settings would terminate running pods, and a drain cannot move these pods to another node.',
+    action:
+      'Correct the node’s settings in cluster.yaml, or add a node that suits these pods. Or first change their node selector, tolerations or requests, or remove them. Then run the same command again.',
+  },
   'drain.worse-off': {
     exit: 1,
-    when: 'A node was upgraded or rebooted, and pods that were ready before are not ready again: a DaemonSet’s pod on that node, or the replacement of an evicted pod. keelson has stopped before the next node.',
+    when: 'A node was upgraded, rebooted or given new settings, and pods that were ready before are not ready again: a DaemonSet’s pod on that node, or the replacement of an evicted pod. keelson has stopped before the next node.',
     action:
       'Run kubectl describe pod, and repair the pods that the message names. Then run the same command again: it first waits for these pods. To continue without them, first remove the annotation: kubectl annotate node NODE keelson.dev/awaited-',
   },

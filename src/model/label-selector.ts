@@ -14,6 +14,9 @@ export function selects({ matchLabels = {}, matchExpressions = [] }: LabelSelect
       const value = labels[key];
       if (operator === 'Exists') return value !== undefined;
       if (operator === 'DoesNotExist') return value === undefined;
+      // Only node affinities and tolerations have these two operators.
+      if (operator === 'Gt') return Number(value) > Number(values[0]);
+      if (operator === 'Lt') return Number(value) < Number(values[0]);
       const isListed = value !== undefined && values.includes(value);
       return operator === 'In' ? isListed : !isListed;
     })

@@ -13,6 +13,7 @@ import { controlPlaneComponent } from '../steps/kubernetes/control-plane/control
 import { drainsForKubelet, nodeKubeletConfig } from '../steps/kubernetes/kubelet/node-kubelet-config.ts';
 import { kubeProxyConfig } from '../steps/kubernetes/node/kube-proxy-config.ts';
 import { nodeDrain } from '../steps/kubernetes/node/node-drain.ts';
+import { drainsForSettings, nodeReassigned } from '../steps/kubernetes/node/node-reassigned.ts';
 import { machineRebooted } from '../steps/reboot/machine-rebooted.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
 
@@ -32,6 +33,7 @@ export const safeguards = {
   /** The check that a node's pods can be evicted. */
   drain: (step, view) =>
     is(step, nodeDrain) ||
+    (is(step, nodeReassigned) && drainsForSettings(view, step.on)) ||
     (step.risk !== 'safe' &&
       (is(step, machineRebooted) || (is(step, nodeKubeletConfig) && drainsForKubelet(view, step.on)))),
   /** The check that the audit log fits on its disk. */

@@ -15,7 +15,7 @@ export interface Awaited extends PodOwner {
   /** The number of its ready pods on all nodes. For a DaemonSet, only that node counts. */
   ready: number;
   /**
-   * Set if the node was drained to change the kubelet's CPU or memory manager policy. This field is the only sign on the node that the change is unfinished.
+   * Set if the node gets new kubelet settings, labels or taints. This field is the only sign on the node that the change is unfinished.
    */
   purpose?: 'kubelet';
 }

@@ -21,7 +21,7 @@ export function isClosed(view: View, on: HostId): boolean {
   return annotations[LEAVING] !== undefined || annotations[AWAITED] !== undefined;
 }
 
-/** Whether keelson has drained the node to change the kubelet's CPU or memory manager policy, and has not yet seen the evicted workloads become ready again. */
+/** Whether keelson has begun to change the node's kubelet settings, labels or taints, and has not yet seen its workloads become ready again. */
 export function isClosedForKubelet(view: View, on: HostId): boolean {
   return awaitedIn(nodeFactOf(view, nodeOf(view, on).name)?.annotations ?? {}).some((one) => one.purpose === 'kubelet');
 }

@@ -52,7 +52,7 @@ export function flagsWithNodeName(view: View, on: HostId): FileSpec | null {
  * Returns the kubelet's `flags`, updated to match cluster.yaml: configured flags are set, and flags that cluster.yaml no longer lists are removed. Flags from
  * other sources stay. `--node-ip` is never removed.
  */
-function withOwnFlags(view: View, on: HostId, flags: readonly string[]): readonly string[] {
+export function withOwnFlags(view: View, on: HostId, flags: readonly string[]): readonly string[] {
   const former = recordedKubelet(view, on).flags;
   const single = former.includes('node-ip') ? [['node-ip', nodeOf(view, on).address] as const] : [];
   const wanted = new Map([...single, ...kubeletFlagsOf(view.desired, on)]);

@@ -73,6 +73,7 @@ import { kubeProxyConfig } from './kubernetes/node/kube-proxy-config.ts';
 import { nodeDeleted } from './kubernetes/node/node-deleted.ts';
 import { nodeDrain } from './kubernetes/node/node-drain.ts';
 import { nodeNetwork } from './kubernetes/node/node-network.ts';
+import { nodeReassigned } from './kubernetes/node/node-reassigned.ts';
 import { nodeSettings } from './kubernetes/node/node-settings.ts';
 import { nodesReady } from './kubernetes/node/nodes-ready.ts';
 import { podSubnet } from './kubernetes/node/pod-subnet.ts';
@@ -205,6 +206,7 @@ export const stepKinds: readonly Step[] = [
   workerJoin,
   nodeKubeletConfig,
   nodeSettings,
+  nodeReassigned,
   nodesReady,
   dnsSpread,
   dnsSized,

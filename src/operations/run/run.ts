@@ -7,6 +7,7 @@ import { executePlan } from '../../engine/execute.ts';
 import type { EngineDeps, Ports, RunOutcome, RunSignals } from '../../engine/types.ts';
 import { machineViews } from '../../engine/views.ts';
 import { type ReadView, viewReader } from '../../facts/gather.ts';
+import { withRunningPods } from '../../facts/running-pods.ts';
 import { sharingReads } from '../../facts/shared-reads.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -14,6 +15,7 @@ import type { RunEvent } from '../../model/events.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { Digest, HostId, RunId } from '../../model/ids.ts';
 import { withoutWaiting } from '../../plan/approved.ts';
+import { changedNodes } from '../../plan/changed-nodes.ts';
 import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import { beingAdopted } from '../../plan/refusals/ownership/adoption.ts';
@@ -66,14 +68,18 @@ export async function makePlan(
   seen: View | null = null,
 ): Promise<MadePlan & { planned: View; readView: ReadView }> {
   const readView = readerOf(subject, ports, policy);
-  const view = await readWhole(readView, seen, ports.clock, signal);
+  const read = await readWhole(readView, seen, ports.clock, signal);
   const { softwareUnread, configDigest } = subject;
   const refusals: Policy['refusals'] = (...asked) => [
     ...policy.refusals(...asked),
     ...(softwareUnread === undefined ? [] : [softwareUnread]),
   ];
   const now = ports.clock.now().toISOString();
-  const { result, view: planned } = planner(view, intent, { ...policy, refusals }, configDigest, now);
+  const planWith = (view: View) => planner(view, intent, { ...policy, refusals }, configDigest, now);
+  const draft = planWith(read);
+  // Pods are read only for the nodes that change, so an empty plan reads none.
+  const view = await withRunningPods(read, changedNodes(draft.result, read), ports.kube, signal);
+  const { result, view: planned } = view === read ? draft : planWith(view);
   return { result, view, planned, readView };
 }
 

@@ -15,7 +15,7 @@ import { type Drain, evictPods } from './evict-pods.ts';
 import { takeTurn } from './take-turn.ts';
 import { mustSucceed, oneLine } from './users-command.ts';
 
-// A node is upgraded, rebooted or given a new kubelet policy between the calls of `drainNode` and `returnNode`.
+// A node is upgraded, rebooted or given new settings between the calls of `drainNode` and `returnNode`.
 
 export interface DrainOptions {
   purpose: 'upgrade' | 'reboot' | 'kubelet';
@@ -26,7 +26,7 @@ export interface DrainOptions {
 }
 
 /**
- * Prepares a node for an upgrade, a reboot or a new kubelet policy. Waits until the node may be drained, cordons it, records its workloads, and evicts its
+ * Prepares a node for an upgrade, a reboot or new settings. Waits until the node may be drained, cordons it, records its workloads, and evicts its
  * pods. For an upgrade or a reboot, it then runs `spec.upgrade.onDrainedNode`. If any of this fails, the node is uncordoned: nothing has changed its kubelet
  * yet, so it can still run pods.
  */

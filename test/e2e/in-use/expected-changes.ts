@@ -51,7 +51,11 @@ export const IMPLIED: readonly (Expected & { readonly by: readonly string[] })[]
     field: /Probe > httpGet > port$| > ports > (probe-port|liveness-probe|readiness-probe) > /,
   },
   // The plan says that keelson records which labels and taints come from cluster.yaml.
-  { by: ['node-settings'], name: /^Node /, field: /^metadata > annotations > keelson\.dev\/(labels|taints)$/ },
+  {
+    by: ['node-settings', 'node-reassigned'],
+    name: /^Node /,
+    field: /^metadata > annotations > keelson\.dev\/(labels|taints)$/,
+  },
   // The plan says that the runtime's socket moves. kubeadm keeps a copy of each file that it changes for that.
   { by: SETTLING, name: /^Node /, field: /\/cri-socket$/ },
   { by: SETTLING, name: /^\/var\/lib\/kubelet\//, field: /^(containerRuntimeEndpoint|--container-runtime-endpoint)$/ },

@@ -3,6 +3,7 @@ import { nodeFactOf } from '../../../state/cluster-view.ts';
 import { workerJoin } from '../../../steps/kubernetes/kubeadm/kubeadm-join.ts';
 import { nodeRegistered } from '../../../steps/kubernetes/kubelet/node-registered.ts';
 import { nodeNetwork } from '../../../steps/kubernetes/node/node-network.ts';
+import { isReassigned } from '../../../steps/kubernetes/node/node-reassigned.ts';
 import { nodeSettings } from '../../../steps/kubernetes/node/node-settings.ts';
 import { nodesReady, UNINITIALIZED } from '../../../steps/kubernetes/node/nodes-ready.ts';
 import { podSubnet } from '../../../steps/kubernetes/node/pod-subnet.ts';
@@ -32,7 +33,7 @@ export function joinNodes(
   const joins = new Map<HostId, string>();
   for (const { host, role } of nodes)
     if (role === 'worker') joins.set(host, add(workerJoin, host, [...begin, ...ready(host)], 'pods run there'));
-  const settings = nodes.map(({ host }) => {
+  const ofNodes = nodes.map(({ host }) => {
     const join = joins.get(host);
     const before = join === undefined ? [...joined, ...hardened] : [join];
     // If a control plane's Node was deleted, its kubelet must register the Node again. The kubelet does so without taints, so this step comes right before
@@ -40,12 +41,15 @@ export function joinNodes(
     const present = standing.some((node) => node.host === host)
       ? [add(nodeRegistered, host, before, 'a deleted Node comes back with its kubelet')]
       : before;
-    return add(nodeSettings, host, present, 'the scheduler uses labels and taints to place pods');
+    // `keepNodes` changes the nodes whose pods may have to move. By then, all other nodes have their labels, and can take these pods.
+    if (upkept && isReassigned(view, host)) return present;
+    return [add(nodeSettings, host, present, 'the scheduler uses labels and taints to place pods')];
   });
+  const settings = ofNodes.flat();
   const kept = upkept ? keepNodes(view, [...settings, ...giveKeys(view, settings, add)], add) : [];
   const why = 'a node that is created again has another subnet';
   const subnets = view.desired.podNetwork.isFlannel
-    ? nodes.map(({ host }, n) => add(podSubnet, host, settings.slice(n, n + 1), why))
+    ? nodes.map(({ host }, n) => add(podSubnet, host, ofNodes[n] ?? [], why))
     : [];
   return { settings, kept: [...kept, ...subnets, ...signKubelets(view, 'joined', settings, add)] };
 }

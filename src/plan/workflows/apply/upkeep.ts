@@ -13,6 +13,7 @@ import { kubeadmConfigSettings } from '../../../steps/kubernetes/kubeadm/kubeadm
 import { kubeletConfig } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
 import { nodeKubeletConfig } from '../../../steps/kubernetes/kubelet/node-kubelet-config.ts';
 import { kubeProxyConfig } from '../../../steps/kubernetes/node/kube-proxy-config.ts';
+import { isReassigned, nodeReassigned } from '../../../steps/kubernetes/node/node-reassigned.ts';
 import type { Add } from '../../candidate.ts';
 
 /** Updates kubeadm's ConfigMaps before anything is generated from them: kubeadm reads them when a machine joins or is upgraded. */
@@ -120,9 +121,13 @@ export function keepNodes(view: View, after: readonly string[], add: Add): reado
   // A node that is still drained comes first, so that no second node is drained beside it.
   const rank = ({ host }: Node): number => (isClosedForKubelet(view, host) ? 0 : 1);
   const nodes = [...groups.values()].flat().toSorted((a, b) => rank(a) - rank(b));
-  // A worker that still runs an older version gets the kubelet settings with its upgrade, because its current kubelet may reject them.
-  for (const { host } of nodes.filter((node) => !workersBehind(view).has(node.host)))
+  for (const { host } of nodes) {
+    if (isReassigned(view, host))
+      previous = [add(nodeReassigned, host, previous, 'pods that cannot stay must move first')];
+    // A worker that still runs an older version gets the kubelet settings with its upgrade, because its current kubelet may reject them.
+    if (workersBehind(view).has(host)) continue;
     previous = [add(nodeKubeletConfig, host, previous, 'spec.kubelet also applies to nodes that have already joined')];
+  }
   // kube-proxy is not updated while a worker is unreachable, because the DaemonSet's rolling update would stall on that worker's pod.
   if (desired.away.length > 0) return previous;
   return [

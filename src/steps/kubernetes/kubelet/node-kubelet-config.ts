@@ -12,15 +12,26 @@ import { systemctl } from '../../../ports/commands/services.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
 import { parsedFields, sameValue } from '../../../render/fields.ts';
+import { admissionSettings, shrinks } from '../../../state/admission.ts';
 import { hasForeignKubelet } from '../../../state/adopted.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
-import { isClosedForKubelet } from '../../../state/cordoned.ts';
+import { isClosed, isClosedForKubelet } from '../../../state/cordoned.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { contradictedCheckpoints } from '../../../state/kubelet-checkpoints.ts';
-import { flagsAsConfigured, runsOtherFlags } from '../../../state/kubelet-flags.ts';
+import { flagsAsConfigured, runsOtherFlags, withOwnFlags } from '../../../state/kubelet-flags.ts';
 import { recordedKubelet } from '../../../state/own-kubelet.ts';
 import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
+import {
+  type Displaced,
+  displacedByKubelet,
+  displacedNow,
+  drainChanges,
+  liveNode,
+  needsDrain,
+  plannedPods,
+  strandedPods,
+} from '../../drain/displaced-pods.ts';
 import { drainNode, returnNode } from '../../drain/drain-node.ts';
 import { fileChanges, needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
@@ -41,8 +52,8 @@ import { restartKubelet } from './restart-kubelet.ts';
  * Runs a node's kubelet with the settings and flags of cluster.yaml, one node at a time. kubeadm has created the kubelet's configuration from the cluster's
  * KubeletConfiguration. The step changes only the fields that cluster.yaml sets, because some other fields are specific to the machine.
  *
- * Containers keep running during the kubelet's restart, unless the new configuration changes the cgroups of the pods. The node is drained only if the
- * checkpoint file of the kubelet's CPU manager or memory manager has to be removed, for example after a change of policy:
+ * Containers keep running during the kubelet's restart, unless the new configuration changes the cgroups of the pods. The node is drained if the new kubelet
+ * would reject a pod, or if the checkpoint file of its CPU manager or memory manager has to be removed, for example after a change of policy:
  * https://kubernetes.io/docs/tasks/administer-cluster/cpu-management-policies/#changing-the-cpu-manager-policy
  */
 export const nodeKubeletConfig = defineStep({
@@ -58,28 +69,32 @@ export const nodeKubeletConfig = defineStep({
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'kube', 'vault'],
   judge: (_params, view, on): Check => {
     const file = wantedFile(view, on);
-    if (file === null) return { is: 'satisfied' };
-    const recorded = ownSettingsChanges(view, on);
     const returned = isLeftToReturn(view, on) ? [{ summary: 'uncordon it, and wait for its pods' }] : [];
+    if (file === null) return needed(hasForeignKubelet(view, on) ? returned : [], 'safe');
+    const recorded = ownSettingsChanges(view, on);
     if (!needsRestart(view, on, file)) return needed([...recorded, ...returned], 'safe');
+    const displaced = displacedInPlan(view, on, file);
+    const stranded = strandedPods(view, on, displaced);
+    if (stranded !== null) return { is: 'blocked', finding: stranded };
+    const drains = drainsForKubelet(view, on);
     const changes: Change[] = [
-      ...(drainsForKubelet(view, on) ? [{ summary: 'drain the node, and uncordon it afterwards' }] : []),
+      ...drainChanges(displaced, drains, mayDisplace(view, on, file)),
       ...filesOf(view, on, file).flatMap((one) => fileChanges(factOf(view, on, 'files'), one)),
       ...recorded.map(({ summary }) => ({ summary })),
       ...checkpointsAgainst(view, on, file).map((path) => ({ summary: `remove ${path}, which has the former policy` })),
       {
         summary: restartReplacesPods(view, on, file.content)
           ? `restart ${KUBELET}, which replaces the containers of its pods`
-          : `restart ${KUBELET} (containers keep running)`,
+          : `restart ${KUBELET}${displaced.length > 0 ? '' : ' (containers keep running)'}`,
       },
       ...returned,
     ];
-    const isInUse = isBootstrapped(view.desired.cluster.phase) || drainsForKubelet(view, on);
+    const isInUse = isBootstrapped(view.desired.cluster.phase) || drains;
     return { is: 'needed', changes, risk: isInUse ? 'disruptive' : 'safe' };
   },
   apply: async (_params, world, view, on) => {
     const file = wantedFile(view, on);
-    if (file === null) return;
+    if (file === null) return isLeftToReturn(view, on) ? returnNode(world, view, on) : undefined;
     if (needsRestart(view, on, file)) {
       await othersStay(world, view, on);
       await recordLastApplied(world, view);
@@ -118,13 +133,46 @@ export function checkpointsAgainst(view: View, on: HostId, config: TextFile | nu
 export function drainsForKubelet(view: View, on: HostId): boolean {
   const { files, node } = view.facts.hosts.get(on) ?? {};
   if (files?.is !== 'known' || node?.is !== 'known') return false;
-  return checkpointsAgainst(view, on, wantedFile(view, on)).length > 0 && movingNode(view, on) !== undefined;
+  const file = wantedFile(view, on);
+  return file !== null && drainsWith(view, on, file, displacedInPlan(view, on, file));
+}
+
+function drainsWith(view: View, on: HostId, config: TextFile, displaced: readonly Displaced[]): boolean {
+  return (
+    (needsDrain(displaced) || checkpointsAgainst(view, on, config).length > 0) && movingNode(view, on) !== undefined
+  );
+}
+
+function displacedInPlan(view: View, on: HostId, config: TextFile): readonly Displaced[] {
+  const pods = plannedPods(view, on) ?? [];
+  if (pods.length === 0 || view.facts.hosts.get(on)?.units.is !== 'known' || !needsRestart(view, on, config)) return [];
+  return displacedByKubelet(view, on, pods, settingsOf(view, on, config));
+}
+
+/** Whether the new kubelet may reject pods that the plan does not know, such as those that the drain of another node moves here. */
+function mayDisplace(view: View, on: HostId, config: TextFile): boolean {
+  const node = liveNode(view, on);
+  if (node === undefined || movingNode(view, on) === undefined) return false;
+  return plannedPods(view, on) === null || shrinks(node, settingsOf(view, on, config).next);
+}
+
+function settingsOf(view: View, on: HostId, config: TextFile) {
+  const { argv = [] } = factOf(view, on, 'units').get(KUBELET) ?? {};
+  return {
+    present: admissionSettings(parsedFields(factOf(view, on, 'files').text.get(config.path) ?? '') ?? {}, argv),
+    next: admissionSettings(parsedFields(config.content) ?? {}, withOwnFlags(view, on, argv)),
+  };
 }
 
 async function restartWith(world: World, view: View, on: HostId, config: TextFile): Promise<void> {
   const [files, checkpoints] = [filesOf(view, on, config), checkpointsAgainst(view, on, config)];
-  const evicts = drainsForKubelet(view, on);
-  if (evicts) await drainNode(world, view, on, { purpose: 'kubelet', evicts });
+  const displaced = await displacedNow(world, view, on, (pods) =>
+    displacedByKubelet(view, on, pods, settingsOf(view, on, config)),
+  );
+  const evicts = drainsWith(view, on, config, displaced);
+  // The node's pods must be ready afterwards even without a drain, because some rules of admission cannot be foreseen, such as the topology manager's.
+  const isWatched = evicts || (liveNode(view, on)?.ready === true && !isClosed(view, on));
+  if (isWatched) await drainNode(world, view, on, { purpose: 'kubelet', evicts });
   if (checkpoints.length > 0) {
     // The kubelet is stopped first, because it would write the checkpoints again.
     await must(world, systemctl('stop', [KUBELET]));
@@ -136,10 +184,10 @@ async function restartWith(world: World, view: View, on: HostId, config: TextFil
   const written = [...files, ...checkpoints.map((path) => ({ path, mode: '600', content: '' }))];
   await restartKubelet(world, view, on, config.content, written).catch(async (error: unknown) => {
     const isRolledBack = error instanceof KeelsonError && error.code === 'kubelet.ends';
-    if (evicts && isRolledBack) await returnNode(world, view, on).catch(() => undefined);
+    if (isWatched && isRolledBack) await returnNode(world, view, on).catch(() => undefined);
     throw error;
   });
-  if (evicts) await returnNode(world, view, on);
+  if (isWatched) await returnNode(world, view, on);
 }
 
 /** Whether this step would replace the containers of the machine's pods. */

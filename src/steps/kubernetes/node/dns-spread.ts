@@ -10,6 +10,7 @@ import { isToCome, parseRequest } from '../../reboot/reboot-recorded.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 import { drainsForKubelet } from '../kubelet/node-kubelet-config.ts';
 import { joins } from './join-tokens-removed.ts';
+import { drainsForSettings } from './node-reassigned.ts';
 import { wantedTaints } from './node-settings.ts';
 import { waitingIn } from './nodes-ready.ts';
 
@@ -37,7 +38,8 @@ export const dnsSpread = defineStep<RebootRequest | null, Readonly<Record<string
     // The step stays in a plan with a join or a drain. A drain, for example, may move all CoreDNS pods to one node.
     const podsMove =
       reboot === null
-        ? joins(view) || view.desired.nodes.some(({ host }) => drainsForKubelet(view, host))
+        ? joins(view) ||
+          view.desired.nodes.some(({ host }) => drainsForKubelet(view, host) || drainsForSettings(view, host))
         : isToCome(reboot, view);
     if (podsMove) return { is: 'needed', changes: [] };
     if (cluster === null || cluster.dns === null || isSettled(cluster.dns)) return { is: 'satisfied' };

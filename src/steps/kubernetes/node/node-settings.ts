@@ -2,6 +2,7 @@ import { CONTROL_PLANE_TAINT, type Node } from '../../../desired/nodes.ts';
 import type { KubeNodeFact, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
+import type { World } from '../../../ports/world.ts';
 import { AWAITED } from '../../../state/awaited-pods.ts';
 import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
 import { CONTROL_PLANE_LABEL, lostMark } from '../../../state/control-plane.ts';
@@ -54,56 +55,64 @@ export const nodeSettings = defineStep({
     ];
     return needed(changes.length > 0 ? changes : noteChanges(node, fact));
   },
-  apply: async (_params, world, view, on) => {
-    const node = nodeOf(view, on);
-    const fact = factOfNode(view, node);
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    if (fact === undefined) throw nodeVanished(on, node.name);
-    const call = { on: cluster.through, signal: world.signal };
-    if (roleChanges(view, node).length > 0) await mark(world, cluster.through, node.name);
-    await completeSocketAnnotation(world, view, on);
-    const gone = formerLabels(node, fact);
-    const stays = stayChanges(view, on, fact).length > 0;
-    const takesAway = gone.length > 0 || taintChanges(node, fact).length > 0 || stays;
-    const applied = await world.kube.apply(
-      call,
-      {
-        apiVersion: 'v1',
-        kind: 'Node',
-        metadata: {
-          name: node.name,
-          labels: Object.fromEntries(node.labels),
-          // keelson lists its own labels and taints in the Node's annotations. Unwanted ones stay listed until they are removed below, so that the next run
-          // still finds them if this run is interrupted.
-          annotations: takesAway ? notesOf(node, fact) : notesOf(node),
-        },
-      },
-      { force: true },
-    );
-    if (applied.is !== 'ok') throw refused(on, applied.message);
-    if (!takesAway) return;
-    // The API treats all taints as one value. The patch must therefore include the taints that others have set, and is bound to the resourceVersion just
-    // returned. Labels are removed by name, because server-side apply would keep a label that the kubelet has also set.
-    const { resourceVersion } = applied.object.metadata;
-    const labels = Object.fromEntries(gone.map((name) => [name, null]));
-    const taints = wantedTaints(node, fact).map(({ key, value, effect }) => ({
-      key,
-      effect,
-      ...(value === '' ? {} : { value }),
-    }));
-    const ref = { apiVersion: 'v1', kind: 'Node', name: node.name };
-    const patched = await world.kube.mergePatch(call, ref, {
-      metadata: {
-        resourceVersion,
-        labels,
-        annotations: { ...notesOf(node), ...(stays ? { [LEAVING]: null, [AWAITED]: null } : {}) },
-      },
-      spec: { taints, ...(stays && uncordons(fact) ? { unschedulable: null } : {}) },
-    });
-    if (patched.is !== 'ok') throw refused(on, patched.is === 'absent' ? 'it is gone' : patched.message);
-  },
+  apply: (_params, world, view, on) => setNode(world, view, on, factOfNode(view, nodeOf(view, on))),
 });
+
+/** Gives the Node, whose present state is `fact`, its labels and taints. */
+export async function setNode(
+  world: World,
+  view: View,
+  on: HostId,
+  fact: KubeNodeFact | undefined,
+  { keepsCordon = false } = {},
+): Promise<void> {
+  const node = nodeOf(view, on);
+  const cluster = clusterOf(view);
+  if (cluster === null) return noApiServer(world, view);
+  if (fact === undefined) throw nodeVanished(on, node.name);
+  const call = { on: cluster.through, signal: world.signal };
+  if (roleChanges(view, node).length > 0) await mark(world, cluster.through, node.name);
+  await completeSocketAnnotation(world, view, on);
+  const gone = formerLabels(node, fact);
+  const stays = !keepsCordon && stayChanges(view, on, fact).length > 0;
+  const takesAway = gone.length > 0 || taintChanges(node, fact).length > 0 || stays;
+  const applied = await world.kube.apply(
+    call,
+    {
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: {
+        name: node.name,
+        labels: Object.fromEntries(node.labels),
+        // keelson lists its own labels and taints in the Node's annotations. Unwanted ones stay listed until they are removed below, so that the next run
+        // still finds them if this run is interrupted.
+        annotations: takesAway ? notesOf(node, fact) : notesOf(node),
+      },
+    },
+    { force: true },
+  );
+  if (applied.is !== 'ok') throw refused(on, applied.message);
+  if (!takesAway) return;
+  // The API treats all taints as one value. The patch must therefore include the taints that others have set, and is bound to the resourceVersion just
+  // returned. Labels are removed by name, because server-side apply would keep a label that the kubelet has also set.
+  const { resourceVersion } = applied.object.metadata;
+  const labels = Object.fromEntries(gone.map((name) => [name, null]));
+  const taints = wantedTaints(node, fact).map(({ key, value, effect }) => ({
+    key,
+    effect,
+    ...(value === '' ? {} : { value }),
+  }));
+  const ref = { apiVersion: 'v1', kind: 'Node', name: node.name };
+  const patched = await world.kube.mergePatch(call, ref, {
+    metadata: {
+      resourceVersion,
+      labels,
+      annotations: { ...notesOf(node), ...(stays ? { [LEAVING]: null, [AWAITED]: null } : {}) },
+    },
+    spec: { taints, ...(stays && uncordons(fact) ? { unschedulable: null } : {}) },
+  });
+  if (patched.is !== 'ok') throw refused(on, patched.is === 'absent' ? 'it is gone' : patched.message);
+}
 
 function given(node: Node): string[] {
   return [
@@ -163,6 +172,17 @@ function labelChanges(node: Node, fact: KubeNodeFact): Change[] {
   ];
 }
 
+/** Returns the labels that the node should have: those in cluster.yaml, and those that others have set. */
+export function wantedLabels(node: Node, fact: KubeNodeFact): KubeNodeFact['labels'] {
+  const gone = formerLabels(node, fact);
+  const role = node.role === 'control-plane' ? [[CONTROL_PLANE_LABEL, '']] : [];
+  return Object.fromEntries([
+    ...role,
+    ...Object.entries(fact.labels).filter(([name]) => !gone.includes(name)),
+    ...node.labels,
+  ]);
+}
+
 function formerLabels(node: Node, fact: KubeNodeFact): string[] {
   const names = [...givenLabels(fact), ...(node.isAlsoWorker ? [NO_LOAD_BALANCERS] : [])];
   return [...new Set(names)].filter((name) => !node.labels.has(name) && fact.labels[name] !== undefined);
@@ -195,7 +215,7 @@ export function wantedTaints(
 }
 
 /**
- * Returns the changes that uncordon a node whose removal or reboot was abandoned. Returns none while the node's upgrade, reboot or change of kubelet policy is
+ * Returns the changes that uncordon a node whose removal or reboot was abandoned. Returns none while the node's upgrade, reboot or change of settings is
  * unfinished. The step that finishes this work waits for the node's pods, and then uncordons the node itself.
  */
 function stayChanges(view: View, on: HostId, fact: KubeNodeFact): Change[] {

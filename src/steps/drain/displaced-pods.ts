@@ -1,0 +1,170 @@
+import { type RunningPod, readRunningPods } from '../../facts/running-pods.ts';
+import type { KubeNodeFact, View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { Fields } from '../../model/fields.ts';
+import { type Finding, refusal } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { rememberedByIdentity } from '../../model/remembered.ts';
+import type { World } from '../../ports/world.ts';
+import { exceeded, losesSysctl, matchesNode, tolerates } from '../../state/admission.ts';
+import { clusterOf, nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
+import { isAlone, listed, mustLeave, podName } from '../../state/leaving-pods.ts';
+import { taintText } from '../kubernetes/node/cordon.ts';
+import { wantedLabels, wantedTaints } from '../kubernetes/node/node-settings.ts';
+import type { Change } from '../lib/types.ts';
+import { movingNode } from '../reboot/leave-machine.ts';
+import { anyServer } from './any-server.ts';
+
+/** Running pods that a change of their node would terminate, all for the same reason. */
+export interface Displaced {
+  pods: readonly RunningPod[];
+  /** The reason, in words that follow "pods". */
+  why: string;
+  /** Whether a drain is of no use, because the pods that stay on a drained node are rejected too. */
+  outlastsDrain?: boolean;
+}
+
+/** Returns the Node, unless its kubelet is silent. No drain can move that node's pods, and its repair must not wait for one. */
+export function liveNode(view: View, on: HostId): KubeNodeFact | undefined {
+  const fact = nodeFactOf(view, nodeOf(view, on).name);
+  return fact?.silent === false ? fact : undefined;
+}
+
+/** Returns the node's pods for a plan; null if they could not be read. A running step calls {@link displacedNow} instead, because pods move during a run. */
+export function plannedPods(view: View, on: HostId): readonly RunningPod[] | null {
+  const pods = clusterOf(view)?.running?.get(nodeOf(view, on).name);
+  return pods === undefined ? [] : pods;
+}
+
+/** Returns the `NoExecute` taints that the node is about to get. */
+export function evictingTaints(view: View, on: HostId): KubeNodeFact['taints'] {
+  const present = liveNode(view, on)?.taints.map(taintText);
+  return nodeOf(view, on).taints.filter(
+    (taint) => taint.effect === 'NoExecute' && present?.includes(taintText(taint)) === false,
+  );
+}
+
+/** Returns the pods that the node's new labels and taints displace. A pod survives the loss of a label only until the kubelet next starts. */
+export function displacedBySettings(view: View, on: HostId, pods: readonly RunningPod[]): readonly Displaced[] {
+  const fact = pods.length === 0 ? undefined : liveNode(view, on);
+  if (fact === undefined) return [];
+  const node = nodeOf(view, on);
+  const labels = wantedLabels(node, fact);
+  return [
+    {
+      why: 'do not match the new labels',
+      pods: pods.filter((pod) => matchesNode(pod, node.name, fact.labels) && !matchesNode(pod, node.name, labels)),
+    },
+    ...evictingTaints(view, on).map((taint) => ({
+      why: `do not tolerate ${taintText(taint)}`,
+      pods: pods.filter((pod) => !tolerates(pod, taint)),
+    })),
+  ].filter((one) => one.pods.length > 0);
+}
+
+/** Returns the pods that the kubelet may reject when it starts with the settings `next`. The node has its new labels and taints by then. */
+export function displacedByKubelet(
+  view: View,
+  on: HostId,
+  all: readonly RunningPod[],
+  { present, next }: { present: Fields; next: Fields },
+): readonly Displaced[] {
+  const [node, fact] = [nodeOf(view, on), liveNode(view, on)];
+  if (fact === undefined) return [];
+  const [labels, gone] = [wantedLabels(node, fact), displacedBySettings(view, on, all).flatMap((one) => one.pods)];
+  const pods = all.filter((pod) => !gone.includes(pod));
+  const staying = pods.filter((pod) => !isEvicted(pod));
+  const forbidden = pods.filter((pod) => losesSysctl(pod, present, next));
+  return [
+    {
+      why: 'do not match the node’s labels',
+      pods: pods.filter((pod) => mustLeave(pod) && !matchesNode(pod, node.name, labels)),
+    },
+    { why: 'set a sysctl that is no longer allowed', pods: forbidden, outlastsDrain: !forbidden.every(isEvicted) },
+    ...exceeded(pods, fact, next).map((name) => {
+      const outlastsDrain = exceeded(staying, fact, next).includes(name);
+      const asking = pods.filter((pod) => isEvicted(pod) !== outlastsDrain && pod.requests.get(name) !== 0);
+      return { why: `exceed the node’s allocatable ${name}`, pods: asking, outlastsDrain };
+    }),
+  ].filter((one) => one.pods.length > 0);
+}
+
+function isEvicted(pod: RunningPod): boolean {
+  return mustLeave(pod) && !isAlone(pod);
+}
+
+/** A DaemonSet's pod needs no drain: its controller removes it from a node that no longer suits it. */
+export function needsDrain(displaced: readonly Displaced[]): boolean {
+  return displaced.some(({ pods }) => pods.some(isEvicted));
+}
+
+/** Returns the plan's lines about the drain. `mayDrain` says that the step can decide only when it runs. */
+export function drainChanges(displaced: readonly Displaced[], drains: boolean, mayDrain: boolean): readonly Change[] {
+  const how = drains ? ', and uncordon it afterwards' : ' only if it has pods by then that cannot stay';
+  return [
+    ...displaced.map(({ why, pods }) => ({ summary: `these pods ${why}: ${listed(pods.map(podName), 10)}` })),
+    ...(drains || mayDrain ? [{ summary: `drain the node${how}` }] : []),
+  ];
+}
+
+/** Returns the refusal if a displaced pod would be lost in spite of a drain; otherwise null. */
+export function strandedPods(view: View, on: HostId, displaced: readonly Displaced[]): Finding | null {
+  for (const { pods, why, outlastsDrain = false } of displaced) {
+    const lost = {
+      'a drain does not move them': pods.filter((pod) =>
+        outlastsDrain ? !isEvicted(pod) : pod.mirror || isAlone(pod),
+      ),
+      'no other node would take them': pods.filter(
+        (pod) => isEvicted(pod) && (movingNode(view, on) === undefined || !hasPlace(view, on, pod)),
+      ),
+    };
+    for (const [but, some] of Object.entries(lost))
+      if (some.length > 0)
+        return refusal('drain.stranded', `pods on ${on} ${why}, and ${but}: ${listed(some.map(podName), 10)}`, on);
+  }
+  return null;
+}
+
+/** Reads the node's pods, and returns those that `find` says are displaced. Rejects if one of them would be lost. */
+export async function displacedNow(
+  world: World,
+  view: View,
+  on: HostId,
+  find: (pods: readonly RunningPod[]) => readonly Displaced[],
+): Promise<readonly Displaced[]> {
+  if (liveNode(view, on) === undefined) return [];
+  const displaced = find(
+    await anyServer(world, view, on)((call) => readRunningPods(world.kube, call, nodeOf(view, on).name)),
+  );
+  const stranded = strandedPods(view, on, displaced);
+  if (stranded !== null) throw new KeelsonError(stranded.code, stranded.message, { host: on });
+  return displaced;
+}
+
+/** Whether the labels and taints of any node will allow the pod. Only the scheduler knows whether it also fits there. */
+function hasPlace(view: View, on: HostId, pod: RunningPod): boolean {
+  // A new node's kubelet will add labels such as `kubernetes.io/os`.
+  const usual = Object.entries(liveNode(view, on)?.labels ?? {}).filter(([key]) => key.startsWith('kubernetes.io/'));
+  return futureNodes(view).some(
+    ({ name, labels, taints }) =>
+      matchesNode(pod, name, { ...Object.fromEntries(usual), 'kubernetes.io/hostname': name, ...labels }) &&
+      // The taints of a node's conditions, and that of a cordon, are temporary.
+      taints.every(
+        (taint) =>
+          taint.effect === 'PreferNoSchedule' || taint.key.startsWith('node.kubernetes.io/') || tolerates(pod, taint),
+      ),
+  );
+}
+
+const futureNodes = rememberedByIdentity((view: View) => {
+  const all = new Map<string, Pick<KubeNodeFact, 'labels' | 'taints'>>(clusterOf(view)?.nodes);
+  for (const { host } of view.desired.leaving) all.delete(host);
+  for (const node of view.desired.nodes) {
+    const fact = nodeFactOf(view, node.name);
+    all.set(node.name, {
+      labels: fact === undefined ? Object.fromEntries(node.labels) : wantedLabels(node, fact),
+      taints: fact === undefined ? node.taints : wantedTaints(node, fact),
+    });
+  }
+  return [...all].map(([name, { labels, taints }]) => ({ name, labels, taints }));
+});

@@ -1,0 +1,125 @@
+import { expect, it } from 'vitest';
+import { hostId } from '../../../src/model/ids.ts';
+import type { KubeObject } from '../../../src/model/kube-object.ts';
+import { control } from '../../../src/testing/sim/systemd.ts';
+import { type Command, OLD, oldCluster } from '../busy/play.ts';
+import { agent, budget, deploy, lonePod, readyOn, replicaSet } from '../busy/workloads.ts';
+import { cordoned } from '../sim/reboot.ts';
+import { runningKubelet, storeOf } from '../sim/tuned.ts';
+
+const WORKERS = ['worker-0', 'worker-1', 'worker-2'];
+const TAINT = { taints: [{ key: 'batch', value: '', effect: 'NoExecute' as const }] };
+const WEB = { labels: { pool: 'web' } };
+const RESERVED = { kubelet: { systemReserved: { cpu: '2' }, kubeReserved: { cpu: '1' } } };
+const node = (name: string) => ({ apiVersion: 'v1', kind: 'Node', name });
+
+/** Returns a cluster with a database on worker-0 and worker-1. Both its pods would fit on worker-2. */
+async function inUse(...more: readonly KubeObject[]) {
+  const { sim, run, shown } = await oldCluster('stacked-1+3');
+  for (const name of WORKERS) {
+    const status = { capacity: { cpu: '4' }, allocatable: { cpu: '4' } };
+    storeOf(sim).mergePatch(node(name), { metadata: { labels: { pool: 'db' } }, status });
+  }
+  const pod = { nodeSelector: { pool: 'db' }, containers: [{ resources: { requests: { cpu: '1300m' } } }] };
+  await deploy(sim, replicaSet('db', 2, pod), budget('db', 1));
+  await deploy(sim, ...more);
+  const seen = { fewestReady: 2, mostCordoned: 0 };
+  const change = (fields: ReturnType<NonNullable<Command['host']>>, hosts = WORKERS.slice(0, 2), watch = () => {}) =>
+    run({
+      version: OLD,
+      host: (name) => (hosts.includes(name) ? fields : {}),
+      onCall: () => {
+        seen.fewestReady = Math.min(seen.fewestReady, readyOn(sim, 'db').length);
+        seen.mostCordoned = Math.max(seen.mostCordoned, cordoned(sim).length);
+        watch();
+      },
+    });
+  const steps = () => shown.flatMap(({ result }) => (result.ok ? result.plan.steps : []));
+  const lines = () =>
+    steps().flatMap(({ on, risk, changes }) => changes.map(({ summary }) => `${on} ${risk}: ${summary}`));
+  return { sim, change, seen, lines };
+}
+
+it('the simulation deletes pods at a NoExecute taint, and at the start of a kubelet that no longer admits them', async () => {
+  const { sim } = await inUse();
+  storeOf(sim).mergePatch(node('worker-0'), { spec: TAINT });
+  storeOf(sim).mergePatch(node('worker-1'), { metadata: WEB });
+  await deploy(sim);
+  expect(readyOn(sim, 'db')).toEqual(['worker-1', 'worker-2']);
+  const machine = sim.machines.get(hostId('worker-1'));
+  if (machine !== undefined) control(machine, 'restart', 'kubelet.service', sim.clock.now().getTime());
+  await deploy(sim);
+  expect(readyOn(sim, 'db')).toEqual(['worker-2', 'worker-2']);
+});
+
+it.each([
+  ['do not tolerate batch:NoExecute', TAINT],
+  ['do not match the new labels', { ...WEB, kubelet: { maxPods: 200 } }],
+  ['exceed the node’s allocatable cpu', RESERVED],
+])('pods that %s are named, and evicted from one node at a time', async (why, fields) => {
+  const { sim, change, seen, lines } = await inUse();
+  expect(await change(fields)).toBe('done');
+  expect(lines()).toContainEqual(expect.stringContaining(`worker-0 disruptive: these pods ${why}: default/db-`));
+  expect(lines().filter((line) => line.endsWith('drain the node, and uncordon it afterwards'))).toHaveLength(2);
+  expect([seen, readyOn(sim, 'db'), cordoned(sim)]).toEqual([
+    { fewestReady: 1, mostCordoned: 1 },
+    ['worker-2', 'worker-2'],
+    [],
+  ]);
+  expect(await change(fields)).toBe('nothing-to-do');
+});
+
+it('labels and taints that displace no pod are safe', async () => {
+  const { change, seen, lines } = await inUse();
+  expect(await change({ labels: { rack: '7' }, taints: [{ key: 'batch', value: '', effect: 'NoSchedule' }] })).toBe(
+    'done',
+  );
+  expect([seen, lines().filter((line) => !line.includes(' safe: '))]).toEqual([
+    { fewestReady: 2, mostCordoned: 0 },
+    [],
+  ]);
+});
+
+it.each([
+  [/^drain\.stranded: .*no other node would take them: default\/db-/, WEB, WORKERS, []],
+  [
+    /^drain\.stranded: .*a drain does not move them: default\/debug/,
+    TAINT,
+    ['worker-0'],
+    [lonePod('debug', 'worker-0', 'Always')],
+  ],
+  [/^drain\.budget: .*allows no eviction/, TAINT, ['worker-0'], [budget('db', 0)]],
+  [/^drain\.budget: .*allows no eviction/, RESERVED, ['worker-0'], [budget('db', 0)]],
+])('%s is said before any pod stops', async (refusal, fields, hosts, objects) => {
+  const { change, seen } = await inUse(...objects);
+  expect(await change(fields, hosts)).toMatch(refusal);
+  expect(seen).toEqual({ fewestReady: 2, mostCordoned: 0 });
+});
+
+it('a node to which pods have moved during the run is drained too', async () => {
+  const { sim, change, lines } = await inUse();
+  const closed = new Set<string>();
+  expect(await change(RESERVED, ['worker-0', 'worker-2'], () => void closed.add(cordoned(sim).join()))).toBe('done');
+  expect(lines()).toContain('worker-2 disruptive: drain the node only if it has pods by then that cannot stay');
+  expect([...closed]).toEqual(['', 'worker-0', 'worker-2']);
+});
+
+it('no run takes the next node while an evicted pod has no replacement', async () => {
+  const { sim, change, seen } = await inUse();
+  const allow = (cpu: string) => {
+    for (const name of WORKERS) storeOf(sim).mergePatch(node(name), { status: { allocatable: { cpu } } });
+  };
+  allow('1');
+  for (const _run of [1, 2]) expect(await change(TAINT)).toMatch(/^drain\.worse-off: .* worker-0 /);
+  allow('4');
+  expect([await change(TAINT), seen.fewestReady, cordoned(sim)]).toEqual(['done', 1, []]);
+});
+
+it('a kubelet that loses a pod for a reason that keelson could not foresee stops the run', async () => {
+  const { sim, change } = await inUse(agent('devices'));
+  const fail = () => {
+    if (runningKubelet(sim, 'worker-0')?.maxPods === 200) storeOf(sim).put(agent('devices', OLD), 'a user');
+  };
+  expect(await change({ kubelet: { maxPods: 200 } }, WORKERS, fail)).toMatch(/^drain\.worse-off: .* worker-0 /);
+  expect(runningKubelet(sim, 'worker-1')?.maxPods).toBeUndefined();
+});
