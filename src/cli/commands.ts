@@ -346,6 +346,12 @@ export const commands: readonly CommandSpec[] = [
       html,
       { flags: '--detailed-exitcode', description: 'exit code 2 when there are changes, 0 when there are none' },
       ...choice('upgrade'),
+      {
+        flags: '--remove <NAME>',
+        description:
+          'plan to delete an object with data that a chart no longer has: KIND/NAMESPACE/NAME or KIND/NAME; repeatable',
+        parse: collect,
+      },
       { flags: '--restart-founding', description: 'plan to restart a bootstrap that never had a quorum' },
     ],
     examples: [
@@ -371,7 +377,7 @@ export const commands: readonly CommandSpec[] = [
       {
         flags: '--remove <NAME>',
         description:
-          'confirm the removal of a machine that cluster.yaml no longer lists; repeatable. --yes is enough to remove one machine; name each if several leave, or if spec.hosts names a file',
+          'confirm the removal of a machine that cluster.yaml no longer lists; repeatable. --yes is enough to remove one machine; name each if several leave, or if spec.hosts names a file. With KIND/NAMESPACE/NAME or KIND/NAME: delete an object with data that a chart no longer has',
         parse: collect,
       },
       {

@@ -75,10 +75,10 @@ export async function withPreviews(
   return { ...facts, cluster: { ...cluster, releases } };
 }
 
-async function previewOf(
+export async function previewOf(
   release: Release,
   chart: Chart,
-  { revisions }: ReleaseFact,
+  { revisions }: Pick<ReleaseFact, 'revisions'>,
   kube: KubeApi,
   call: KubeCall,
 ): Promise<ReleasePreview> {

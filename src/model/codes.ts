@@ -657,7 +657,7 @@ export const errorCodes = {
   },
   'kube.skipped': {
     exit: 1,
-    when: 'keelson does not apply or delete objects of an add-on, because a GitOps tool or a person has also applied them.',
+    when: 'keelson does not apply or delete objects of an add-on, because a GitOps tool or a person has also applied them, or because they may hold data.',
     action: 'Make the change in the GitOps tool. If it manages the whole add-on, remove the entry from spec.addons.',
   },
   // --- an etcd on Kubernetes

@@ -31,7 +31,7 @@ export interface Asks {
 export interface ApplyRequest extends Asks, Tells, MachineChoice {
   /** A plan that was approved earlier. Only its steps run. */
   approved?: Plan;
-  /** The machines that may leave the cluster. */
+  /** The machines that may leave the cluster, and the objects with data that a chart may delete, as `KIND/NAMESPACE/NAME` or `KIND/NAME`. */
   remove?: readonly string[];
   restartFounding?: boolean;
   /** Whether to leave out the backup that apply makes before an upgrade of Kubernetes or etcd. */
@@ -69,7 +69,9 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
   });
 }
 
-export interface PreviewRequest extends Pick<ApplyRequest, 'restartFounding' | 'only' | 'except'>, Previewing {}
+export interface PreviewRequest
+  extends Pick<ApplyRequest, 'restartFounding' | 'only' | 'except' | 'remove'>,
+    Previewing {}
 
 /** Returns the plan that `apply` would run, without changing anything. `unfit` lists the findings that would make `apply` refuse this plan. */
 export async function preview(target: Target, request: PreviewRequest = {}): Promise<PlanReport> {
@@ -84,15 +86,24 @@ function applying({
   restartFounding,
   only = [],
   except = [],
-}: Pick<ApplyRequest, 'approved' | 'restartFounding' | 'only' | 'except'>): Wanted {
+  remove = [],
+}: Pick<ApplyRequest, 'approved' | 'restartFounding' | 'only' | 'except' | 'remove'>): Wanted {
   const saved = approved?.intent.kind === 'apply' ? approved.intent : undefined;
   const choice = { only, except };
   if (saved !== undefined && isChosen(choice))
     throw new KeelsonError('usage', '--only and --except cannot be used with a saved plan', {
       action: 'Leave out --only and --except here, and give them to keelson plan --out.',
     });
+  const named = remove.filter((name) => name.includes('/'));
+  const objects = saved === undefined ? named : (saved.remove ?? []);
+  const late = named.find((name) => !objects.includes(name));
+  if (late !== undefined)
+    throw new KeelsonError('usage', `the saved plan does not delete ${late}`, {
+      action: `Give --remove ${late} to keelson plan --out.`,
+    });
   return {
     kind: 'apply',
+    ...(objects.length === 0 ? {} : { remove: objects }),
     ...(restartFounding === true || saved?.restartFounding === true ? { restartFounding: true } : {}),
     ...(isChosen(choice) ? { choice } : {}),
     ...(saved?.held === undefined ? {} : { held: saved.held }),

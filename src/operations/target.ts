@@ -77,7 +77,13 @@ export type Wanted =
    * Applies cluster.yaml. Machines can be excluded from an upgrade in two ways. On the command line, the user gives `--only` and `--except`, which are in
    * `choice`. A saved plan lists the excluded machines by name, in `held`.
    */
-  | { kind: 'apply'; restartFounding?: true; choice?: MachineChoice; held?: readonly HostId[] }
+  | {
+      kind: 'apply';
+      restartFounding?: true;
+      choice?: MachineChoice;
+      held?: readonly HostId[];
+      remove?: readonly string[];
+    }
   /** Makes a machine create a backup now, in the same way as a scheduled one. */
   | { kind: 'back-up' }
   | IntentOf<'prepare'>

@@ -1,13 +1,14 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { run } from '../../lab/bundle/command.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import { readCharts } from '../../src/operations/open/charts.ts';
 import { addonsApplied } from '../../src/steps/objects/addons-applied.ts';
 import { releasesOfOthers } from '../../src/steps/objects/chart-plan.ts';
+import { keptObjects } from '../../src/steps/objects/dropped-objects.ts';
 import { podNetwork } from '../../src/steps/objects/pod-network.ts';
 import { useHelm } from '../e2e/charts.ts';
 import { ok, useControlPlane } from './control-plane.ts';
@@ -70,6 +71,7 @@ async function listing(
   values: object = {},
   version = '1.0.0',
   servers = plane,
+  params = {},
 ) {
   const chart = join(folder, name);
   rmSync(chart, { recursive: true, force: true });
@@ -84,7 +86,7 @@ async function listing(
   writeFileSync(`${chart}.yaml`, stringify(values));
   const spec = { addons: [{ chart, name, namespace: name, values: `${chart}.yaml` }] };
   const { config } = (await objectStep(plane, addonsApplied, spec).view()).desired;
-  return objectStep(servers, addonsApplied, spec, [], (await readCharts(config, folder)).charts);
+  return objectStep(servers, addonsApplied, spec, [], (await readCharts(config, folder)).charts, params);
 }
 
 const helm = (namespace: string, ...args: string[]) =>
@@ -159,7 +161,7 @@ describe.concurrent('a chart', () => {
     }
   });
 
-  it('is destructive when it drops a claim, also of a failed release made by hand, unless the claim is to be kept', async () => {
+  it('keeps a claim that it drops, also of a failed release made by hand', async () => {
     const claim =
       'apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: { name: data }\nspec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }\n';
     await listing('dropped', { settings: SETTINGS, claim });
@@ -169,17 +171,45 @@ describe.concurrent('a chart', () => {
     ).rejects.toThrow();
     expect(await history('dropped')).toEqual(['failed']);
     const step = await listing('dropped', { settings: SETTINGS });
-    expect(await step.check()).toMatchObject({
-      risk: 'destructive',
-      changes: expect.arrayContaining([{ summary: 'delete PersistentVolumeClaim dropped/data, with all data in it' }]),
-    });
+    expect(keptObjects(await step.view())).toMatchObject([
+      { severity: 'warning', action: expect.stringContaining('--remove PersistentVolumeClaim/dropped/data') },
+    ]);
     const data = ref('dropped', 'PersistentVolumeClaim', 'data');
-    ok(await api.mergePatch(call, data, { metadata: { annotations: { 'helm.sh/resource-policy': 'keep' } } }));
     expect(await step.plan()).toContain(
       'keep PersistentVolumeClaim dropped/data, which no longer belongs to the release',
     );
     await step.apply();
     expect(ok(await api.get(call, data)).object.metadata.deletionTimestamp).toBeUndefined();
+  });
+
+  it('changes a custom resource disruptively, keeps it although the plan’s dry run fails, and deletes it only by name', async () => {
+    const pool = `{{ if .Values.size }}
+apiVersion: example.com/v1
+kind: Ofpools
+metadata:
+  name: one
+  annotations:
+  labels: { size: "{{ .Values.size }}", helm.sh/chart: "{{ .Chart.Version }}" }
+{{ end }}`;
+    const files = { 'crds/pools.yaml': crd('pools', ''), settings: SETTINGS, pool };
+    const get = () => api.get(call, ref('pools', 'Ofpools', 'one', 'example.com/v1'));
+    await (await listing('pools', files, { size: 1 })).apply();
+    const { uid } = ok(await get()).object.metadata;
+    expect(await (await listing('pools', files, { size: 1 }, '1.0.1')).check()).not.toHaveProperty('risk');
+    expect(await (await listing('pools', files, { size: 2 })).check()).toMatchObject({ risk: 'disruptive' });
+
+    const previewChart = vi.fn(api.previewChart).mockRejectedValueOnce(new Error('timeout'));
+    await (await listing('pools', files, {}, '1.0.0', { ...plane, api: { ...api, previewChart } })).apply();
+    await (await listing('pools', files, { size: 1 })).apply();
+    expect(ok(await get()).object.metadata.uid).toBe(uid);
+
+    const named = await listing('pools', files, {}, '1.0.0', plane, { remove: 'Ofpools/pools/one' });
+    expect(await named.check()).toMatchObject({
+      risk: 'destructive',
+      changes: expect.arrayContaining([{ summary: 'delete Ofpools pools/one, with all data in it' }]),
+    });
+    await named.apply();
+    expect((await get()).is).toBe('absent');
   });
 
   it('does not show the data of a Secret that the API server refuses', async () => {

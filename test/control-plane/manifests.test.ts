@@ -278,7 +278,7 @@ describe('the plan', () => {
     });
     await addon(secret('first-word')).apply();
     expect(await shown(addon(secret('next-word')))).toEqual([
-      'safe',
+      'disruptive',
       'change Secret default/login of ./own.yaml:1',
       '- password: (hidden)',
       '+ password: (hidden, new value)',

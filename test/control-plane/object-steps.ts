@@ -31,6 +31,7 @@ export function objectStep(
   spec: object,
   own: readonly KubeObject[] = [],
   charts: OperatorFiles['charts'] = {},
+  params: object = {},
 ): ObjectStep {
   const vault = openVault('handed-over');
   const { view: blind } = scene({
@@ -45,7 +46,7 @@ export function objectStep(
       ? { manifests: listed, patches: {} }
       : { manifests: [], patches: {}, addons: { './own.yaml': listed } };
   const desired = desire(config, vault, software, null, { ...files, charts });
-  const step = kind.bind({}, OPERATOR);
+  const step = kind.bind(params, OPERATOR);
   const view = async (): Promise<View> => {
     const tried = await withDryRuns(await readKube(desired, api, call.signal), null, api, call.signal);
     const kube = await withPreviews(tried, null, desired.releases, api, call.signal);

@@ -19,6 +19,7 @@ export const plan: Handler = async (session, _args, options) => {
     const report = await preview(target, {
       restartFounding: options.restartFounding === true,
       ...choiceIn(options),
+      remove: (options.remove ?? []) as readonly string[],
       reading: (work) => session.during(target.waitsFor, work),
       signal: session.interruption.cancel,
     });

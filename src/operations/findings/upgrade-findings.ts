@@ -52,7 +52,7 @@ export async function checkUpgrade(
   const { basis } = result.plan;
   const unchecked = plannedView(view, intent).desired.away.map(({ id }) => id);
   const held = [...new Set([...heldIn(view, intent), ...blocked, ...unchecked])];
-  const rest = planner(view, { kind: 'apply', held }, policy, basis.config, basis.at).result;
+  const rest = planner(view, { ...intent, held }, policy, basis.config, basis.at).result;
   if (!rest.ok || rest.plan.steps.length === 0) return { result, found };
   const later = { when: 'the rest is done, to check the upgrade again', hosts: blocked };
   return {

@@ -2,7 +2,9 @@ import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { unheardRegistries } from '../../state/unheard-registries.ts';
 import { releasesOfOthers } from '../../steps/objects/chart-plan.ts';
+import { keptObjects } from '../../steps/objects/dropped-objects.ts';
 import { leftToOthers } from '../../steps/objects/foreign-objects.ts';
+import { traitsOf } from '../../steps/registry.ts';
 import { heldIn, heldWarnings } from '../held.ts';
 import type { Policy } from '../policy.ts';
 import { rotateEncryption } from '../refusals/changes/encryption.ts';
@@ -67,6 +69,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       ...settingWarnings(view.desired.config, view.desired.files.patches),
       ...leftToOthers(view),
       ...releasesOfOthers(view),
+      ...keptObjects(view, intent.remove),
       ...view.desired.machines.flatMap(({ id }) => unheardRegistries(view, id, 'warning') ?? []),
     ],
     awaited: (view, intent) => awaitedOnWorkers(view, heldIn(view, intent)),
@@ -134,8 +137,12 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
   },
 };
 
-function applyStages(view: View, intent: Intent): readonly Stage[] {
-  return [{ view, candidates: applyCandidates(view, [], heldIn(view, intent)) }];
+function applyStages(view: View, intent: IntentOf<'apply'>): readonly Stage[] {
+  const remove = intent.remove?.join(',');
+  const candidates = applyCandidates(view, [], heldIn(view, intent)).map((one) =>
+    remove !== undefined && traitsOf(one).appliesManifests === true ? { ...one, params: { remove } } : one,
+  );
+  return [{ view, candidates }];
 }
 
 function rotationOf({ keys, encryption }: IntentOf<'rotate'>) {

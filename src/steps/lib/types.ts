@@ -65,7 +65,7 @@ export interface StepTraits {
   renews?: true;
   /** The step writes through the Kubernetes API, and not to a machine or the vault. */
   changesCluster?: true;
-  /** The step applies Kubernetes manifests. Its risk depends on which objects already exist in the cluster. */
+  /** The step applies Kubernetes manifests. Its risk depends on which objects already exist in the cluster. It takes the param `remove`. */
   appliesManifests?: true;
   /** Only an API server can tell whether the step is done. */
   seenByApi?: true;

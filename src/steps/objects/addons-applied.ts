@@ -14,11 +14,11 @@ import { list } from '../../model/text.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { installChart } from './chart-install.ts';
 import { type ChartChange, chartChanges, riskOf, withoutRisks } from './chart-plan.ts';
 import { chartRefusal } from './chart-refusals.ts';
+import { removeParam } from './dropped-objects.ts';
 import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
 import { isWorkload, mustApply, mustRemove, titleOf, unapplied } from './manifest-changes.ts';
@@ -34,10 +34,10 @@ export const addonsApplied = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
-  parse: noParams,
+  parse: removeParam,
   title: () => 'install the add-ons',
   reads: () => ['kube'],
-  judge: (_params, view) => {
+  judge: ({ remove }, view) => {
     const left = clusterOf(view)?.addons?.left ?? [];
     if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
     const manifests = view.desired.addons.flatMap((addon) => missing(view, addon));
@@ -51,7 +51,7 @@ export const addonsApplied = defineStep({
       const release = releaseOf(view, addon);
       return release === undefined
         ? withHooks(view, fileOf(view, addon), changesOf(view, addon))
-        : chartChanges(view, release);
+        : chartChanges(view, release, remove);
     });
     const disturbs = left.some(isWorkload) || disturbsPods(view, manifests);
     const check = needed(
@@ -60,7 +60,7 @@ export const addonsApplied = defineStep({
     );
     return applied.length === 0 ? { ...check, title: 'remove the add-ons that cluster.yaml no longer lists' } : check;
   },
-  apply: async (_params, world, view) => {
+  apply: async ({ remove }, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
     const call = { on: cluster.through, signal: world.signal };
@@ -75,6 +75,7 @@ export const addonsApplied = defineStep({
           call,
           view,
           release,
+          remove,
           earlier.some(({ object }) => isWorkload(object)),
         );
         earlier.push(...(release.chart?.manifests ?? []));

@@ -12,6 +12,7 @@ import { clusterOf } from '../../state/cluster-view.ts';
 import { rollsOut } from '../lib/rollout.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { isCrdNeeded, NOT_SERVED_YET, releaseMask } from './chart-plan.ts';
+import { protectDropped } from './dropped-objects.ts';
 import { mustApply, mustRemove, START_MS, titleOf } from './manifest-changes.ts';
 
 /**
@@ -28,6 +29,7 @@ export async function installChart(
   call: KubeCall,
   view: View,
   release: Release,
+  remove: readonly string[],
   followsOthers = false,
 ): Promise<void> {
   const { id, chart, entry } = release;
@@ -43,7 +45,7 @@ export async function installChart(
   const mask = releaseMask(view, id, chart);
   let [failure, tries] = [null as string | null, 0];
   await waitUntil(world, { withinMs: START_MS, everyMs: 5000, mayStop: true, tells: true }, async () => {
-    failure = await runHelm(world, call, release, chart);
+    failure = await runHelm(world, call, view, release, chart, remove);
     if (failure === null) return null;
     // helm deletes the pod of an interrupted hook, but does not always wait until it is gone.
     if (/\bhook .* already exists/is.test(failure) && ++tries < HOOK_TRIES)
@@ -61,7 +63,14 @@ export async function installChart(
 }
 
 /** Returns helm's message if it fails; otherwise null. */
-async function runHelm(world: World, call: KubeCall, release: Release, chart: Chart): Promise<string | null> {
+async function runHelm(
+  world: World,
+  call: KubeCall,
+  view: View,
+  release: Release,
+  chart: Chart,
+  remove: readonly string[],
+): Promise<string | null> {
   const revisions = await readRevisions(release, world.kube, call);
   const removed = unfinished(revisions);
   await mustRemove(
@@ -70,6 +79,8 @@ async function runHelm(world: World, call: KubeCall, release: Release, chart: Ch
     removed.map(({ record }) => record),
   );
   const left = revisions.filter((revision) => !removed.includes(revision));
+  const unprotected = await protectDropped(world, call, view, { release, chart, revisions: left, remove });
+  if (unprotected !== null) return unprotected;
   const result = await world.kube.installChart(call, chartRequest(release, chart, left, world.patience));
   return result.is === 'ok' ? null : result.message;
 }

@@ -12,9 +12,11 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { list, said } from '../../model/text.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import type { Change, Risk } from '../lib/types.ts';
+import { deletionOf } from './dropped-objects.ts';
 import { isWorkload, titleOf } from './manifest-changes.ts';
 import { grantOf } from './manifest-plan.ts';
 import { objectDiff } from './object-diff.ts';
+import { isCosmetic } from './object-risk.ts';
 
 /** A line of a plan, with the risk that it brings. */
 export type ChartChange = Change & { risk?: Exclude<Risk, 'safe'> };
@@ -25,11 +27,8 @@ export type ChartChange = Change & { risk?: Exclude<Risk, 'safe'> };
  */
 export const NOT_SERVED_YET = /^(?!.*current release manifest).*(?:no matches for kind|failed calling webhook)/s;
 
-/** Deleting an object of one of these kinds also deletes the data in it. The plan marks such a deletion as destructive. */
-const HOLD_DATA = ['PersistentVolumeClaim', 'PersistentVolume', 'Namespace', 'CustomResourceDefinition'];
-
 /** Returns the plan's lines for a release. The list is empty if helm has nothing to do. */
-export function chartChanges(view: View, { id, chart }: Release): readonly ChartChange[] {
+export function chartChanges(view: View, { id, chart }: Release, remove: readonly string[]): readonly ChartChange[] {
   const { revisions = [], preview } = clusterOf(view)?.releases?.get(id) ?? {};
   if (chart === undefined || isSettled(chart, revisions)) return [];
   const { deployed, failure, manifests = chart.manifests, dropped = [] } = preview ?? {};
@@ -43,15 +42,15 @@ export function chartChanges(view: View, { id, chart }: Release): readonly Chart
     ...(failure === undefined || (isNew && NOT_SERVED_YET.test(failure))
       ? []
       : [`warning for ${id}: its dry run fails: ${said(mask(failure))}`]),
-    ...hooksOf(chart, isNew ? 'install' : 'upgrade'),
     ...unbundled(view, chart),
   ];
   return [
     ...summaries.map((summary) => ({ summary })),
+    ...hooksOf(chart, isNew ? 'install' : 'upgrade'),
     // If keelson cannot read the installed release, it cannot tell which objects will change. So any pod of the release may restart.
     ...(isNew || deployed !== undefined ? [] : [{ summary: 'its pods may restart', risk: 'disruptive' as const }]),
     ...(preview?.crds ?? chart.crds.map((sent) => ({ sent, live: null }))).flatMap((crd) => crdChanges(crd, id)),
-    ...dropped.map(deletionOf),
+    ...dropped.map((object) => deletionOf(object, remove)),
     ...objectChanges(deployed?.manifests ?? [], manifests).map((change) =>
       // A reviewer must see who gets which permissions.
       change.diff === undefined || change.rights ? change : { ...change, diff: change.diff.map(mask) },
@@ -94,14 +93,17 @@ function changedValues(before: ReadonlyMap<string, string>, { settings }: Chart)
   ];
 }
 
-function hooksOf({ hooks }: Chart, event: string): readonly string[] {
+function hooksOf({ hooks }: Chart, event: string): readonly ChartChange[] {
   const run = hooks
     .map(({ object }) => object)
     .filter(
       ({ kind, metadata }) =>
         ['Job', 'Pod'].includes(kind) && metadata.annotations?.['helm.sh/hook']?.includes(`-${event}`),
     );
-  return run.map((object) => `run the hook ${titleOf(object)}`);
+  return run.map((object) => ({
+    summary: `run the hook ${titleOf(object)}`,
+    ...(event === 'upgrade' && { risk: 'disruptive' }),
+  }));
 }
 
 function unbundled({ desired: { software } }: View, { manifests }: Chart): readonly string[] {
@@ -126,10 +128,11 @@ export function isCrdNeeded({ sent, live }: ChartCrd, id: string): boolean {
   );
 }
 
-function crdChanges(crd: ChartCrd, id: string): readonly Change[] {
+function crdChanges(crd: ChartCrd, id: string): readonly ChartChange[] {
   const { sent, live } = crd;
-  if (isCrdNeeded(crd, id)) return [{ summary: `${live === null ? 'create' : 'change'} ${titleOf(sent.object)}` }];
-  if (live?.metadata.annotations?.[OF_RELEASE] === id) return [];
+  if (live === null) return [{ summary: `create ${titleOf(sent.object)}` }];
+  if (isCrdNeeded(crd, id)) return [{ summary: `change ${titleOf(sent.object)}`, risk: 'disruptive' }];
+  if (live.metadata.annotations?.[OF_RELEASE] === id) return [];
   return [
     {
       summary: `leave ${titleOf(sent.object)} as it is; to upgrade it too, first annotate it with ${OF_RELEASE}=${id}`,
@@ -147,15 +150,6 @@ function objectChanges(before: readonly KubeManifest[], after: readonly KubeMani
   });
 }
 
-function deletionOf(object: KubeObject): ChartChange {
-  const title = titleOf(object);
-  if (object.metadata.annotations?.['helm.sh/resource-policy'] === 'keep')
-    return { summary: `keep ${title}, which no longer belongs to the release` };
-  return HOLD_DATA.includes(object.kind)
-    ? { summary: `delete ${title}, with all data in it`, risk: 'destructive' }
-    : { summary: `delete ${title}`, risk: 'disruptive' };
-}
-
 function changeOf(before: KubeObject, after: KubeObject): readonly ChartChange[] {
   if (canonicalJson(before) === canonicalJson(after)) return [];
   const summary = `change ${titleOf(after)}`;
@@ -165,7 +159,9 @@ function changeOf(before: KubeObject, after: KubeObject): readonly ChartChange[]
     ...(diff.length === 0 ? {} : { diff }),
     ...(after.apiVersion.startsWith('rbac.') ? { rights: true as const } : {}),
   };
-  if (!isWorkload(after) || canonicalJson(before.spec) === canonicalJson(after.spec)) return [{ summary, ...shown }];
+  if (isCosmetic(before, after)) return [{ summary, ...shown }];
+  if (!isWorkload(after)) return [{ summary, ...shown, risk: 'disruptive' }];
+  if (canonicalJson(before.spec) === canonicalJson(after.spec)) return [{ summary, ...shown }];
   return [{ summary: `${summary}: its pods may restart`, ...shown, risk: 'disruptive' }];
 }
 

@@ -1,10 +1,11 @@
 import type { View } from '../../facts/types.ts';
 import { OPERATOR } from '../../model/ids.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { addonsApplied } from './addons-applied.ts';
+import { removeParam } from './dropped-objects.ts';
 
-const addons = addonsApplied.bind({}, OPERATOR);
+const removing = (names: readonly string[]) => addonsApplied.bind({ remove: names.join(',') }, OPERATOR);
+const addons = removing([]);
 
 /**
  * Applies the cloud controller manager's add-on, and all add-ons that are listed before it. Until the controller has initialised a node, a taint keeps CoreDNS
@@ -16,11 +17,11 @@ export const cloudController = defineStep({
   risk: 'safe',
   attempts: addons.attempts,
   settleMs: addons.settleMs,
-  parse: noParams,
+  parse: removeParam,
   title: () => 'install the cloud controller manager',
   reads: () => addons.reads,
-  judge: (_params, view) => addons.judge(upToController(view)),
-  apply: (_params, world, view) => addons.apply(world, upToController(view)),
+  judge: ({ remove }, view) => removing(remove).judge(upToController(view)),
+  apply: ({ remove }, world, view) => removing(remove).apply(world, upToController(view)),
 });
 
 function upToController({ desired, facts }: View): View {

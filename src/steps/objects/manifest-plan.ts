@@ -14,6 +14,7 @@ import { clusterOf } from '../../state/cluster-view.ts';
 import type { Change } from '../lib/types.ts';
 import { isWorkload, mustRemove, titleOf } from './manifest-changes.ts';
 import { objectDiff } from './object-diff.ts';
+import { isCosmetic } from './object-risk.ts';
 
 // These functions say what applying a manifest does, according to its dry run.
 
@@ -54,11 +55,13 @@ function levelOf({ metadata }: KubeObject): string | undefined {
   return metadata.labels?.[POD_SECURITY];
 }
 
-/** Whether applying these manifests restarts or deletes pods. */
+/** Whether applying these manifests may disturb pods. keelson knows what a change of a workload does, but not what depends on any other object. */
 export function disturbsPods(view: View, manifests: readonly KubeManifest[]): boolean {
   return manifests.some(({ object }) => {
     const fact = changeFactOf(view, object);
-    return fact !== undefined && effectOnPods(fact) !== null;
+    if (fact === undefined || fact.live === null) return false;
+    if (isWorkload(fact.live)) return effectOnPods(fact) !== null;
+    return fact.dryRun?.is !== 'ok' || !isCosmetic(fact.live, fact.dryRun.object);
   });
 }
 

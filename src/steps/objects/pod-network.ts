@@ -4,11 +4,11 @@ import type { View } from '../../facts/types.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { installChart } from './chart-install.ts';
 import { chartChanges, riskOf, withoutRisks } from './chart-plan.ts';
 import { chartRefusal } from './chart-refusals.ts';
+import { removeParam } from './dropped-objects.ts';
 import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
 import { mustApply, mustRemove, unapplied } from './manifest-changes.ts';
@@ -24,19 +24,19 @@ export const podNetwork = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
-  parse: noParams,
+  parse: removeParam,
   title: () => 'install the pod network',
   reads: () => ['kube'],
-  judge: (_params, view) => {
+  judge: ({ remove }, view) => {
     const manifests = missing(view);
     const foreign = foreignObjects(view, manifests) ?? chartRefusal(view, releases(view));
     if (foreign !== null) return { is: 'blocked', finding: foreign };
     const changes = manifests.flatMap((manifest) => manifestChanges(view, manifest));
-    const ofChart = releases(view).flatMap((release) => chartChanges(view, release));
-    const risk = disturbsPods(view, manifests) ? 'disruptive' : riskOf(ofChart);
+    const ofChart = releases(view).flatMap((release) => chartChanges(view, release, remove));
+    const risk = riskOf(ofChart) ?? (disturbsPods(view, manifests) ? 'disruptive' : undefined);
     return needed([...withHooks(view, view.desired.files.manifests, changes), ...withoutRisks(ofChart)], risk);
   },
-  apply: async (_params, world, view) => {
+  apply: async ({ remove }, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
     const call = { on: cluster.through, signal: world.signal };
@@ -44,7 +44,7 @@ export const podNetwork = defineStep({
     await removeReplacedJobs(world, call, view, missing(view));
     await mustApply(world, call, missing(view));
     for (const release of releases(view))
-      await installChart(world, call, view, release, view.desired.network.length > 0);
+      await installChart(world, call, view, release, remove, view.desired.network.length > 0);
   },
 });
 
