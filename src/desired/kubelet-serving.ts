@@ -1,4 +1,4 @@
-/** The kubelet's serving certificate and its key. The kubelet makes both if they are missing, and loads them again when they change. */
+/** The kubelet's serving certificate and its key. The kubelet makes both if they are missing. */
 export const KUBELET_SERVING = {
   certPath: '/var/lib/kubelet/pki/kubelet.crt',
   keyPath: '/var/lib/kubelet/pki/kubelet.key',

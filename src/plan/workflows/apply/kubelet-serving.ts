@@ -5,7 +5,7 @@ import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { chainsTo } from '../../../model/x509.ts';
-import { kubeletServing } from '../../../steps/kubernetes/kubelet/kubelet-serving.ts';
+import { kubeletServing, reloadsCertificate } from '../../../steps/kubernetes/kubelet/kubelet-serving.ts';
 import type { Add } from '../../candidate.ts';
 
 /**
@@ -24,7 +24,13 @@ type Turn = keyof typeof turns;
 export function signKubelets(view: View, turn: Turn, after: readonly string[], add: Add): readonly string[] {
   if (!signsKubelets(view.desired.config)) return [];
   const due = view.desired.nodes.filter(({ host }) => turnOf(view, host) === turn);
-  return due.map(({ host }) => add(kubeletServing, host, after, turns[turn]));
+  let restarted: readonly string[] = [];
+  return due.map(({ host }) => {
+    const key = add(kubeletServing, host, [...after, ...restarted], turns[turn]);
+    // Kubelets that have pods restart one at a time.
+    if (turn !== 'joined' && !reloadsCertificate(view, host)) restarted = [key];
+    return key;
+  });
 }
 
 function turnOf({ desired, facts }: View, on: HostId): Turn {

@@ -2,57 +2,94 @@ import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { CERTIFICATE_MODE, KEY_MODE } from '../../../desired/certificates.ts';
 import { chainOf, signerOf } from '../../../desired/key-rotation.ts';
 import { KUBELET_SERVING } from '../../../desired/kubelet-serving.ts';
+import { paths } from '../../../desired/paths.ts';
+import { KUBELET } from '../../../desired/units.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { certificatesIn } from '../../../model/trusted.ts';
+import { minorOf } from '../../../model/version.ts';
 import { chainsTo, tryParseCertificate } from '../../../model/x509.ts';
 import type { LeafSpec } from '../../../ports/issuer.ts';
+import type { World } from '../../../ports/world.ts';
 import { readAt } from '../../../state/certificates.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
-import { factOf } from '../../../state/fact.ts';
+import { factOf, isUp, newerThan } from '../../../state/fact.ts';
+import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
 import { endsSoon } from '../../../state/renewal.ts';
-import { needed } from '../../lib/compare.ts';
+import { needed, restartRisk } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { defineStep } from '../../lib/types.ts';
+import { restartKubelet } from './restart-kubelet.ts';
 
 const { certPath, keyPath } = KUBELET_SERVING;
 
 /**
- * Signs a kubelet's serving certificate with the Kubernetes CA, so that API servers, metrics-server and Prometheus can verify it. The kubelet needs no restart.
+ * Signs a kubelet's serving certificate with the Kubernetes CA, so that API servers, metrics-server and Prometheus can verify it.
  * An existing private key is normally kept, so that only one file changes. It is replaced in two cases: during a rotation of stolen keys, and when the user
  * runs `certificates renew`.
  */
 export const kubeletServing = defineStep({
   kind: 'kubelet-serving',
-  traits: { besideEtcd: true, mayWait: true },
+  traits: { mayWait: true },
   risk: 'safe',
   attempts: 2,
   settleMs: 5_000,
   parse: noParams,
+  stops: (_params, view, on) =>
+    view.desired.controlPlanes.has(on) && replacesPods(view, on) ? ['kube-apiserver'] : [],
   title: (_params, on) => `sign the serving certificate of ${on}’s kubelet`,
-  reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
+  reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, 'vault'],
   judge: (_params, view, on) => {
     const why = problemOf(view, on);
-    return needed(why === null ? [] : [{ summary: `issue ${certPath}: ${why}` }]);
+    const issued = why === null ? [] : [{ summary: `issue ${certPath}: ${why}` }];
+    const unit = factOf(view, on, 'units').get(KUBELET);
+    const isUnread = unit !== undefined && isUp(unit) && newerThan(factOf(view, on, 'files'), certPath, unit.startedAt);
+    if (reloadsCertificate(view, on) || (why === null && !isUnread)) return needed(issued);
+    const summary = `restart ${KUBELET}, which reads its serving certificate only when it starts`;
+    return needed([...issued, { summary }], replacesPods(view, on) ? restartRisk(view, on) : 'safe');
   },
   apply: async (_params, world, view, on) => {
-    const { public: certificate, key } = await world.vault.clusterKey('kubernetes-ca');
-    const [ca, spec] = [{ certificate, key }, specOf(view, on)];
-    const present = factOf(view, on, 'files').text.get(certPath) ?? '';
-    const chain = chainOf(view.desired);
-    const { keyRotation, renewal } = view.desired;
-    if (tryParseCertificate(present) !== null && keyRotation?.stolen !== true && renewal === undefined) {
-      const content = `${await world.pki.certify(spec, present, ca)}${chain}`;
-      return placeFiles(world, view, on, [{ path: certPath, content, mode: CERTIFICATE_MODE }]);
-    }
-    const leaf = await world.pki.issue(spec, ca);
-    await placeFiles(world, view, on, [
-      { path: keyPath, content: leaf.key, mode: KEY_MODE },
-      { path: certPath, content: `${leaf.certificate}${chain}`, mode: CERTIFICATE_MODE },
-    ]);
+    if (problemOf(view, on) !== null) await issue(world, view, on);
+    if (!reloadsCertificate(view, on) && isUp(factOf(view, on, 'units').get(KUBELET)))
+      await restartKubelet(world, view, on, configOn(view, on));
   },
 });
+
+/**
+ * Whether the kubelet serves a new certificate without a restart. Before v1.36, it keeps the old one for clients that dial its IP address, as API servers do:
+ * https://github.com/kubernetes/kubernetes/pull/133654
+ */
+export function reloadsCertificate({ desired, facts }: View, on: HostId): boolean {
+  const tools = facts.hosts.get(on)?.tools;
+  const installed = tools?.is === 'known' ? tools.value.get('kubelet')?.version : undefined;
+  return minorOf(installed ? `v${installed}` : desired.config.spec.kubernetesVersion) >= 36;
+}
+
+function configOn(view: View, on: HostId): string {
+  return factOf(view, on, 'files').text.get(paths.nodeKubeletConfig) ?? '';
+}
+
+function replacesPods(view: View, on: HostId): boolean {
+  return configOn(view, on) !== '' && restartReplacesPods(view, on, configOn(view, on));
+}
+
+async function issue(world: World, view: View, on: HostId): Promise<void> {
+  const { public: certificate, key } = await world.vault.clusterKey('kubernetes-ca');
+  const [ca, spec] = [{ certificate, key }, specOf(view, on)];
+  const present = factOf(view, on, 'files').text.get(certPath) ?? '';
+  const chain = chainOf(view.desired);
+  const { keyRotation, renewal } = view.desired;
+  if (tryParseCertificate(present) !== null && keyRotation?.stolen !== true && renewal === undefined) {
+    const content = `${await world.pki.certify(spec, present, ca)}${chain}`;
+    return placeFiles(world, view, on, [{ path: certPath, content, mode: CERTIFICATE_MODE }]);
+  }
+  const leaf = await world.pki.issue(spec, ca);
+  await placeFiles(world, view, on, [
+    { path: keyPath, content: leaf.key, mode: KEY_MODE },
+    { path: certPath, content: `${leaf.certificate}${chain}`, mode: CERTIFICATE_MODE },
+  ]);
+}
 
 function specOf(view: View, on: HostId): LeafSpec {
   const { name, address } = nodeOf(view, on);
