@@ -522,6 +522,18 @@ describe('what else lies on a node', () => {
       null,
     ],
     ['a proxy for everything', 'check.proxy', worker(proxied), /sets https_proxy/],
+    [
+      'a proxy of the kubelet',
+      'check.proxy',
+      worker({ kubeletProxy: { file: '/etc/default/kubelet', noProxy: '' } }),
+      /default\/kubelet on worker-0 sets HTTPS_PROXY for the kubelet, and its NO_PROXY lacks /,
+    ],
+    [
+      'a proxy that the kubelet bypasses',
+      'check.proxy',
+      worker({ kubeletProxy: { file: '/etc/default/kubelet', noProxy: '*' } }),
+      null,
+    ],
     ['a proxy for others alone', 'check.proxy', worker({ ...proxied, noProxy: 'localhost, 10.0.0.0/8' }), null],
     [
       'a proxy that other networks do without',

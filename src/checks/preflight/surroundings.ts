@@ -1,14 +1,16 @@
 import { posix } from 'node:path';
+import { parseEndpoint } from '../../config/fields/address.ts';
 import { overlap, parsePrefix } from '../../config/fields/prefix.ts';
+import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import { kubeletOf } from '../../desired/kubelet.ts';
 import { nodeSysctls } from '../../desired/node-system.ts';
 import { paths } from '../../desired/paths.ts';
 import { bypassesProxy } from '../../desired/proxy.ts';
 import type { FitnessFact } from '../../facts/preflight/types.ts';
-import type { Severity } from '../../model/finding.ts';
+import type { Finding, Severity } from '../../model/finding.ts';
 import { foreignNetwork } from '../../state/foreign-networks.ts';
 import { said } from '../text.ts';
-import { hasJoined, ofEachHost, type Subject } from './types.ts';
+import { hasJoined, ofEachHost, type Say, type Subject } from './types.ts';
 
 /** Returns `error` for a new node, and `warning` for a node that has already joined. On a working node the setting may be intentional. */
 function graveIfNew(subject: Subject): Severity {
@@ -79,19 +81,39 @@ export const resolver = ofEachHost('check.resolver', (subject, say) => {
  * Finds machines whose environment sets a proxy, but does not exempt the cluster's addresses in `no_proxy`. containerd and its CNI plug-ins would use that
  * proxy. keelson unsets the proxy variables only when it runs kubeadm, and for the kubelet of a new node.
  */
-export const proxies = ofEachHost('check.proxy', ({ id, machine, node, preflight, view }, say) => {
+export const proxies = ofEachHost('check.proxy', (subject, say) => {
+  const { id, machine, node, preflight, view } = subject;
+  const own = kubeletProxy(subject, say);
   const { proxies: found = [], noProxy = '' } = preflight.fitness ?? {};
   const [first] = found;
   // If spec.proxy is set, keelson itself gives containerd the correct exceptions.
-  if (node === null || first === undefined || view.desired.config.spec.proxy !== undefined) return [];
-  if (bypassesProxy(machine.address, noProxy)) return [];
+  if (node === null || first === undefined || view.desired.config.spec.proxy !== undefined) return [own];
+  if (bypassesProxy(machine.address, noProxy)) return [own];
   return [
+    own,
     say(
       'warning',
       `${said(first.file)} on ${id} sets ${said(first.name)}, but no_proxy does not contain the addresses of the cluster: the plug-in of a pod network may use that proxy to reach the API server`,
     ),
   ];
 });
+
+/** Finds a new node whose kubelet has a proxy of its own. `status` reports those that already run. */
+function kubeletProxy(subject: Subject, say: Say): Finding | null {
+  const found = subject.preflight.fitness?.kubeletProxy;
+  if (found === undefined || hasJoined(subject)) return null;
+  const endpoint = parseEndpoint(controlPlaneEndpoint(subject.view.desired.config))?.host ?? '';
+  if (bypassesProxy(endpoint, found.noProxy)) return null;
+  const effect =
+    subject.facts.node?.proxied === true
+      ? 'keelson will start the kubelet without the proxy'
+      : 'its requests to the API server may go to the proxy';
+  return say(
+    'warning',
+    `${said(found.file)} on ${subject.id} sets HTTPS_PROXY for the kubelet, and its NO_PROXY lacks ${endpoint}: ${effect}`,
+    `Remove the proxy from that file, or add ${endpoint} to NO_PROXY there.`,
+  );
+}
 
 /** Finds sysctl settings that override keelson's settings when the machine boots. */
 export const bootSettings = ofEachHost('check.sysctl', (subject, say) => {

@@ -11,6 +11,8 @@ export const fitnessProbe = defineProbe<FitnessFact>({
     if (Number.isNaN(cpus + memoryKiB)) throw new UnreadableFact('the machine did not report its CPUs and memory');
     const pairs = (key: string): [string, string][] =>
       (found.get(key) ?? []).map((line) => [line.slice(0, line.indexOf('|')), line.slice(line.indexOf('|') + 1)]);
+    const [proxied] = found.get('kubeletproxy') ?? [];
+    const exempt = (found.get('kubeletnoproxy') ?? found.get('noproxy'))?.at(-1) ?? '';
     return {
       cpus,
       memoryKiB,
@@ -32,6 +34,7 @@ export const fitnessProbe = defineProbe<FitnessFact>({
         return { file, name: name.replaceAll('/', '.'), value: value.join('|').replaceAll(/\s+/g, ' ') };
       }),
       noProxy: (found.get('noproxy') ?? []).join(','),
+      ...(proxied === undefined ? {} : { kubeletProxy: { file: proxied, noProxy: exempt } }),
       ...(found.has('firewalld') ? { firewalldTrusts: found.get('trusted') ?? [] } : {}),
       ...(found.has('selinux') ? { selinux: 'enforcing' } : {}),
     };

@@ -62,6 +62,8 @@ export interface FitnessFact {
   /** The environment variables that configure a proxy, and the files that set them. */
   proxies?: readonly { name: string; file: string }[];
   noProxy?: string;
+  /** A file that sets HTTPS_PROXY for the kubelet alone, and the kubelet's NO_PROXY. */
+  kubeletProxy?: { file: string; noProxy: string };
   /** The sysctls that configuration files set at each boot. */
   bootSysctls?: readonly { file: string; name: string; value: string }[];
   /** The networks and addresses that firewalld trusts; absent when firewalld does not run. */

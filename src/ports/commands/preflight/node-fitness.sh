@@ -33,6 +33,12 @@ fi
 # systemd's own variables come from DefaultEnvironment in system.conf and its drop-ins.
 systemctl show-environment 2>/dev/null |
   sed -nE "s,^($proxy)=.+,proxy=DefaultEnvironment of systemd|\1,p; s,^$no_proxies=,noproxy=,p"
+# The files are read instead of the unit, because the kubelet may not be installed yet. A proxy's URL may hold a password, and is not printed.
+for file in /etc/systemd/system/kubelet.service.d/*.conf /etc/default/kubelet /etc/sysconfig/kubelet; do
+  [ -f "$file" ] || continue
+  ! grep -qE "^[^#;]*(HTTPS_PROXY|https_proxy)=[\"']?[[:alnum:]]" "$file" || echo "kubeletproxy=$file"
+  sed -nE "s/, +/,/g; s/^[^#;]*$no_proxies=[\"']?([^\"' ]*).*/kubeletnoproxy=\1/p" "$file"
+done
 
 # Prints the sysctls that files set at boot. If several folders have the same file name, systemd prefers the file in /etc. The last file that sets a
 # value wins.

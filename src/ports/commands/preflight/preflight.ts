@@ -87,6 +87,7 @@ function searchArgs(address: string, { port, listen, self, callers, others }: Se
  * - `address=INTERFACE|CIDR`, `route=DESTINATION|INTERFACE`, and `default=4` or `default=6` for a default route
  * - `cni=NAME` for each configuration file of a pod network
  * - `kubelet=FILE|ARGUMENTS`, `resolver=FILE|ADDRESS`, `proxy=FILE|VARIABLE` and `noproxy=LIST`
+ * - `kubeletproxy=FILE` and `kubeletnoproxy=LIST` for the kubelet's own environment
  * - `sysctl=FILE|NAME|VALUE` for each sysctl that a file sets at boot
  * - `selinux=enforcing` if SELinux is enforcing
  * - `firewalld=runs` if firewalld runs, and `trusted=NETWORK` for each source that it trusts
