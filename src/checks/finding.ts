@@ -1,5 +1,7 @@
-import type { Finding, Severity } from '../model/finding.ts';
+import { asKeelsonError } from '../model/errors.ts';
+import { type Finding, finding, type Severity } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
+import { said } from '../model/text.ts';
 
 const RANK: Readonly<Record<Severity, number>> = { error: 0, warning: 1, info: 2 };
 
@@ -7,4 +9,18 @@ const RANK: Readonly<Record<Severity, number>> = { error: 0, warning: 1, info: 2
 export function sortFindings(findings: readonly Finding[], hosts: readonly HostId[]): Finding[] {
   const place = ({ host }: Finding): number => (host === undefined ? -1 : hosts.indexOf(host));
   return [...findings].sort((a, b) => RANK[a.severity] - RANK[b.severity] || place(a) - place(b));
+}
+
+/** Runs a check. If it throws, the result is one finding, so that the other checks are still reported. */
+export function guarded(name: string, severity: Severity, check: () => readonly Finding[]): readonly Finding[] {
+  try {
+    return check();
+  } catch (error) {
+    return [failedCheck(name, severity, error)];
+  }
+}
+
+export function failedCheck(name: string, severity: Severity, error: unknown): Finding {
+  const { message, action } = asKeelsonError(error);
+  return finding('check.unknown', severity, `the check “${name}” has failed: ${said(message)}`, { action });
 }

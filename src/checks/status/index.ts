@@ -2,6 +2,7 @@ import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import type { Finding } from '../../model/finding.ts';
 import { becauseOfLoad } from '../../state/overload.ts';
+import { guarded } from '../finding.ts';
 import { alarms } from './alarms.ts';
 import { backups } from './backups.ts';
 import { behind } from './behind.ts';
@@ -42,7 +43,7 @@ import { drift } from './upkeep.ts';
 import { waiting } from './waiting.ts';
 import { workloads } from './workloads.ts';
 
-const checks: readonly StatusCheck[] = [
+const checks: Readonly<Record<string, StatusCheck>> = {
   vault,
   founding,
   clusterId,
@@ -95,12 +96,12 @@ const checks: readonly StatusCheck[] = [
   waiting,
   unread,
   drift,
-];
+};
 
 export function statusFindings(input: StatusInput): Finding[] {
   const seen = new Set<string>();
-  return checks
-    .flatMap((check) => check(input))
+  return Object.entries(checks)
+    .flatMap(([name, check]) => guarded(name, 'warning', () => check(input)))
     .map((found) => withLoad(found, input.view))
     .filter((found) => {
       const key = `${found.code} ${found.host ?? ''} ${found.message}`;

@@ -1,4 +1,4 @@
-import { sortFindings } from '../../checks/finding.ts';
+import { failedCheck, sortFindings } from '../../checks/finding.ts';
 import { lastBackup } from '../../checks/status/backups.ts';
 import { certificatesOf } from '../../checks/status/certificates.ts';
 import { recordedClusterId, recordOf, traces } from '../../checks/status/data.ts';
@@ -34,7 +34,7 @@ import { unreached } from '../check.ts';
 import { readHolders } from '../lock.ts';
 import type { Context } from '../open/context.ts';
 import type { KubernetesReport, StatusReport } from '../report-types.ts';
-import { type MadePlan, makePlan, type Subject } from '../run/run.ts';
+import { type MadePlan, makePlan, readAll, type Subject } from '../run/run.ts';
 import { componentCauses, kubeletErrorsOf } from './component-causes.ts';
 import { storedPlanFindings } from './stored-plans.ts';
 import { foreignHolders } from './virtual-ip-strangers.ts';
@@ -51,16 +51,27 @@ const PAUSE_MS = 5_000;
 /** Reads the state of the whole cluster and changes nothing. The report names the parts that cannot be read. Never rejects because a machine is unreachable. */
 export async function readStatus(opened: Opened, signal: AbortSignal): Promise<StatusReport> {
   const { subject, ports } = opened;
-  let made = await makePlan(subject, ports, { kind: 'apply' }, signal);
+  let made = await planForStatus(subject, ports, signal);
   // Reads the facts again if a machine seems too overloaded to answer, because it usually answers normally some seconds later.
   for (let n = 0; n < ASK_AGAIN && isSilentForLoad(made.view); n++) {
     await ports.clock.sleep(PAUSE_MS, signal);
-    made = await makePlan(subject, ports, { kind: 'apply' }, signal);
+    made = await planForStatus(subject, ports, signal);
   }
   const report = await statusOf(made, opened, signal);
   const findings = [...report.findings, ...(await storedPlanFindings(ports.runStore))];
   const hosts = made.view.desired.machines.map(({ id }) => id);
   return { ...report, findings: sortFindings(findings, hosts) };
+}
+
+/** Plans an apply, which shows the differences from cluster.yaml. If the planner throws, the facts are still worth a report. */
+async function planForStatus(subject: Subject, ports: Ports, signal: AbortSignal): Promise<MadePlan> {
+  try {
+    return await makePlan(subject, ports, { kind: 'apply' }, signal);
+  } catch (error) {
+    if (signal.aborted) throw error;
+    const refusals = [failedCheck('plan', 'warning', error)];
+    return { view: await readAll(subject, ports, signal), result: { ok: false, refusals, warnings: [] } };
+  }
 }
 
 /** Reads the facts that `status` needs beyond those of a plan, and returns the report. */
@@ -75,7 +86,8 @@ export async function statusOf(
   const answering = new Map([...ports.machines].filter(([id]) => view.facts.hosts.get(id)?.files.is === 'known'));
   const through = clusterOf(view)?.through;
   const call = through === undefined ? undefined : { on: through, signal };
-  const { room, ...extras } = await allOf({
+  const failed = made.result.ok ? [] : made.result.refusals.filter(({ code }) => code === 'check.unknown');
+  const { room = new Map(), ...extras } = await allOf(failed, signal, {
     room: gatherDiskSpace(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
     served: gatherServedByMembers(view, ports.etcd, signal),
     causes: componentCauses(view, hosts, signal),
@@ -90,14 +102,28 @@ export async function statusOf(
     grants: call && gatherGrants(ports.kube, call, { namespace: SYSTEM_NAMESPACE }),
     ignoredPolicies: call && gatherIgnoredPolicies(view.desired, ports.kube, call),
   });
-  const troubles = await troublesOf(view, extras.staticPods, ports.kube, signal);
-  return statusReport(made, room, ports.clock.now(), { ...extras, troubles });
+  const troubles = await allOf(failed, signal, {
+    troubles: troublesOf(view, extras.staticPods ?? new Map(), ports.kube, signal),
+  });
+  return statusReport(made, room, ports.clock.now(), { ...extras, ...troubles, failed });
 }
 
-/** Waits for all values of an object. */
-async function allOf<T extends object>(pending: T): Promise<{ [K in keyof T]: Awaited<T[K]> }> {
-  const entries = await Promise.all(Object.entries(pending).map(async ([name, value]) => [name, await value]));
-  return Object.fromEntries(entries) as { [K in keyof T]: Awaited<T[K]> };
+/** Waits for all values of an object. A value that rejects is left out, and adds a finding to `failed`. */
+async function allOf<T extends object>(
+  failed: Finding[],
+  signal: AbortSignal,
+  pending: T,
+): Promise<{ [K in keyof T]?: Awaited<T[K]> }> {
+  const entries = Object.entries(pending).map(async ([name, value]) => {
+    try {
+      return [[name, await value]];
+    } catch (error) {
+      if (signal.aborted) throw error;
+      failed.push(failedCheck(name, 'warning', error));
+      return [];
+    }
+  });
+  return Object.fromEntries((await Promise.all(entries)).flat());
 }
 
 /** Returns the reasons why pods do not run. The API is queried only if a pod or a node is not ready. */
@@ -124,6 +150,8 @@ function isAnyUnready({ facts }: View): boolean {
 
 /** The facts that only `status` reads. */
 export interface StatusExtras extends Pick<StatusInput, 'grants' | 'ignoredPolicies'> {
+  /** The findings about those that could not be read. */
+  failed?: readonly Finding[];
   served?: ReadonlyMap<HostId, ServedByMember>;
   causes?: ReadonlyMap<HostId, Cause>;
   reach?: ReadonlyMap<HostId, PodReach>;
@@ -143,6 +171,7 @@ export function statusReport(
   room: StatusInput['room'],
   at: Date,
   {
+    failed = [],
     served,
     causes = new Map(),
     kubeletErrors = new Map(),
@@ -187,6 +216,7 @@ export function statusReport(
   const found = [
     ...hosts.flatMap((host) => outOfSight(view, observed, kubernetes, host)),
     ...statusFindings(input),
+    ...failed,
   ].map(
     (one): Finding =>
       one.severity === 'error' && one.host !== undefined && joining.includes(one.host)
