@@ -124,7 +124,7 @@ function backupPaths({ config }: { config: BackupConfig }): readonly ManagedPath
   const text = [
     paths.backupRecipients,
     paths.backupConfiguration,
-    paths.backupFiles,
+    paths.backupFilesMark,
     paths.backupDone,
     paths.backupFailed,
   ];
@@ -133,7 +133,7 @@ function backupPaths({ config }: { config: BackupConfig }): readonly ManagedPath
       text,
       plain: [paths.backupJob, paths.backupSettings, paths.backupKeys],
       keys: [],
-      folders: [...accessPaths, paths.backupVault],
+      folders: [...accessPaths, paths.backupVault, paths.backupFiles],
     },
   ];
 }

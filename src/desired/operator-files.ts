@@ -33,10 +33,22 @@ export interface OperatorFiles {
   configuration?: string;
   /** Returns `FILE:LINE:COLUMN` of a field. Used for mistakes that show only on a machine, such as a sysctl that its kernel does not have. */
   placeOf?: (path: Path) => string;
-  /** The contents of the files that cluster.yaml refers to, for backups. Each key is a file path as given in cluster.yaml. */
-  named?: Readonly<Record<string, string>>;
+  named?: NamedFiles;
   /** Set during `keelson release`. The control plane components' files and the kubelet's configuration then move from /etc/keelson to kubeadm's paths. */
   released?: boolean;
 }
 
 export const noFiles: OperatorFiles = { manifests: [], patches: {} };
+
+/** The files that cluster.yaml refers to, for backups. Each is listed under its path in cluster.yaml. */
+export interface NamedFiles {
+  /** The texts that machines may read, such as patches and CA certificates. */
+  plain: Readonly<Record<string, string>>;
+  /** The files that may hold passwords, as a JSON object with their bytes in base64. Absent if there are none. */
+  secret?: Secret;
+  /** The paths that could not be read. */
+  unread: readonly string[];
+}
+
+/** The key in a backup's files.json whose value is `NamedFiles.secret`, encrypted for the vault's recipients. No path in cluster.yaml has this form. */
+export const SEALED_FILES = '<sealed>';

@@ -90,6 +90,8 @@ export const paths = {
   backupConfiguration: '/etc/keelson/backup/cluster.yaml',
   /** A JSON file with the contents of all files that cluster.yaml refers to. Each backup includes this JSON file. */
   backupFiles: '/etc/keelson/backup/files.json',
+  /** Says what the encrypted part of files.json was made from. */
+  backupFilesMark: '/etc/keelson/backup/files.digest',
   /** Each backup includes these two files. vault.age is an encrypted copy of the vault. keys.json records which of the cluster's keys are in use. */
   backupVault: '/etc/keelson/backup/vault.age',
   backupKeys: '/etc/keelson/backup/keys.json',

@@ -68,7 +68,7 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
     layout: () => layoutOf(subject.config),
     status: async (signal) => ({ kind: 'Status', report: await readStatus(context, signal) }),
     readRotation: async (signal) => (await import('./status/rotation-status.ts')).readRotation(context, signal),
-    backUp: async ({ note: _note, ...request }, signal) => {
+    backUp: async (request, signal) => {
       const { createBackup } = await import('./backup/create.ts');
       return createBackup(context, { ...request, configuration: context.text }, signal);
     },

@@ -330,8 +330,8 @@ export interface Vault {
   readonly finishAdoption: () => Promise<void>;
   /** Records that somebody else may have these keys. */
   readonly recordTheft: (theft: Theft) => Promise<void>;
-  /** Returns the vault's files as one age file for the vault's recipients. Each backup includes it. */
-  readonly sealedCopy: () => Promise<string>;
+  /** Returns the vault's files as one age file for the vault's recipients. Each backup includes it. With `content`, encrypts that instead. */
+  readonly sealedCopy: (content?: Secret) => Promise<string>;
   /** Returns every encryption key that the cluster has had, by name. */
   readonly encryptionKeys: () => Promise<ReadonlyMap<string, Secret>>;
   /** Records a state of the encryption, and adds keys. No key is ever removed. Rejects with `vault.conflict` when the vault has a later state. */

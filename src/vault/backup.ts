@@ -4,10 +4,11 @@ import { access } from 'node:fs/promises';
 import { type TarFile, tarFiles } from '../files/tar.ts';
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { cannotRead } from '../model/file-error.ts';
+import { reveal } from '../model/reveal.ts';
 import type { BackupKeys } from '../ports/history.ts';
 import { realFileSystem } from './files.ts';
 import { type AgeIdentity, readIdentity } from './identity.ts';
-import { unsealStream } from './seal.ts';
+import { unseal, unsealStream } from './seal.ts';
 
 /** A backup is a tar archive with the following files, in this order. `NOTE` comes first, because it says which cluster the data belongs to. */
 export const NOTE = 'backup.json';
@@ -163,4 +164,15 @@ export async function backupTexts(file: string, identityFile: string): Promise<R
     texts.set(path, Buffer.concat(read).toString('utf8'));
   }
   return texts;
+}
+
+/** Decrypts the part of files.json that machines cannot read. Returns no files if it was encrypted before this identity became a recipient. */
+export async function unsealFiles(
+  sealed: string,
+  identityFile: string,
+): Promise<readonly (readonly [string, Buffer])[]> {
+  const opened = await unseal(sealed, await backupIdentity(identityFile));
+  if (opened.is !== 'opened') return [];
+  const files = JSON.parse(reveal(opened.plaintext)) as Record<string, string>;
+  return Object.entries(files).map(([path, base64]) => [path, Buffer.from(base64, 'base64')]);
 }

@@ -200,9 +200,9 @@ export function createVault(options: VaultOptions): Vault {
         const history = withTheft(vault.identity.history, theft);
         if (history !== vault.identity.history) await writeHistory(context, vault, history);
       }),
-    sealedCopy: async () => {
+    sealedCopy: async (content) => {
       const { age } = mustBeOpen(await context.open(), options.folder);
-      return seal(await packFiles(fs, options.folder), wantedRecipients(age, options.recipients));
+      return seal(content ?? (await packFiles(fs, options.folder)), wantedRecipients(age, options.recipients));
     },
     encryptionKeys: async () => mustBeOpen(await context.open(), options.folder).encryption?.keys ?? new Map(),
     storeEncryption: (state, added) => change((vault) => storeEncryption(context, vault, state, added)),

@@ -16,6 +16,7 @@ import type { ClusterIdentity } from '../../ports/vault.ts';
 import { backupKeysOf } from '../../state/backup-keys.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { leaderOf } from '../../state/quorum.ts';
+import { carriedFiles } from '../../steps/backup/carried-files.ts';
 import {
   type BackupNote,
   backupIdentity,
@@ -41,6 +42,8 @@ export interface BackupRequest {
   force: boolean;
   /** The text of cluster.yaml. It is stored with the data. */
   configuration: string;
+  /** Receives a warning if the backup lacks a file that cluster.yaml names. */
+  note?: (text: string) => void;
   onProgress?: (progress: { member: HostId; bytes: number; ofBytes: number }) => void;
 }
 
@@ -87,19 +90,21 @@ export async function createBackup(
   const { member, revision, etcdVersion, snapshot, partial } = await begin(context, view, signal);
   const note = noteOf(subject, view, identity, { createdAt: at, member, etcdVersion, revision });
   const { configuration, onProgress } = request;
-  const files = await filesFor(context);
+  const files = await filesFor(context, request.note);
   const parts = { note, snapshot, recipients, configuration, onProgress, ...files };
   return { ...(await writeBackup(named, parts, signal)), ...(partial ? { partial } : {}) };
 }
 
 /** Reads the vault and the files that cluster.yaml refers to, so that they can be stored in the backup. */
-export async function filesFor({
-  subject,
-  ports,
-  folder,
-}: BackupContext): Promise<Pick<BackupParts, 'files' | 'vault'>> {
+export async function filesFor(
+  { subject, ports, folder }: BackupContext,
+  note?: BackupRequest['note'],
+): Promise<Pick<BackupParts, 'files' | 'vault'>> {
   const vault = await ports.vault.sealedCopy();
-  return folder === undefined ? { vault } : { vault, files: await namedFiles(subject.config, folder) };
+  if (folder === undefined) return { vault };
+  const named = await namedFiles(subject.config, folder);
+  if (named.unread.length > 0) note?.(`Warning: the backup lacks ${named.unread.join(', ')}, which cannot be read.`);
+  return { vault, files: await carriedFiles(named, ports.vault) };
 }
 
 /** Returns the metadata of a backup: the cluster that it belongs to, and the origin of its data. */

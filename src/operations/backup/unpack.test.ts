@@ -1,11 +1,14 @@
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { NO_HISTORY } from '../../ports/history.ts';
+import { carriedFiles } from '../../steps/backup/carried-files.ts';
 import { createVault } from '../../vault/vault.ts';
+import { readConfig } from '../open/context.ts';
+import { namedFiles } from '../open/named-files.ts';
 import { writeBackup } from './create.ts';
 import { unpackBackup } from './unpack.ts';
 
@@ -32,7 +35,7 @@ const vaultIn = (folder: string) =>
     clock,
   });
 
-async function backUp(path: string, configuration = CONFIGURATION): Promise<string> {
+async function backUp(path: string, configuration = CONFIGURATION, files = {}): Promise<string> {
   const vault = vaultIn('lost');
   const state = await vault.read();
   if (state.is !== 'open') throw new Error('there is no vault');
@@ -53,6 +56,7 @@ async function backUp(path: string, configuration = CONFIGURATION): Promise<stri
     note,
     snapshot,
     configuration,
+    files,
     vault: await vault.sealedCopy(),
     recipients: state.recipients ?? [],
     onProgress: undefined,
@@ -81,4 +85,41 @@ it('the vault is written although this version rejects the backup’s cluster.ya
     identity,
   });
   expect(existsSync(join(home, 'odd/.keelson/lab/cluster.age'))).toBe(true);
+});
+
+it('every file that cluster.yaml names comes back, and machines cannot read those with passwords', async () => {
+  const text = `apiVersion: keelson.dev/v1alpha1
+kind: Cluster
+metadata: { name: lab }
+spec:
+  hosts: [{ name: cp-0, address: 10.0.0.1, roles: [control-plane] }]
+  kubernetesVersion: v1.36.3
+  software: { source: packages, repository: { signingKey: ./key.asc } }
+  etcd: { topology: stacked }
+  kubeadm: { patches: ./patches/ }
+  controlPlane: { files: { hook.conf: ./hook.conf } }
+  addons:
+    - ./extra.yaml
+    - { chart: ./web, name: web, namespace: web, values: ./web/values.yaml }
+    - { chart: ./db.tgz, name: db, namespace: db }
+`;
+  const secret = ['hook.conf', 'extra.yaml', 'web/values.yaml', 'web/templates/pod.yaml', 'db.tgz'];
+  const all = [...secret, 'key.asc', 'patches/etcd.yaml'];
+  const bytesOf = (path: string) => Buffer.from(secret.includes(path) ? `hunter2 \xff ${path}` : path, 'latin1');
+  for (const path of all) {
+    mkdirSync(dirname(join(home, 'site', path)), { recursive: true });
+    writeFileSync(join(home, 'site', path), bytesOf(path));
+  }
+  const { config, folder } = await readConfig({ file: join(home, 'site/cluster.yaml'), text });
+  const files = await carriedFiles(await namedFiles(config, folder), vaultIn('lost'));
+  expect(JSON.stringify(files)).not.toMatch(new RegExp(`hunter2|${btoa('hunter')}`));
+  const backup = await backUp('whole/lab.backup', text, files);
+  const at = (path: string) => join(home, 'whole', path);
+  await unpackBackup(backup, { file: at('cluster.yaml'), identity });
+  expect(all.map((path) => readFileSync(at(path)))).toEqual(all.map(bytesOf));
+  expect(statSync(at('extra.yaml')).mode & 0o777).toBe(0o600);
+
+  // A patch that was deleted from its directory stays deleted.
+  for (const path of ['extra.yaml', 'patches/etcd.yaml']) rmSync(at(path));
+  expect(await unpackBackup(backup, { file: at('cluster.yaml'), identity })).toEqual({ files: [at('extra.yaml')] });
 });

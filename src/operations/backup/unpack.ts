@@ -7,7 +7,7 @@ import { vaultPaths } from '../../vault/open.ts';
 import { type Located, locate, type OpenOptions, vaultFolderOf } from '../open/context.ts';
 import { identityFileOf } from '../open/identity-file.ts';
 import { openVault } from '../open/ports.ts';
-import { openBackup } from './open-backup.ts';
+import { openBackup, takeMissingFiles } from './open-backup.ts';
 import { restoredByHand } from './open-with-keys.ts';
 import { parseBackupNote, verifyBackup } from './verify.ts';
 
@@ -28,10 +28,11 @@ export async function unpackBackup(file: string, options: OpenOptions): Promise<
   const isLater = await backupTexts(file, identityFile).then(isLaterFormat, () => false);
   if (isLater && (await verifyBackup(file, identityFile)).holdsKeys === true) throw restoredByHand(file);
   const isMissing = options.text === undefined && basename(options.file) === CONFIGURATION && !existsSync(options.file);
-  const files = isMissing ? await openBackup(file, dirname(options.file), identityFile) : [];
+  const opened = isMissing ? await openBackup(file, dirname(options.file), identityFile) : [];
   // `locate` fails if cluster.yaml describes an EtcdCluster, or is invalid for this version of keelson. The error is ignored so that the vault is still
   // extracted. Reporting it is left to the caller.
   const located = await locate(options).catch(() => null);
+  const files = isMissing || located === null ? opened : await takeMissingFiles(file, located);
   const vault = await takeVault(file, options, located);
   if (located !== null) await learnThefts(located, dirname(file));
   return vault === null

@@ -1,29 +1,68 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { addonEntries, isAddonName } from '../../config/fields/addons.ts';
+import { isRemoteChart } from '../../config/fields/chart.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
+import { releasesOf } from '../../desired/charts.ts';
+import type { NamedFiles } from '../../desired/operator-files.ts';
+import { Secret } from '../../model/secret.ts';
 import { resolvePath } from './paths.ts';
 
-/**
- * Returns the text of each file that cluster.yaml refers to, by its path in cluster.yaml. Unreadable files are skipped, because the code that needs them
- * reports the problem. Private keys are skipped, because they are in the vault. `controlPlane.files` and add-ons are skipped, because they may hold secrets, and plans show these texts.
- */
-export async function namedFiles({ spec }: ClusterConfig, folder: string): Promise<Readonly<Record<string, string>>> {
-  const { cni } = spec.network;
-  const folders = [spec.kubeadm.patches, ...spec.hosts.map(({ patches }) => patches)].flatMap((path) => path ?? []);
-  const found = new Map<string, string>();
-  const take = async (path: string): Promise<void> => {
-    const text = await readFile(resolvePath(path, folder), 'utf8').catch(() => null);
-    if (text !== null) found.set(path, text);
+/** Returns the files and directories that a backup carries. It lacks software and SSH keys. The vault has the key of `pki.ca`, and cluster.yaml gets the hosts. */
+export function namedPaths(config: ClusterConfig): Record<'plain' | 'secret', readonly string[]> {
+  const { spec } = config;
+  const given = (paths: readonly (string | undefined)[]) => [...new Set(paths.flatMap((path) => path ?? []))];
+  return {
+    plain: given([
+      ...spec.network.cni.manifests,
+      ...[...(spec.registries ?? []), spec.access?.login].map((one) => one?.ca),
+      ...[spec, ...Object.values(spec.groups ?? {}), ...spec.hosts].map(({ containerd }) => containerd),
+      spec.audit?.policy,
+      ...[spec.kubeadm, ...spec.hosts].map(({ patches }) => patches),
+      spec.pki.ca?.certificate,
+      spec.software.source === 'packages' ? spec.software.repository.signingKey : undefined,
+    ]),
+    secret: given([
+      ...Object.values(spec.controlPlane?.files ?? {}),
+      ...addonEntries(spec.addons).filter((entry) => !isAddonName(entry)),
+      ...releasesOf(config).flatMap(({ entry: { chart, values } }) =>
+        isRemoteChart(chart) ? [values] : [chart, values],
+      ),
+    ]),
   };
-  const certificates = [...(spec.registries ?? []), spec.access?.login].flatMap((one) => one?.ca ?? []);
-  for (const path of new Set([...cni.manifests, ...certificates])) await take(path);
-  for (const { containerd } of [spec, ...Object.values(spec.groups ?? {}), ...spec.hosts])
-    if (containerd !== undefined) await take(containerd);
-  if (spec.audit?.policy !== undefined) await take(spec.audit.policy);
-  for (const path of new Set(folders)) {
-    const names = await readdir(resolvePath(path, folder)).catch(() => []);
-    for (const name of names.toSorted((a, b) => a.localeCompare(b)))
-      if (!name.startsWith('.')) await take(join(path, name));
-  }
-  return Object.fromEntries(found);
+}
+
+export async function namedFiles(config: ClusterConfig, folder: string): Promise<NamedFiles> {
+  const unread: string[] = [];
+  const read = async (paths: readonly string[], encoding: BufferEncoding): Promise<(readonly [string, string])[]> => {
+    const found: (readonly [string, string])[] = [];
+    for (const path of paths) {
+      const place = resolvePath(path, folder);
+      try {
+        if ((await stat(place)).isFile()) found.push([path, await readFile(place, encoding)]);
+        else
+          found.push(
+            ...(await read(
+              (await namesIn(place)).map((name) => join(path, name)),
+              encoding,
+            )),
+          );
+      } catch {
+        unread.push(path);
+      }
+    }
+    return found;
+  };
+  const paths = namedPaths(config);
+  const [plain, secret] = [await read(paths.plain, 'utf8'), await read(paths.secret, 'base64')];
+  return {
+    plain: Object.fromEntries(plain),
+    ...(secret.length > 0 && { secret: new Secret(JSON.stringify(Object.fromEntries(secret))) }),
+    unread,
+  };
+}
+
+async function namesIn(directory: string): Promise<readonly string[]> {
+  const names = (await readdir(directory)).filter((name) => !name.startsWith('.') || name === '.helmignore');
+  return names.toSorted((a, b) => a.localeCompare(b));
 }

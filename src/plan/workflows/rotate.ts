@@ -4,6 +4,7 @@ import { OPERATOR } from '../../model/ids.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { formerSigns, nextPass, type Rotation, type RotationState, trustedIn } from '../../ports/rotation.ts';
 import { canCrossSign, lacking } from '../../state/rotation.ts';
+import { backupSchedule } from '../../steps/backup/backup-schedule.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import { wordOf } from '../../steps/rotation/pass-words.ts';
 import { rotationEnded } from '../../steps/rotation/rotation-ended.ts';
@@ -56,10 +57,10 @@ function ending({ desired }: View, before: readonly Candidate[]): readonly Candi
   return found;
 }
 
-/** Returns the keys of the steps that a rotation pass must wait for. Optional steps (`mayWait`) are left out, except those that copy the vault. */
+/** Returns the keys of the steps that a rotation pass must wait for. Optional steps (`mayWait`) are left out, except those that keep backups complete. */
 export function keysOf(candidates: readonly Candidate[]): readonly string[] {
   return candidates
-    .filter((one) => traitsOf(one).mayWait !== true || one.kind === vaultCopied.kind)
+    .filter((one) => traitsOf(one).mayWait !== true || [vaultCopied.kind, backupSchedule.kind].includes(one.kind))
     .map(({ key }) => key);
 }
 

@@ -28,18 +28,19 @@ import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { addPackages, packageManagerOf } from '../machine/package-manager.ts';
+import { carriedChanges, carriedToPlace } from './carried-files.ts';
 
 const DESCRIPTION = 'Back up etcd';
 /** The file with the host keys of SSH backup targets. A key is recorded at the first connection, from the user's computer or from the machine. */
 const HOST_KEYS = `${paths.backupState}/known_hosts`;
 
 /** The copies of the user's files. They get no diff, because they may hold whole Secrets, and other steps show what changes in them. */
-const COPIES: readonly string[] = [paths.backupConfiguration, paths.backupFiles];
+const COPIES: readonly string[] = [paths.backupConfiguration];
 
 /** Enables or disables scheduled backups on a machine with an etcd member. */
 export const backupSchedule = defineStep({
   kind: 'backup-schedule',
-  traits: { besideEtcd: true },
+  traits: { besideEtcd: true, mayWait: true },
   risk: 'safe',
   attempts: 2,
   settleMs: 5_000,
@@ -67,6 +68,7 @@ export const backupSchedule = defineStep({
     const timer = factOf(view, on, 'units').get(BACKUP_TIMER);
     const changes: Change[] = [
       ...(lacking ?? []).map((name) => ({ summary: `install ${name}` })),
+      ...carriedChanges(view, on),
       ...backupFiles(view, on).flatMap((file) =>
         fileChanges(files, file).map((change) => (COPIES.includes(file.path) ? { summary: change.summary } : change)),
       ),
@@ -104,7 +106,11 @@ export const backupSchedule = defineStep({
     }
     await must(world, removePaths(uselessAccess(view, on)));
     // The backup settings are written after the key files, because the settings state which keys exist on the machine.
-    await placeFiles(world, view, on, [...secrets, ...backupFiles(view, on)]);
+    await placeFiles(world, view, on, [
+      ...secrets,
+      ...(await carriedToPlace(world, view, on)),
+      ...backupFiles(view, on),
+    ]);
     await must(world, systemctl('enable', [BACKUP_TIMER]));
     await must(world, systemctl('daemon-reload'));
     await must(world, systemctl('restart', [BACKUP_TIMER]));
@@ -192,7 +198,6 @@ function backupFiles(view: View, on: HostId): readonly FileSpec[] {
     { path: paths.backupJob, mode: '700', content: BACKUP_JOB },
     { path: paths.backupRecipients, mode: '600', content: recipients },
     { path: paths.backupConfiguration, mode: '600', content: configuration },
-    { path: paths.backupFiles, mode: '600', content: `${JSON.stringify(files.named ?? {})}\n` },
     { path: paths.backupSettings, mode: '600', content: settings },
     { path: paths.backupService, mode: '644', content: jobService(DESCRIPTION, `${paths.backupJob} run`) },
     { path: paths.backupTimer, mode: '644', content: jobTimer(DESCRIPTION, schedule) },
