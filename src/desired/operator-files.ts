@@ -1,6 +1,7 @@
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { PatchFile } from '../config/fields/kubeadm-patches.ts';
 import type { Path } from '../config/yaml/path.ts';
+import type { Finding } from '../model/finding.ts';
 import type { Secret } from '../model/secret.ts';
 import type { Chart } from './charts.ts';
 
@@ -11,6 +12,27 @@ export interface ComponentFile {
   sha256: string;
   /** The names of the other files in `controlPlane.files` that occur in the content. */
   mentions: readonly string[];
+}
+
+/** A part of what cluster.yaml names. Each part is read by itself, so that a broken one stops only the steps that need it. */
+export type Input =
+  | 'addon-files'
+  | 'addon-charts'
+  | 'network-files'
+  | 'network-chart'
+  | 'patches'
+  | 'component-files'
+  | 'registry-cas'
+  | 'containerd'
+  | 'etcd-ca'
+  | 'repository'
+  | 'settings';
+
+export interface Unusable {
+  input: Input;
+  finding: Finding;
+  /** Set if the input was read, but has a mistake that `apply` refuses. Otherwise an empty placeholder stands for the input. */
+  isMistake?: true;
 }
 
 /** The content of the local files that cluster.yaml refers to. */
@@ -34,6 +56,8 @@ export interface OperatorFiles {
   /** Returns `FILE:LINE:COLUMN` of a field. Used for mistakes that show only on a machine, such as a sysctl that its kernel does not have. */
   placeOf?: (path: Path) => string;
   named?: NamedFiles;
+  /** The inputs that no step may use: see plan/needs.ts. */
+  unusable?: readonly Unusable[];
   /** Set during `keelson release`. The control plane components' files and the kubelet's configuration then move from /etc/keelson to kubeadm's paths. */
   released?: boolean;
 }

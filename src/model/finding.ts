@@ -11,6 +11,8 @@ export interface Finding {
   host?: HostId;
   message: string;
   action: string;
+  /** Set if a file, a chart or the package repository cannot be used: the titles of the steps that wait for it. Empty if no step needs it now. */
+  waiting?: readonly string[];
 }
 
 /** Makes a finding. If no `action` is given, the finding gets the default advice from `errorCodes`. */
@@ -26,4 +28,9 @@ export function finding(
 /** Makes a finding with the reason why keelson refuses to do something. */
 export function refusal(code: ErrorCode, message: string, host?: HostId): Finding {
   return finding(code, 'error', message, host === undefined ? {} : { host });
+}
+
+/** Whether steps wait for what the finding names. */
+export function holdsSteps({ waiting = [] }: Finding): boolean {
+  return waiting.length > 0;
 }

@@ -9,7 +9,14 @@ import { refuseUnnamed, unnamedRemovals } from './machines/removal.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import type { RunReport } from './reports/run-report.ts';
 import { withRevocation } from './revocation.ts';
-import { type Command, type Previewing, previewCommand, runCommand, UNINTERRUPTED } from './run/command.ts';
+import {
+  type Command,
+  type Previewing,
+  previewCommand,
+  refuseLeftOut,
+  runCommand,
+  UNINTERRUPTED,
+} from './run/command.ts';
 import { planOf } from './run/run.ts';
 import type { Tells } from './run/run-and-report.ts';
 import type { LastControlPlane, MaxGap, Planned, Target, Wanted } from './target.ts';
@@ -115,6 +122,9 @@ function asRequested(planned: Planned, { approved, maxGap, lastControlPlane }: A
   const run: Planned['run'] = (plan) => planned.run(approved ?? plan, maxGap, lastControlPlane);
   const { report } = planned;
   if (approved === undefined || !report.result.ok) return { ...planned, run };
+  // The digest of the configuration also differs if a file cannot be read. That cause says more than `plan.stale`.
+  if (approved.basis.config !== report.result.plan.basis.config)
+    refuseLeftOut(report.result.warnings.filter(({ waiting }) => waiting !== undefined));
   const plan = withoutWaiting(report.result.plan, approved);
   // The run repeats this check under the lock. Checking here as well avoids asking the user about a plan that cannot run.
   checkApproved(plan, approved);

@@ -4,8 +4,7 @@ import { said } from '../checks/text.ts';
 import type { Ports } from '../engine/types.ts';
 import { gatherPreflight } from '../facts/preflight/gather.ts';
 import type { Fact, View } from '../facts/types.ts';
-import type { Finding } from '../model/finding.ts';
-import { finding } from '../model/finding.ts';
+import { type Finding, finding, holdsSteps } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { checkSteps } from './findings/before-run.ts';
 import type { Context } from './open/context.ts';
@@ -47,8 +46,10 @@ export async function unfitFindings(
   const joining = view.desired.nodes.map(({ host }) => host).filter((host) => isUntouched(view, host) && isMeant(host));
   if (!founding && joining.length === 0) return [];
   const report = await checkCluster(subject, ports, signal, { made, quick: true, dial: dialOf({ machines }) });
-  const found = blockingFindings(report);
-  return founding ? found : found.filter(({ host }) => host !== undefined && joining.includes(host));
+  const found = blockingFindings(report).filter((one) => !holdsSteps(one));
+  return founding
+    ? found
+    : found.filter(({ code, host }) => (host === undefined ? code === 'check.unknown' : joining.includes(host)));
 }
 
 function dialOf({ machines }: Pick<Context, 'machines'>): Dial {
@@ -79,7 +80,10 @@ export async function checkCluster(
   const hosts = view.desired.machines.map((m) => m.id);
   const lost = hosts.flatMap((id) => unreached(view, id));
   const own = preflightFindings({ view, preflight });
-  const planned = [...(result.ok ? [] : result.refusals), ...result.warnings];
+  const planned = [
+    ...(result.ok ? [] : result.refusals),
+    ...result.warnings.map((found): Finding => (holdsSteps(found) ? { ...found, severity: 'error' } : found)),
+  ];
   const others = planned.filter((found) => !explained(found, lost) && !isReported(found, own));
   // A caller that passes its own plan has already checked its steps.
   const ofSteps =

@@ -1,7 +1,7 @@
 import { nodesOf } from '../desired/nodes.ts';
 import { inventoryIn } from '../facts/inventory.ts';
 import { KeelsonError } from '../model/errors.ts';
-import type { Finding } from '../model/finding.ts';
+import { type Finding, holdsSteps } from '../model/finding.ts';
 import { hostId } from '../model/ids.ts';
 import { beingAdopted } from '../plan/refusals/ownership/adoption.ts';
 import type { IntentOf } from '../plan/types.ts';
@@ -138,9 +138,9 @@ async function planIntent(
   const { result, found, skipped = [] } = await checkSteps(made, intent, ports, signal, policy);
   const { held = [] } = 'held' in intent ? intent : {};
   // A machine that the user has excluded is not reported as unreachable.
-  const isUnreachable = ({ code, host }: Finding): boolean =>
-    code.startsWith('host.') && !held.some((one) => one === host);
-  let away: readonly Finding[] = oneOfEach([...skipped, ...result.warnings.filter(isUnreachable)]);
+  const isLeftOut = (found: Finding): boolean =>
+    holdsSteps(found) || (found.code.startsWith('host.') && !held.some((one) => one === found.host));
+  let away: readonly Finding[] = oneOfEach([...skipped, ...result.warnings.filter(isLeftOut)]);
   let kept = intent.kind === 'apply' || intent.kind === 'revoke' ? revokedGrants(view) : [];
   const revocation = {
     left: () => kept,
@@ -173,7 +173,7 @@ async function planIntent(
     ...(stepsNeeding('backup', { result, view }).length > 0 ? { saveFirst } : {}),
     run: (approved, maxGap, lastControlPlane) => (operating, request) => {
       const leftOut = (more: readonly Finding[]): void => {
-        away = oneOfEach([...away, ...more.filter(isUnreachable)]);
+        away = oneOfEach([...away, ...more.filter(isLeftOut)]);
       };
       const plan = result.ok ? result.plan : approved;
       const run = (signals: typeof request.signals) =>
@@ -201,7 +201,7 @@ async function planIntent(
     },
     leftOut: () => away,
     ...(kept.length === 0 ? {} : { revocation }),
-    ...testsAfterRun(context, means, { view, intent, isWhole: () => away.length === 0 }),
+    ...testsAfterRun(context, means, { view, intent, isWhole: () => away.every(holdsSteps) }),
   };
 }
 
@@ -235,7 +235,9 @@ async function planToReset(
   };
 }
 
-/** Keeps only the first finding for each machine. An unreachable machine may be reported twice: during planning and during the run. */
+/** Keeps only the first finding for each machine or file. Each may be reported twice: during planning and during the run. */
 function oneOfEach(found: readonly Finding[]): readonly Finding[] {
-  return found.filter(({ host }, n) => found.findIndex((other) => other.host === host) === n);
+  return found.filter(
+    ({ host, message }, n) => found.findIndex((other) => (other.host ?? other.message) === (host ?? message)) === n,
+  );
 }

@@ -1,7 +1,7 @@
 import type { RunOutcome, RunSignals } from '../engine/types.ts';
 import type { View } from '../facts/types.ts';
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
-import type { Finding } from '../model/finding.ts';
+import { type Finding, holdsSteps } from '../model/finding.ts';
 import type { Grant } from '../model/rbac.ts';
 import type { Plan } from '../plan/types.ts';
 import { clusterOf } from '../state/cluster-view.ts';
@@ -42,7 +42,7 @@ export async function withRevocation(
     if (revocation === undefined || revocation.left().length === 0) throw thrown;
     const error = asKeelsonError(thrown);
     const { findings = [] } = error.details;
-    const isRefused = findings.length > 0 && !findings.some(({ code }) => DOUBTS.test(code));
+    const isRefused = findings.length > 0 && !findings.some((found) => DOUBTS.test(found.code) && !holdsSteps(found));
     // After a refusal, `revokeAlone` makes a second plan that only revokes permissions. It is skipped if the user gave a saved plan (`approved`), because only
     // that plan's steps may run.
     const left =

@@ -2,7 +2,7 @@ import { keyWords } from '../desired/key-rotation.ts';
 import type { RunSignals } from '../engine/types.ts';
 import { setRotationEnded } from '../etcd-cluster/steps/rotation.ts';
 import { KeelsonError } from '../model/errors.ts';
-import type { Finding } from '../model/finding.ts';
+import { type Finding, holdsSteps } from '../model/finding.ts';
 import { list } from '../model/text.ts';
 import type { IntentOf, Plan } from '../plan/types.ts';
 import { clusterKeyNames } from '../ports/vault.ts';
@@ -12,7 +12,7 @@ import { rotationEnded } from '../steps/rotation/rotation-ended.ts';
 import type { Asks } from './apply.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import type { RunReport } from './reports/run-report.ts';
-import { type Command, type Previewing, previewCommand, runCommand } from './run/command.ts';
+import { type Command, type Previewing, previewCommand, refuseLeftOut, runCommand } from './run/command.ts';
 import { planOf } from './run/run.ts';
 import type { Tells } from './run/run-and-report.ts';
 import type { Target } from './target.ts';
@@ -54,6 +54,7 @@ const FOR_OTHERS: Readonly<Record<Target['kind'], string>> = {
 export async function rotate(target: Target, request: RotateRequest): Promise<RunReport | null> {
   const intents = await intentsOf(target, request);
   let report: RunReport | null = null;
+  let waiting: readonly Finding[] = [];
   for (const [n, intent] of intents.entries()) {
     const { command, state } = passesOf(target, intent, request);
     try {
@@ -65,8 +66,10 @@ export async function rotate(target: Target, request: RotateRequest): Promise<Ru
       else if (state.isOver && later[0] !== undefined) request.note?.(nextFollows(later[0], later));
       else if (state.isOver && target.kind === 'cluster') request.note?.(COPY_NOW);
     }
+    waiting = state.waiting ?? [];
     if (!state.isOver) break;
   }
+  refuseLeftOut(waiting);
   return report;
 }
 
@@ -81,7 +84,7 @@ function nextFollows(intent: Rotate, later: readonly Rotate[]): string {
 function passesOf(target: Target, intent: Rotate, { unasked }: RotateRequest) {
   const isCareful = unasked === true && intent.stolen !== true;
   const pauses = isCareful && target.servesOthers === true;
-  const state: { isOver: boolean; pause?: string } = { isOver: false };
+  const state: { isOver: boolean; pause?: string; waiting?: readonly Finding[] } = { isOver: false };
   const command: Command = {
     name: 'rotate',
     plan: (asked) => target.plan(intent, asked),
@@ -97,6 +100,7 @@ function passesOf(target: Target, intent: Rotate, { unasked }: RotateRequest) {
     },
     more: (plan) => !isLast(plan) && !pauses,
     ran: ({ report }) => {
+      state.waiting = report.result.warnings.filter(holdsSteps);
       state.isOver = isLast(planOf(report.result));
       if (pauses && !state.isOver) state.pause = `${WAITS_FOR_OTHERS} ${FOR_OTHERS[target.kind]}`;
     },

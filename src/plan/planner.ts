@@ -1,13 +1,13 @@
 import type { View } from '../facts/types.ts';
 import type { ErrorCode } from '../model/codes.ts';
 import type { Finding } from '../model/finding.ts';
-import { type Digest, OPERATOR, type StepId } from '../model/ids.ts';
+import { type Digest, type HostId, OPERATOR, type StepId } from '../model/ids.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { hasRepairableCertificates } from '../state/certificates.ts';
 import { isSilent } from '../state/leaving-machine.ts';
 import { quorumMargin } from '../state/quorum.ts';
 import { etcdCertificates } from '../steps/etcd/etcd-certificates.ts';
-import type { BoundStep, Step } from '../steps/lib/types.ts';
+import type { BoundStep, Check, Step } from '../steps/lib/types.ts';
 import { traitsOf } from '../steps/registry.ts';
 import { budgetOf } from './budget.ts';
 import type { Candidate } from './candidate.ts';
@@ -21,8 +21,9 @@ import { forgottenIn, leavingHostOf } from './rules/leaving.ts';
 import { renewsWithoutMinority } from './rules/renews-only.ts';
 import type { Stage } from './stage.ts';
 import type { Intent, LeavingMachine, PlannedStep, PlanResult } from './types.ts';
-import { awayFinding, plannedView } from './unreachable.ts';
+import { plannedView } from './unreachable.ts';
 import { untestedVersion } from './untested-version.ts';
+import { type Lack, lackedBy, lacksIn, type Wait, withoutWaits } from './waiting.ts';
 import { workflowOf } from './workflows/index.ts';
 
 /**
@@ -51,24 +52,34 @@ function planFor(
   now: string,
   only?: readonly Stage[],
 ): PlanResult {
-  const leftOut = view.desired.away.map(({ id }) => awayFinding(view, id, intent));
+  const lacks = lacksIn(view, intent);
   const early = policy.refusals(view, intent);
   const restShown = intent.kind === 'apply' && intent.restartFounding !== true && early.every(isOfOneMachine);
-  if (early.length > 0 && !restShown) return { ok: false, refusals: unique(early), warnings: leftOut };
+  if (early.length > 0 && !restShown)
+    return { ok: false, refusals: unique(early), warnings: lacks.map(({ finding }) => finding) };
 
   const workflow = workflowOf(intent);
   const stages = only ?? workflow.stages(view, intent, policy);
-  const judged = stages.flatMap((stage) => stage.candidates.map((candidate) => judge(candidate, stage.view, policy)));
-  const refusals = judged.flatMap((j) => (j.is === 'refused' ? [j.finding] : []));
-  const drafts = judged.flatMap((j) => (j.is === 'needed' ? [j] : []));
-  const steps = order(
+  const judged = stages.flatMap((stage) =>
+    stage.candidates.map((candidate) => judge(candidate, stage.view, policy, lacks)),
+  );
+  const waits = judged.flatMap((j) => (j.is === 'waits' ? [j] : []));
+  const drafts = judged.flatMap((j) => (j.is === 'needed' || (j.is === 'waits' && j.holdsOthers) ? [j] : []));
+  const ordered = order(
     drafts,
     stages.flatMap((stage) => stage.candidates),
     view,
   );
+  const { steps, warnings: leftOut, refusals: unmet } = withoutWaits(ordered, { lacks, waits }, view, intent);
+  const refusals = [...unmet, ...judged.flatMap((j) => (j.is === 'refused' ? [j.finding] : []))];
   if (early.length > 0) {
     const hosts = new Set(early.map((f) => f.host));
-    return { ok: false, refusals: unique(early), warnings: leftOut, wanted: steps.filter((s) => !hosts.has(s.on)) };
+    return {
+      ok: false,
+      refusals: unique([...early, ...unmet]),
+      warnings: leftOut,
+      wanted: steps.filter((s) => !hosts.has(s.on)),
+    };
   }
   // A rotation first changes the vault, and only then runs its risky steps. So the safety rules are checked against the state that is expected at the first
   // risky step. The engine does the same during the run.
@@ -77,11 +88,13 @@ function planFor(
       ? stages.find((stage) => drafts.some((d) => d.step.risk !== 'safe' && stage.candidates.includes(d.candidate)))
           ?.view
       : view;
-  if (!beginsRefused(judged)) refusals.push(...ruleFindings(steps, atRisk ?? view, policy));
+  if (unmet.length === 0 && !beginsRefused(judged)) refusals.push(...ruleFindings(steps, atRisk ?? view, policy));
   if (steps.length === 0) refusals.push(...(workflow.awaited?.(view, intent) ?? []));
   if (refusals.length > 0) return { ok: false, refusals: unique(refusals), warnings: leftOut, wanted: steps };
   const warnings = [...leftOut, ...untestedVersion(view.desired.config), ...(workflow.warnings?.(view, intent) ?? [])];
-  const besides = { leaving: leavingIn(steps, view), later: laterOf(steps, view, intent) };
+  // A further plan would build on the steps that wait.
+  const later = steps.length < ordered.length ? undefined : laterOf(steps, view, intent);
+  const besides = { leaving: leavingIn(steps, view), later };
   return { ok: true, plan: sealPlan(intent, { config, at: now }, steps, besides), warnings };
 }
 
@@ -99,16 +112,27 @@ interface Draft {
 type Judged =
   | { is: 'satisfied' }
   | ({ is: 'needed' } & Draft)
+  | ({ is: 'waits' } & Draft & Wait)
   | { is: 'refused'; finding: Finding; risk: PlannedStep['risk'] };
 
-function judge(candidate: Candidate, view: View, policy: Policy): Judged {
+function judge(candidate: Candidate, view: View, policy: Policy, lacks: readonly Lack[]): Judged {
   const bound = bind(policy.kinds, candidate);
   const problem = factProblem(bound.reads, view, candidate.on);
   if (problem !== null) return { is: 'refused', finding: problem, risk: bound.risk };
-  const check = bound.judge(view);
+  const lacked = lackedBy(candidate, view, lacks);
+  // Risky steps run in turn, but none has to wait for its turn behind a worker's step that cannot be judged.
+  const check: Check =
+    lacked?.canJudge === false
+      ? { is: 'needed', changes: [], risk: isWorker(view, candidate.on) ? 'safe' : bound.risk }
+      : bound.judge(view);
   if (check.is === 'satisfied') return check;
   if (check.is === 'blocked') return { is: 'refused', finding: check.finding, risk: bound.risk };
-  return { is: 'needed', candidate, step: plannedStep(candidate, bound, check) };
+  const draft = { candidate, step: plannedStep(candidate, bound, check) };
+  return lacked === null ? { is: 'needed', ...draft } : { is: 'waits', ...draft, ...lacked };
+}
+
+function isWorker({ desired }: View, on: HostId): boolean {
+  return desired.nodes.some(({ host, role }) => host === on && role === 'worker');
 }
 
 function bind(kinds: readonly Step[], candidate: Candidate): BoundStep {

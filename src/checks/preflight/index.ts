@@ -1,4 +1,5 @@
 import type { Finding } from '../../model/finding.ts';
+import { guarded } from '../finding.ts';
 import { containerdVersion } from './containerd-version.ts';
 import { diskSpace, fileSystem, fsync } from './disk.ts';
 import { kernel } from './kernel.ts';
@@ -79,5 +80,5 @@ export const checks: readonly Check[] = [
 ];
 
 export function preflightFindings(input: CheckInput): Finding[] {
-  return checks.flatMap((check) => check.judge(input));
+  return checks.flatMap((check) => guarded(check.code, 'error', () => check.judge(input)));
 }

@@ -96,11 +96,11 @@ const OF_FILES = /^(?:software\.|config\.|kubeadm\.patch$|kube\.(?:manifest|char
 const OF_CONFIGURATION = /^(?:change\.|adopt\.hold$|etcd\.kubeadm-refuses$)/;
 
 export const refusals: StatusCheck = ({ view, plan, cluster }) => {
-  if (plan.ok) return [];
+  const unread = plan.warnings.filter(({ waiting }) => waiting !== undefined);
   // The planner treats every machine as foreign when there is no vault. Another check reports the missing vault.
   const { vault: fact } = view.facts;
   const open = fact.is === 'known' && fact.value.is === 'open';
-  return plan.refusals.flatMap((refusal): Finding[] => {
+  return [...unread, ...(plan.ok ? [] : plan.refusals)].flatMap((refusal): Finding[] => {
     if (OF_FILES.test(refusal.code)) {
       const message = `cannot tell whether the machines differ from cluster.yaml: ${refusal.message}`;
       return [{ ...refusal, severity: 'warning', message }];

@@ -1,5 +1,5 @@
 import { errorCodes } from '../../model/codes.ts';
-import type { Finding } from '../../model/finding.ts';
+import { type Finding, holdsSteps } from '../../model/finding.ts';
 import { planDocument } from '../../operations/reports/plan-document.ts';
 import type { PlanReport } from '../../operations/reports/plan-report.ts';
 import type { Handler } from '../define.ts';
@@ -43,6 +43,7 @@ export const plan: Handler = async (session, _args, options) => {
     const isNeeded = !result.ok || result.plan.steps.length > 0;
     if (isNeeded && target.kind === 'cluster') await tellRunAtWork(session, target, refusals);
     if (refusals.length > 0) return exitOf(refusals);
+    if (result.warnings.some(holdsSteps)) return 1;
     return options.detailedExitcode === true && isNeeded ? CHANGES_PENDING : 0;
   });
 };

@@ -4,10 +4,11 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import type { FieldProblem } from '../../config/yaml/issues.ts';
 import { maskOf } from '../../desired/chart-mask.ts';
 import { type Chart, type Release, releasesOf, renderedManifests, settingsOf } from '../../desired/charts.ts';
+import type { Input } from '../../desired/operator-files.ts';
 import { digestTree } from '../../files/digest.ts';
 import { type HelmResult, helmVersion, runHelm } from '../../kube/helm.ts';
 import { digestOf } from '../../model/canonical-json.ts';
-import { KeelsonError } from '../../model/errors.ts';
+import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
 import { said } from '../../model/text.ts';
 import { locateChart } from './chart-store.ts';
@@ -18,44 +19,61 @@ const IN_CRDS = /^[^/]+(?:\/charts\/[^/]+)*\/crds\//;
 
 export interface ReadCharts {
   charts: Readonly<Record<string, Chart>>;
-  /** The problems with the chart entries in cluster.yaml, such as an unreadable values file. */
+  /** The problems with the chart entries in cluster.yaml, such as a wrong version. */
   problems: readonly FieldProblem[];
 }
 
-/** Fetches and renders the charts of cluster.yaml with helm, without a cluster. Rejects if helm is missing, or refuses the values. */
-export async function readCharts(config: ClusterConfig, folder: string): Promise<ReadCharts> {
-  await helmVersion();
+/**
+ * Fetches and renders the charts of cluster.yaml with helm, without a cluster. `missing` is told if a chart, its values or helm cannot be had. Rejects if helm
+ * refuses the values.
+ */
+export async function readCharts(
+  config: ClusterConfig,
+  folder: string,
+  missing?: (input: Input, why: FieldProblem | KeelsonError) => void,
+): Promise<ReadCharts> {
+  const noHelm = await helmVersion().then(() => null, asKeelsonError);
   const read = await Promise.all(
-    releasesOf(config).map(async (release) => [release.id, await readChart(release, config, folder)] as const),
+    releasesOf(config).map(
+      async (release) =>
+        [release, noHelm === null ? await readChart(release, config, folder) : { unread: noHelm }] as const,
+    ),
   );
-  return {
-    charts: Object.fromEntries(read.flatMap(([id, one]) => ('digest' in one ? [[id, one]] : []))),
-    problems: read.flatMap(([, one]) => ('digest' in one ? [] : [one])),
-  };
+  const charts: Record<string, Chart> = {};
+  const problems: FieldProblem[] = [];
+  for (const [{ id, isPodNetwork }, one] of read) {
+    if ('digest' in one) charts[id] = one;
+    else if (!('unread' in one)) problems.push(one);
+    else if (missing !== undefined) missing(isPodNetwork ? 'network-chart' : 'addon-charts', one.unread);
+    else if (one.unread instanceof KeelsonError) throw one.unread;
+    else problems.push(one.unread);
+  }
+  return { charts, problems };
 }
 
-async function readChart(release: Release, config: ClusterConfig, folder: string): Promise<Chart | FieldProblem> {
+async function readChart(
+  release: Release,
+  config: ClusterConfig,
+  folder: string,
+): Promise<Chart | FieldProblem | { unread: FieldProblem }> {
   const { entry } = release;
+  const code = release.isPodNetwork ? 'config.cni' : 'config.addon';
   const problem = (field: string, message: string, action: string): FieldProblem => {
-    return {
-      code: release.isPodNetwork ? 'config.cni' : 'config.addon',
-      path: [...release.field, field],
-      message,
-      action,
-    };
+    return { code, path: [...release.field, field], message, action };
   };
+  const unread = (...given: Parameters<typeof problem>) => ({ unread: problem(...given) });
   const values = await readValues(entry.values, folder);
-  if ('unread' in values) return problem('values', values.unread, 'correct the path, which is relative to this file');
+  if ('unread' in values) return unread('values', values.unread, 'correct the path, which is relative to this file');
   const path = await locateChart(entry, config, folder);
   if (typeof path !== 'string')
-    return problem(
+    return unread(
       'chart',
       `helm cannot fetch it: ${said(path.message)}`,
       'check the address and the version, and run helm registry login if the registry needs it',
     );
   const sha256 = await digestTree(path).catch((error: unknown) => ({ error }));
   if (typeof sha256 !== 'string')
-    return problem(
+    return unread(
       'chart',
       cannotRead(entry.chart, sha256.error),
       'correct the path, or fetch the chart with helm pull',

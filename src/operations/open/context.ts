@@ -6,6 +6,7 @@ import { hostsFileIn, isEtcdCluster } from '../../config/parse.ts';
 import { patienceOf } from '../../config/patience.ts';
 import { type ClusterConfig, completeSsh } from '../../config/schema.ts';
 import { configInvalid } from '../../config/yaml/problem.ts';
+import type { Unusable } from '../../desired/operator-files.ts';
 import type { Renewal, Software } from '../../desired/types.ts';
 import type { Ports } from '../../engine/types.ts';
 import { type Machines, openMachines } from '../../host/machines.ts';
@@ -19,6 +20,7 @@ import { countsForLock } from '../../ports/lock-roles.ts';
 import type { FormerHost } from '../reset.ts';
 import type { Operator, Subject } from '../run/run.ts';
 import { identityFileOf } from './identity-file.ts';
+import { noting } from './inputs.ts';
 import { deadOwner, systemClock, thisOperator } from './local.ts';
 import { parseWithNames } from './look-up.ts';
 import { namedFiles } from './named-files.ts';
@@ -56,15 +58,16 @@ export interface OpenOptions {
   /** Whether to start the SSH logins to all machines at once, while the vault is being opened. A failed login is reported when its machine is first used. */
   connect?: boolean;
   /**
-   * Whether the software source (the bundle or the repository's key) and the pod network's manifests must be readable.
-   * - `required` (the default): opening the cluster fails if they are unreadable.
+   * Whether the bundle must be readable, and the files of cluster.yaml free of mistakes. A file, chart or signing key that cannot be read stops only the steps
+   * that need it.
+   * - `required` (the default): opening the cluster fails otherwise.
    * - `if-readable`: opening succeeds even then, but planning fails. So `status` works on a monitoring computer without the bundle.
    * - `unread`: they are not read at all.
    */
   software?: 'required' | 'if-readable' | 'unread';
   /**
-   * Whether to accept a cluster.yaml with settings that a component would refuse or ignore. Commands such as `restore` and `reboot` set this, because they
-   * change no settings. So nobody has to correct an old cluster.yaml during an outage.
+   * Whether to accept a cluster.yaml with settings that a component would refuse or ignore. Commands such as `restore` and `reboot` set this, so that
+   * nobody has to correct an old cluster.yaml during an outage. If the cluster does not have such a setting yet, the steps that would install it wait.
    */
   lenient?: boolean;
   /** Whether to avoid all requests to package repositories. A signing key that is not in a file is then empty, so the context serves only for rendering. */
@@ -198,17 +201,27 @@ export async function openContext(options: OpenOptions): Promise<Context> {
   const installs = (options.software ?? 'required') === 'required' && options.renew === undefined;
   const located = await locate({ anyVersion: !installs, ...options });
   const { config, folder, knownHostsFile } = located;
-  const { software: named, softwareUnread } = await softwareOf(options.software, config, folder, options.offline);
+  const unusable: Unusable[] = [];
+  const attempt = noting(unusable, options.lenient);
+  const { software: named, softwareUnread } = await softwareOf(
+    options.software,
+    config,
+    folder,
+    options.offline,
+    attempt,
+  );
   const software = options.offline === true ? named : await withOffered(named, located);
   const { files: listed, filesUnread } = await filesOf(
     options.software,
     { ...located, lenient: options.lenient },
     options.file,
   );
-  const files =
-    config.spec.backup === undefined
-      ? listed
-      : { ...listed, configuration: located.text, named: await namedFiles(config, folder) };
+  const configuredCa = await attempt('etcd-ca', () => readConfiguredCa(located), null);
+  const files = {
+    ...listed,
+    ...(config.spec.backup && { configuration: located.text, named: await namedFiles(config, folder) }),
+    ...(unusable.length > 0 && { unusable: [...unusable, ...(listed.unusable ?? [])] }),
+  };
   const unread = softwareUnread ?? filesUnread;
   const former =
     options.former === undefined ? await leavingOf(located, options) : await formerOf(located, options.former);
@@ -227,7 +240,6 @@ export async function openContext(options: OpenOptions): Promise<Context> {
     // This module is imported after the SSH logins have started. So the time to load the vault and etcd code overlaps with the wait for the machines' first
     // answers.
     const { openPorts } = await import('./ports.ts');
-    const configuredCa = await readConfiguredCa(located);
     const { ports, close } = await openPorts(located, software, reachedOf(config, former), machines);
     return {
       ...located,
@@ -274,7 +286,14 @@ function renewalOf(names: readonly string[], known: readonly HostId[]): Renewal 
 function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | 'software' | 'configuredCa'>): Digest {
   const { software, configuredCa } = named;
   // The text of cluster.yaml is left out, because comments and formatting must not change the digest.
-  const { configuration: _text, named: _texts, placeOf: _placeOf, charts = {}, ...files } = named.files;
+  const {
+    configuration: _text,
+    named: _texts,
+    placeOf: _placeOf,
+    unusable: _unusable,
+    charts = {},
+    ...files
+  } = named.files;
   const some = files.manifests.length > 0 || Object.keys(files.patches).length > 0 || files.certificates !== undefined;
   const contents = {
     // The digest does not cover the content of a `Secret`. The files for control plane components are held as `Secret` values, but `files` also has their

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parseConfig } from '../../config/parse.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { desire } from '../../desired/desire.ts';
@@ -82,17 +82,14 @@ describe('manifests of the pod network', () => {
 
   it('that cannot be read keep nobody from looking at the cluster', async () => {
     const config = named('none.yaml');
-    await expect(filesOf('required', { config, folder, text: '' }, 'cluster.yaml')).rejects.toMatchObject({
-      code: 'config.unreadable',
-    });
-    expect(await filesOf('unread', { config, folder, text: '' }, 'cluster.yaml')).toEqual({ files: noFiles });
-    expect(await filesOf('if-readable', { config, folder, text: '' }, 'cluster.yaml')).toEqual({
-      files: noFiles,
-      filesUnread: expect.objectContaining({
-        code: 'config.unreadable',
-        message: `${join(folder, 'cni/none.yaml')} does not exist`,
-      }),
-    });
+    const read = { config, folder, text: '' };
+    const finding = { code: 'config.unreadable', message: `${join(folder, 'cni/none.yaml')} does not exist` };
+    await expect(readOperatorFiles(config, folder)).rejects.toMatchObject(finding);
+    expect(await filesOf('unread', read, 'cluster.yaml')).toEqual({ files: noFiles });
+    for (const need of ['required', 'if-readable'] as const)
+      expect(await filesOf(need, read, 'cluster.yaml')).toEqual({
+        files: { ...noFiles, unusable: [{ input: 'network-files', finding: expect.objectContaining(finding) }] },
+      });
   });
 });
 
@@ -191,4 +188,12 @@ describe('patches beside spec.monitoring', () => {
   ])('may give %s %s', async (to, flag) => {
     await expect(read(to, flag)).resolves.toBeDefined();
   });
+});
+
+it('a chart without helm is noted, and stops no command from opening the cluster', async () => {
+  vi.stubEnv('PATH', folder);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const config = configWith('  addons: [{ chart: ./web, name: web, namespace: web }]');
+  const { files } = await filesOf('required', { config, folder, text: '' }, 'cluster.yaml');
+  expect(files.unusable).toMatchObject([{ input: 'addon-charts', finding: { code: 'kube.chart' } }]);
 });

@@ -16,12 +16,13 @@ import { configInvalid } from '../../config/yaml/problem.ts';
 import { addonManifests } from '../../desired/addons.ts';
 import { releasesOf } from '../../desired/charts.ts';
 import { nodesOf } from '../../desired/nodes.ts';
-import { noFiles, type OperatorFiles } from '../../desired/operator-files.ts';
-import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
+import { type Input, noFiles, type OperatorFiles, type Unusable } from '../../desired/operator-files.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
 import type { Finding } from '../../model/finding.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { readComponentFiles } from './component-files.ts';
+import { findingOf, noting, strictly } from './inputs.ts';
 import { checkCharts, twice, withoutProxyProblems } from './manifest-checks.ts';
 import { readPatches } from './patch-files.ts';
 import { resolvePath } from './paths.ts';
@@ -42,8 +43,8 @@ interface ReadFiles {
 }
 
 /**
- * Reads the files that cluster.yaml refers to. With `required`, an unreadable file throws. With `if-readable`, it becomes a finding. With `unread`, no file
- * is read.
+ * Reads the files that cluster.yaml refers to. Those that cannot be read are listed in `files.unusable`. With `required`, a mistake in a file throws. With
+ * `if-readable`, it becomes a finding. With `unread`, no file is read.
  */
 export async function filesOf(
   need: 'required' | 'if-readable' | 'unread' = 'required',
@@ -53,20 +54,20 @@ export async function filesOf(
   // With `unread`, `files` is empty and must not be used for a plan. There is no need to set `filesUnread` here: `softwareOf` also gets `unread`, and skips the
   // software source (bundle or repository key). That already makes keelson refuse every plan.
   if (need === 'unread') return { files: noFiles };
-  if (need === 'required') return { files: await readForPlans(read, file) };
   try {
-    return { files: await readForPlans(read, file) };
+    return { files: await readForPlans(read, file, []) };
   } catch (error) {
-    const { code, message, action } = asKeelsonError(error);
-    const files = await readOperatorFiles(read.config, read.folder, true).catch(() => noFiles);
-    return { files, filesUnread: { code, severity: 'error', message, action } };
+    if (need === 'required') throw error;
+    const files = await readOperatorFiles(read.config, read.folder, noting([], true)).catch(() => noFiles);
+    return { files, filesUnread: findingOf(error) };
   }
 }
 
-/** Reads the files that cluster.yaml refers to, and then runs the additional validation that planning requires. */
+/** Reads the files that cluster.yaml refers to, and then runs the additional validation that planning requires. Without `unusable`, all must be readable. */
 export async function readForPlans(
   { config, folder, text, original, lenient = false }: ReadConfig,
   file: string,
+  unusable?: Unusable[],
 ): Promise<OperatorFiles> {
   const placed = (problems: readonly FieldProblem[]) =>
     placedProblems(problems, original?.text ?? text, file === '-' ? 'standard input' : file, original?.hosts);
@@ -77,33 +78,49 @@ export async function readForPlans(
   // If a machine's kernel lacks a configured sysctl or module, the plan uses `placeOf` to report that entry's line in cluster.yaml.
   const layers = config.spec.hosts.flatMap(({ name }) => layersOf(config, name));
   const hasKernel = layers.some(({ fields }) => (fields.sysctls ?? fields.modules) !== undefined);
-  const files = {
-    ...(await readOperatorFiles(config, folder, lenient)),
+  const attempt = unusable === undefined ? strictly : noting(unusable, lenient);
+  const files: OperatorFiles = {
+    ...(await readOperatorFiles(config, folder, attempt)),
     ...(hasKernel ? { placeOf } : {}),
   };
-  if (lenient) return files;
-  const read = releasesOf(config).length === 0 ? null : await (await import('./charts.ts')).readCharts(config, folder);
-  const problems = [...plannedRules.flatMap((rule) => rule(config, files.patches)), ...(read?.problems ?? [])];
-  if (problems.length > 0) throw configInvalid(file, placed(problems));
-  if (read === null) return files;
-  checkCharts(config, { ...files, charts: read.charts });
-  return { ...files, charts: read.charts };
+  const invalid = (problems: readonly FieldProblem[]) => configInvalid(file, placed(problems));
+  const problems = plannedRules.flatMap((rule) => rule(config, files.patches));
+  // A patch that could not be read may put these settings right.
+  if (problems.length > 0 && (lenient || unusable?.some(({ input }) => input === 'patches')))
+    unusable?.push({ input: 'settings', finding: findingOf(invalid(problems.splice(0))), isMistake: true });
+  if (!lenient && releasesOf(config).length > 0) {
+    const { readCharts } = await import('./charts.ts');
+    const note = (input: Input, why: FieldProblem | KeelsonError) =>
+      unusable?.push({ input, finding: findingOf(why instanceof KeelsonError ? why : invalid([why])) });
+    const read = await readCharts(config, folder, unusable && note);
+    problems.push(...read.problems);
+    if (Object.keys(read.charts).length > 0) files.charts = read.charts;
+  }
+  if (problems.length > 0) throw invalid(problems);
+  if (files.charts !== undefined) checkCharts(config, files);
+  return unusable === undefined || unusable.length === 0 ? files : { ...files, unusable };
 }
 
 /** Reads and validates the CAs, the manifests of the pod network and of add-ons, the kubeadm patches and the components' files. An error lists all problems, with file and line. */
 export async function readOperatorFiles(
   config: ClusterConfig,
   folder: string,
-  lenient = false,
+  attempt = strictly,
 ): Promise<OperatorFiles> {
-  const certificates = await readCertificates(config, folder);
+  const { registries = [], access } = config.spec;
+  const ofRegistries = registries.map(({ ca, name }, n) => ({ ca, name, field: `spec.registries[${n}].ca` }));
+  const ofLogin = { ca: access?.login?.ca, name: access?.login?.issuer, field: 'spec.access.login.ca' };
+  const certificates = {
+    ...(await attempt('registry-cas', () => readCertificates(ofRegistries, folder), {})),
+    ...(await attempt('component-files', () => readCertificates([ofLogin], folder), {})),
+  };
   const trusted = Object.keys(certificates).length === 0 ? {} : { certificates };
   if (nodesOf(config).length === 0) return { ...noFiles, ...trusted };
-  const manifests = await readManifests(config, folder, lenient);
-  const patches = await readPatches(config, folder, lenient);
-  const forComponents = await readComponentFiles(config, folder, lenient);
-  const addons = await readAddons(config, folder, manifests);
-  const containerd = await readDropIns(config, folder);
+  const manifests = await attempt('network-files', (lenient) => readManifests(config, folder, lenient), []);
+  const patches = await attempt('patches', (lenient) => readPatches(config, folder, lenient), {});
+  const forComponents = await attempt('component-files', (lenient) => readComponentFiles(config, folder, lenient), []);
+  const addons = await attempt('addon-files', () => readAddons(config, folder, manifests), {});
+  const containerd = await attempt('containerd', () => readDropIns(config, folder), {});
   return {
     manifests,
     patches,
@@ -128,13 +145,11 @@ async function readDropIns(config: ClusterConfig, folder: string): Promise<Recor
 }
 
 /** Reads the CA certificates of the registries and the OIDC provider. Throws if a file contains no certificate, because containerd would silently ignore it. */
-async function readCertificates({ spec }: ClusterConfig, folder: string): Promise<Record<string, string>> {
+async function readCertificates(
+  named: readonly { ca: string | undefined; name: string | undefined; field: string }[],
+  folder: string,
+): Promise<Record<string, string>> {
   const found: Record<string, string> = {};
-  const login = spec.access?.login;
-  const named = [
-    ...(spec.registries ?? []).map(({ ca, name }, n) => ({ ca, name, field: `spec.registries[${n}].ca` })),
-    { ca: login?.ca, name: login?.issuer, field: 'spec.access.login.ca' },
-  ];
   for (const { ca, name, field } of named) {
     if (ca === undefined) continue;
     const text = (await readNamedFile(resolvePath(ca, folder), field)).replaceAll('\r\n', '\n');

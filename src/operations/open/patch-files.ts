@@ -152,6 +152,7 @@ async function reading<T>(path: string, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
-    throw new KeelsonError('config.unreadable', cannotRead(path, error), { where: path, cause: error });
+    const action = 'Correct the field patches in cluster.yaml, or put the patches there.';
+    throw new KeelsonError('config.unreadable', cannotRead(path, error), { where: path, action, cause: error });
   }
 }

@@ -9,6 +9,7 @@ import type { Software } from '../../desired/types.ts';
 import { readTextFile } from '../../files/read-text.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
+import { type Attempt, findingOf, strictly } from './inputs.ts';
 import { resolvePath } from './paths.ts';
 
 interface ReadSoftware {
@@ -22,25 +23,32 @@ export async function softwareOf(
   config: ClusterConfig,
   folder: string,
   offline = false,
+  attempt = strictly,
 ): Promise<ReadSoftware> {
-  if (need === 'required') return { software: await readSoftware(config, folder, offline) };
+  if (need === 'required') return { software: await readSoftware(config, folder, offline, attempt) };
   try {
-    if (need === 'if-readable') return { software: await readSoftware(config, folder, offline) };
+    if (need === 'if-readable') return { software: await readSoftware(config, folder, offline, attempt) };
     throw new KeelsonError('software.bundle', 'this command does not read the software source (spec.software)');
   } catch (error) {
-    const { code, message, action } = asKeelsonError(error);
-    return { software: { source: 'preinstalled' }, softwareUnread: { code, severity: 'error', message, action } };
+    return { software: { source: 'preinstalled' }, softwareUnread: findingOf(error) };
   }
 }
 
 /** Reads the software source: the bundle's manifest, or the repository's signing key. The checksums of the bundle's files are not verified here. */
-async function readSoftware(config: ClusterConfig, folder: string, offline: boolean): Promise<Software> {
+async function readSoftware(
+  config: ClusterConfig,
+  folder: string,
+  offline: boolean,
+  attempt: Attempt,
+): Promise<Software> {
   const { software, kubernetesVersion } = config.spec;
   if (software.source === 'preinstalled') return { source: 'preinstalled' };
   if (software.source === 'packages') {
     const { containerdFrom: from } = software;
     const runtime = from === undefined ? {} : { runtime: await readRuntime(resolvePath(from, folder)) };
-    return { source: 'packages', repository: await readRepository(config, folder, offline), ...runtime };
+    const withoutKey = { url: software.repository.url, signingKey: '' };
+    const repository = await attempt('repository', () => readRepository(config, folder, offline), withoutKey);
+    return { source: 'packages', repository, ...runtime };
   }
   const directory = resolvePath(software.bundle ?? 'bundle', folder);
   const file = join(directory, 'bundle.json');

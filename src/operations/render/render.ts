@@ -65,6 +65,8 @@ export interface RenderClusterOptions extends Omit<RenderOptions, 'desired'> {
 /** Renders all files of the cluster from the configuration, and from the vault if it exists. */
 export async function renderCluster(options: RenderClusterOptions, signal: AbortSignal): Promise<RenderReport> {
   const { config, software, configuredCa, files } = options.subject;
+  const unread = files?.unusable?.find(({ isMistake }) => !isMistake)?.finding;
+  if (unread !== undefined) throw new KeelsonError(unread.code, unread.message, { action: unread.action });
   const desired = desire(config, await options.vault.read(), software, configuredCa, files);
   return renderFiles({ ...options, desired }, signal);
 }

@@ -143,7 +143,10 @@ async function saveFirst(planned: Runnable, { target, note, reading, signal }: J
 }
 
 function nothingToDo(command: string, { report: { cluster, basis }, leftOut = () => [] }: Runnable): RunReport {
-  const notes = leftOut().map(({ host, message }) => ({ at: basis.at, text: `${host} is left out: ${message}` }));
+  const notes = leftOut().map(({ host, message }) => ({
+    at: basis.at,
+    text: `${host === undefined ? 'Steps wait' : `${host} is left out`}: ${message}`,
+  }));
   return { ...noRun, command, cluster, outcome: 'nothing-to-do', notes };
 }
 
@@ -155,7 +158,7 @@ async function tested(report: RunReport, planned: Runnable, { command, note, sig
   return report;
 }
 
-function refuseLeftOut(leftOut: readonly Finding[]): void {
+export function refuseLeftOut(leftOut: readonly Finding[]): void {
   const [first, ...others] = leftOut;
   if (first === undefined) return;
   if (leftOut.some(({ code }) => !code.startsWith('host.')))

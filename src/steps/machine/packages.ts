@@ -120,15 +120,18 @@ function wantedVersion({ desired }: View): string {
 export function sourceFiles(view: View, on: HostId, version?: string): FileSpec[] {
   const { signingKey, url } = repositoryOf(view, version);
   const mode = '644';
+  // If the key could not be fetched, the machine keeps the one that it has.
+  const files = view.facts.hosts.get(on)?.files;
+  const key = (path: string): FileSpec => {
+    const present = files?.is === 'known' ? files.value.text.get(path) : undefined;
+    return { path, content: signingKey || (present ?? ''), mode };
+  };
   if (packageManagerOf(view, on) === 'dnf')
     return [
-      { path: paths.dnfKey, content: signingKey, mode },
+      key(paths.dnfKey),
       { path: paths.dnfSource, content: dnfSource(DNF_REPOSITORY, rpmFolder(url), paths.dnfKey), mode },
     ];
-  return [
-    { path: paths.aptKey, content: signingKey, mode },
-    { path: paths.aptSource, content: aptSource(url, paths.aptKey), mode },
-  ];
+  return [key(paths.aptKey), { path: paths.aptSource, content: aptSource(url, paths.aptKey), mode }];
 }
 
 /** Returns the id, URL and file of keelson's package source for dnf. */

@@ -68,6 +68,10 @@ function markOf({ kind }: KubeObject): Pick<Change, 'rights'> {
   return kind === 'LimitRange' || kind === 'ResourceQuota' ? {} : { rights: true };
 }
 
+export function changesNamespaces(view: View): boolean {
+  return missing(view).some(({ object }) => object.kind === 'Namespace');
+}
+
 function wantedRights(view: View): readonly KubeManifest[] {
   return besideDefaults(view.desired.rights, clusterOf(view)?.otherDefaults);
 }

@@ -1,3 +1,4 @@
+import { holdsSteps } from '../../../model/finding.ts';
 import { type HostId, KUBERNETES, OPERATOR, type StepId } from '../../../model/ids.ts';
 import type { PlanReport } from '../../../operations/reports/plan-report.ts';
 import { timeLeft } from '../../../operations/reports/time-left.ts';
@@ -55,7 +56,7 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
   const warned = findingsBlock('Warnings', warnings, style, columns);
   if (plan.steps.length === 0) {
     return [
-      `${style.bold(`${what} for cluster ${cluster}`)}: nothing to do.`,
+      `${style.bold(`${what} for cluster ${cluster}`)}: ${warnings.some(holdsSteps) ? 'no step can run now' : 'nothing to do'}.`,
       ...(warned.length > 0 ? ['', ...warned.slice(0, -1)] : []),
     ];
   }

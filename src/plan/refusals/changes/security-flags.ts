@@ -1,6 +1,7 @@
 import { refusedArgument } from '../../../config/refused-argument.ts';
 import { finding } from '../../../model/finding.ts';
 import { type SecurityFlag, securityFlags } from '../../../state/security-flags.ts';
+import { unusableIn } from '../../needs.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
@@ -8,7 +9,8 @@ import type { PlanRefusal } from '../types.ts';
  * authorization or audit.
  */
 export const foreignSecurityFlags: PlanRefusal = (view) =>
-  securityFlags(view).foreign.map((flag) => {
+  // A flag may come from a patch that could not be read. No manifest is written then.
+  (unusableIn(view).some(({ input }) => input === 'patches') ? [] : securityFlags(view).foreign).map((flag) => {
     const { host, path, name, value } = flag;
     // The value is hidden if the flag's name suggests a secret.
     const shown = /secret|password/.test(name) ? `--${name}` : `--${name}=${value}`;

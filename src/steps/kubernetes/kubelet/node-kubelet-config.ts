@@ -22,6 +22,7 @@ import { contradictedCheckpoints } from '../../../state/kubelet-checkpoints.ts';
 import { flagsAsConfigured, runsOtherFlags, withOwnFlags } from '../../../state/kubelet-flags.ts';
 import { recordedKubelet } from '../../../state/own-kubelet.ts';
 import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
+import { keepsKubeletSettings } from '../../../state/unusable-settings.ts';
 import {
   type Displaced,
   displacedByKubelet,
@@ -208,6 +209,7 @@ function wantedFile(view: View, on: HostId): TextFile | null {
 
 /** Returns the kubelet's configuration with the wanted settings; null until kubeadm has created it, while kubeadm runs, and if the kubelet does not read it. */
 export function kubeletFile(view: View, on: HostId): TextFile | null {
+  if (keepsKubeletSettings(view)) return null;
   const node = factOf(view, on, 'node');
   if (node?.kubeletConfigured !== true || hasForeignKubelet(view, on)) return null;
   // A node with a lost kubeconfig counts as joined, because an earlier step recreates the kubeconfig.
