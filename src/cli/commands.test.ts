@@ -309,7 +309,7 @@ describe('apply', () => {
     const some = await keelson(['apply', '--yes']);
     expect(some).toMatchObject({
       code: 1,
-      err: expect.stringContaining('2 workers could not be reached: worker-1, worker-2'),
+      err: expect.stringContaining('2 machines could not be reached: worker-1, worker-2'),
     });
     expect(fake.approved).toHaveLength(1);
   });

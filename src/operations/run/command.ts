@@ -166,5 +166,5 @@ export function refuseLeftOut(leftOut: readonly Finding[]): void {
   const { code, message, action, host } = first;
   if (others.length === 0) throw new KeelsonError(code, message, { action, ...(host === undefined ? {} : { host }) });
   const names = leftOut.map((found) => found.host).join(', ');
-  throw new KeelsonError(code, `${leftOut.length} workers could not be reached: ${names}`, { action });
+  throw new KeelsonError(code, `${leftOut.length} machines could not be reached: ${names}`, { action });
 }
