@@ -34,9 +34,6 @@ const DESCRIPTION = 'Back up etcd';
 /** The file with the host keys of SSH backup targets. A key is recorded at the first connection, from the user's computer or from the machine. */
 const HOST_KEYS = `${paths.backupState}/known_hosts`;
 
-/** The copies of the user's files. They get no diff, because they may hold whole Secrets, and other steps show what changes in them. */
-const COPIES: readonly string[] = [paths.backupConfiguration];
-
 /** Enables or disables scheduled backups on a machine with an etcd member. */
 export const backupSchedule = defineStep({
   kind: 'backup-schedule',
@@ -69,8 +66,11 @@ export const backupSchedule = defineStep({
     const changes: Change[] = [
       ...(lacking ?? []).map((name) => ({ summary: `install ${name}` })),
       ...carriedChanges(view, on),
+      // The copy of cluster.yaml gets no diff, because it may hold passwords, and other steps show what changes in it.
       ...backupFiles(view, on).flatMap((file) =>
-        fileChanges(files, file).map((change) => (COPIES.includes(file.path) ? { summary: change.summary } : change)),
+        fileChanges(files, file).map((change) =>
+          file.path === paths.backupConfiguration ? { summary: change.summary } : change,
+        ),
       ),
       ...accessFiles(view)
         .filter(({ path }) => !isThere(files, path))
