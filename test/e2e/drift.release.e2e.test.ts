@@ -17,7 +17,7 @@ describe('drift on a cluster that a client writes to all the time', () => {
   });
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
-  // install.e2e.test.ts has the first round.
+  // install.release.e2e.test.ts has the first round.
   testDrifts(() => cluster, rounds.slice(1), testOthersLeftAlone);
 
   function testOthersLeftAlone(): void {

@@ -5,7 +5,7 @@ import { underLoad } from '../e2e/etcd-set-load.ts';
 import { createSet, wipe } from '../e2e/etcd-sets.ts';
 import type { ClusterYaml } from '../e2e/harness.ts';
 import { ofAll, processesOf } from '../e2e/machine-state.ts';
-import { createNodes, kubectl } from '../e2e/nodes.ts';
+import { createNodes } from '../e2e/nodes.ts';
 import { expectNewest } from '../e2e/upgrade-cases.ts';
 import { expectWorkload } from '../e2e/workload.ts';
 import { journey } from './journey.ts';
@@ -34,35 +34,6 @@ journey(create, [
       expect(await cluster.document(0, ['status'])).toMatchObject({ etcd: { quorum: { voters: 3, healthy: 3 } } });
       await expectNewest(cluster);
       await expectWorkload(cluster.machine('cp-0'), 3);
-    },
-  },
-  {
-    name: 'a setting that crashes kube-proxy is rolled back, and the corrected one rolls out',
-    run: async (cluster) => {
-      const settings = () =>
-        kubectl(
-          cluster.machine('cp-0'),
-          '-n',
-          'kube-system',
-          'get',
-          'configmap',
-          'kube-proxy',
-          '-o',
-          'jsonpath={.data}',
-        );
-      const listenOn = (metricsBindAddress: string) =>
-        cluster.editConfig(({ spec }) =>
-          Object.assign(spec.kubeProxy, { metricsBindAddress, bindAddressHardFail: true }),
-        );
-      const before = await settings();
-      // The kubelet has this port.
-      listenOn('127.0.0.1:10248');
-      expect((await cluster.keelsonEnds(1, ['apply', '--yes'])).stderr).toContain('[kube.component-down]');
-      expect(await settings()).toBe(before);
-      listenOn('127.0.0.1:10349');
-      await cluster.keelsonEnds(0, ['apply', '--yes']);
-      for (const name of ['cp-0', 'worker-0', 'worker-1'])
-        await cluster.machine(name).exec(['curl', '--fail', '--noproxy', '*', 'http://127.0.0.1:10349/proxyMode']);
     },
   },
   {

@@ -8,6 +8,8 @@ export interface Case {
   readonly run: (cluster: TestCluster) => Promise<unknown>;
   /** Later cases build on this one. It also runs when only one of them is asked for. */
   readonly needed?: true;
+  /** `make test` has no time for the case. `make journey` and `make test-release` run it. */
+  readonly further?: true;
   /** The case leaves no cluster that could settle. */
   readonly last?: true;
 }
@@ -16,7 +18,8 @@ export interface Case {
 const LIMIT_MS = 30 * 60_000;
 
 /** Takes one cluster through these cases, in their order. Each case ends with a settled cluster. README.md says how to write one. */
-export function journey(create: () => Promise<TestCluster>, cases: readonly Case[]): void {
+export function journey(create: () => Promise<TestCluster>, all: readonly Case[]): void {
+  const cases = process.env.KEELSON_JOURNEYS === 'short' ? all.filter(({ further }) => !further) : all;
   let cluster: TestCluster;
   beforeAll(async () => {
     cluster = await create();

@@ -1,4 +1,3 @@
-import { exchangeAll } from '../e2e/other-times.ts';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { expectFailover, expectHighlyAvailable } from '../e2e/ha-cases.ts';
@@ -7,6 +6,7 @@ import type { ClusterYaml, TestCluster } from '../e2e/harness.ts';
 import { ended, KILLED } from '../e2e/keelson-process.ts';
 import { applyKilledAt } from '../e2e/killed-apply.ts';
 import { kubectl } from '../e2e/nodes.ts';
+import { exchangeAll } from '../e2e/other-times.ts';
 import { type Bare, expectBare, lookAtBare } from '../e2e/reset-aftermath.ts';
 import { expectWorkload } from '../e2e/workload.ts';
 import { journey } from './journey.ts';
@@ -37,7 +37,8 @@ async function applyKilledIn(cluster: TestCluster, wanted: string): Promise<void
 /** Returns the machines with a certificate that `apply` renews, and that expires within a month. */
 async function dueIn(cluster: TestCluster): Promise<string[]> {
   const { certificates } = await cluster.document(0, ['certificates']);
-  const isDue = ({ renewedBy, notAfter }: ClusterYaml) => renewedBy === 'apply' && Date.parse(notAfter) < Date.now() + 30 * DAY_S * 1000;
+  const isDue = ({ renewedBy, notAfter }: ClusterYaml) =>
+    renewedBy === 'apply' && Date.parse(notAfter) < Date.now() + 30 * DAY_S * 1000;
   return [...new Set<string>(certificates.filter(isDue).map(({ host }: ClusterYaml) => host))].sort();
 }
 
@@ -62,7 +63,38 @@ journey(create, [
     },
   },
   {
+    name: 'a setting that crashes kube-proxy is rolled back, and the corrected one rolls out',
+    further: true,
+    run: async (cluster) => {
+      const settings = () =>
+        kubectl(
+          cluster.machine('cp-0'),
+          '-n',
+          'kube-system',
+          'get',
+          'configmap',
+          'kube-proxy',
+          '-o',
+          'jsonpath={.data}',
+        );
+      const listenOn = (metricsBindAddress: string) =>
+        cluster.editConfig(({ spec }) =>
+          Object.assign(spec.kubeProxy, { metricsBindAddress, bindAddressHardFail: true }),
+        );
+      const before = await settings();
+      // The kubelet has this port.
+      listenOn('127.0.0.1:10248');
+      expect((await cluster.keelsonEnds(1, ['apply', '--yes'])).stderr).toContain('[kube.component-down]');
+      expect(await settings()).toBe(before);
+      listenOn('127.0.0.1:10349');
+      await cluster.keelsonEnds(0, ['apply', '--yes']);
+      for (const name of [...CONTROL_PLANES, 'worker-0'])
+        await cluster.machine(name).exec(['curl', '--fail', '--noproxy', '*', 'http://127.0.0.1:10349/proxyMode']);
+    },
+  },
+  {
     name: 'without one control plane, certificates are renewed and a worker joins',
+    further: true,
     run: async (cluster) => {
       let worker: ClusterYaml;
       cluster.editConfig(({ spec }) => {

@@ -28,6 +28,8 @@ export interface EndToEndOptions {
   readonly software: Software;
   /** Runs only the cases whose names match this pattern. */
   readonly only?: string;
+  /** Whether journeys leave out their further cases. */
+  readonly short?: true;
 }
 
 /**
@@ -48,7 +50,7 @@ function makesClusters(source: string): boolean {
   return /from '[.\w/]+\/(?:nodes|whole-clusters|ha-cluster|by-hand|journey)\.ts'|content: 'cluster'/.test(source);
 }
 
-async function runFile({ root, software, only }: EndToEndOptions, file: string): Promise<Tally> {
+async function runFile({ root, software, only, short }: EndToEndOptions, file: string): Promise<Tally> {
   const started = performance.now();
   const logs = join(runDirectory, basename(file, '.e2e.test.ts'));
   const isJourney = file.startsWith('test/journeys/');
@@ -60,7 +62,7 @@ async function runFile({ root, software, only }: EndToEndOptions, file: string):
     only,
     reporter: isJourney ? 'verbose' : 'dot',
     timeoutMs: limitOf(file) * 60_000,
-    env: { KEELSON_SOFTWARE: software, KEELSON_LAB_LOGS: logs },
+    env: { KEELSON_SOFTWARE: software, KEELSON_LAB_LOGS: logs, KEELSON_JOURNEYS: short ? 'short' : 'whole' },
   });
   const { busy, stolen } = stop();
   const isGood = tally.failed + tally.skipped === 0;

@@ -85,7 +85,11 @@ function onControlPlane(projects: VitestRun['projects']): Part {
   return { name, needs: ['linux', 'go'], run };
 }
 
-function onMachines(name: string, what: Pick<EndToEndOptions, 'files' | 'only'>, from = (one: Software) => one): Part {
+function onMachines(
+  name: string,
+  what: Pick<EndToEndOptions, 'files' | 'only' | 'short'>,
+  from = (one: Software) => one,
+): Part {
   const run: Part['run'] = async (software) => runEndToEnd({ root, ...what, software: from(await software()) });
   return { name, needs: ['linux', 'go', 'machines'], run };
 }
@@ -115,7 +119,7 @@ export const targets: Readonly<Record<string, (first: string, second: string) =>
   test: () => [
     ...check,
     onControlPlane(['control-plane']),
-    onMachines('contract tests and a journey on machines', { files: first }),
+    onMachines('contract tests and a journey on machines', { files: first, short: true }),
   ],
   long: () => [
     long,
