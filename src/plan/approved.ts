@@ -2,15 +2,18 @@ import { KeelsonError } from '../model/errors.ts';
 import { isRiskier } from '../steps/lib/compare.ts';
 import { traitsOf } from '../steps/registry.ts';
 import { sealPlan } from './make-plan.ts';
-import type { Plan } from './types.ts';
+import type { Plan, PlannedStep } from './types.ts';
 
 /**
  * Removes optional steps (`mayWait`) from the fresh plan if the approved plan lacks them. So a plan that an older keelson has saved without these steps still
  * runs.
  */
 export function withoutWaiting(fresh: Plan, approved: Plan): Plan {
-  const kept = new Set([...approved.steps.map(({ id }) => id), ...fresh.steps.flatMap(({ needs }) => needs)]);
-  const steps = fresh.steps.filter((step) => kept.has(step.id) || traitsOf(step).mayWait !== true);
+  const kept = new Set(approved.steps.map(({ id }) => id));
+  const stays = (step: PlannedStep): boolean => kept.has(step.id) || traitsOf(step).mayWait !== true;
+  // Steps come after those that they need.
+  for (const step of fresh.steps.toReversed()) if (stays(step)) for (const id of step.needs) kept.add(id);
+  const steps = fresh.steps.filter(stays);
   return steps.length === fresh.steps.length ? fresh : sealPlan(fresh.intent, fresh.basis, steps, fresh);
 }
 
