@@ -97,7 +97,7 @@ async function look<V>(
       const view = await ctx.store.read(refs, ctx.hard);
       const verdict = judge(step, ctx, view);
       if (verdict.is !== 'refused') return { is: 'met', value: verdict };
-      const doubtful = ctx.deps.views.suspects(view, refs);
+      const doubtful = ctx.deps.views.suspects(view, refs, ctx.deps.view);
       const hosts = await goneOf(doubtful, ctx.deps.machines, ctx.hard);
       if (hosts.length > 0) return { is: 'met', value: { is: 'gone', hosts } };
       refusal = verdict.error;

@@ -43,7 +43,7 @@ export async function settle<V>(step: StepRun<V>, ctx: RunContext<V>, before: V)
         unseen = asksCluster && !views.seesCluster(view);
         const check = checkOf(step, view, views);
         if (check.is === 'satisfied') return { is: 'met', value: 'settled' };
-        const gone = await goneOf(views.suspects(view, refs), ctx.deps.machines, ctx.hard);
+        const gone = await goneOf(views.suspects(view, refs, ctx.deps.view), ctx.deps.machines, ctx.hard);
         if (gone.length > 0) return { is: 'met', value: gone };
         const state = remaining(check);
         if (ctx.deps.clock.monotonicMs() - begin < PATIENCE_MS) return { is: 'waiting', state };

@@ -5,6 +5,7 @@ import { factProblem } from '../plan/facts.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { clusterOf } from '../state/cluster-view.ts';
 import { isControlPlane } from '../state/control-plane.ts';
+import { downMinority } from '../state/minority.ts';
 import { suspects } from './connection.ts';
 
 /** The engine's operations on a view (desired state and facts). There is one implementation for clusters on machines, and one for an etcd on Kubernetes. */
@@ -16,8 +17,8 @@ export interface Views<V> {
   readonly refsBefore: (view: V, on: HostId) => readonly FactRef[] | 'all';
   /** Returns a finding if a fact that a step needs could not be read; otherwise null. */
   readonly problem: (refs: readonly FactRef[], view: V, on: HostId) => Finding | null;
-  /** Returns the machines that may be unreachable, judging by the unknown facts in the view. */
-  readonly suspects: (view: V, refs: readonly FactRef[] | 'all') => ReadonlySet<HostId>;
+  /** Returns the machines that may be unreachable, judging by the unknown facts in the view. Leaves out those without which `first` was planned. */
+  readonly suspects: (view: V, refs: readonly FactRef[] | 'all', first: V) => ReadonlySet<HostId>;
   /** Whether the cluster may already be in use. */
   readonly inUse: (view: V) => boolean;
   /** Whether the run that began with the view `first` bootstraps the cluster, and the cluster is not released for use yet. */
@@ -37,7 +38,10 @@ export const machineViews: Views<View> = {
     return allRefs(view.facts).filter((ref) => typeof ref === 'string' || !idle.has(ref.on));
   },
   problem: factProblem,
-  suspects,
+  suspects: (view, refs, first) => {
+    const down = downMinority(first);
+    return new Set([...suspects(view, refs)].filter((id) => !down.includes(id)));
+  },
   inUse: ({ desired }) => desired.cluster.phase === 'handed-over',
   isBootstrapping: (first, now) =>
     !isBootstrapped(first.desired.cluster.phase) && now.desired.cluster.phase !== 'handed-over',

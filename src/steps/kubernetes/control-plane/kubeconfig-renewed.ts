@@ -1,11 +1,12 @@
-import { type KubeconfigName as Name, renewableKubeconfigs } from '../../../desired/components.ts';
+import { type KubeconfigName as Name, nextManifest, renewableKubeconfigs } from '../../../desired/components.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import { readAt } from '../../../state/certificates.ts';
 import { isInUse } from '../../../state/cluster-complete.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
-import { factOf } from '../../../state/fact.ts';
+import { factOf, isThere } from '../../../state/fact.ts';
+import { downMinority } from '../../../state/minority.ts';
 import { endsSoon } from '../../../state/renewal.ts';
 import { wordParam } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
@@ -27,12 +28,18 @@ export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, { on, fact: 'components' }, 'kube', 'vault'],
   judge: ({ name }, view, on): Check => {
     const ends = endOf(view, on, name);
-    if (ends === null) return { is: 'satisfied' };
     const component = userOf(name);
+    // `controlPlaneComponent` finishes an interrupted restart, but does not run while a machine is down.
+    const isLeft =
+      component !== null &&
+      isThere(factOf(view, on, 'files'), nextManifest(component)) &&
+      downMinority(view).length > 0;
+    if (ends === null && !isLeft) return { is: 'satisfied' };
+    const why = ends === null ? 'a run was interrupted' : `its certificate expires on ${ends}`;
     return {
       is: 'needed',
       changes: [
-        { summary: `make ${kubeconfigPath(name)} again: its certificate expires on ${ends}` },
+        { summary: `make ${kubeconfigPath(name)} again: ${why}` },
         ...(component === null ? [] : [{ summary: `restart ${component}, which reads it` }]),
         ...kubeVipRestart(view, on, [name]),
       ],
