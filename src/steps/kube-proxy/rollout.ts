@@ -128,11 +128,11 @@ async function afterBrokenServices(site: Site, rollout: Rollout, what: string): 
   return servicesBroken(site, message, advice.rolledBack);
 }
 
-/** Rolls kube-proxy back if the failing pod is a new one. Returns the error for that pod. */
+/** Rolls kube-proxy back if the failing pod is a new one, unless Services failed before: the rollout may be their repair. Returns the error for that pod. */
 async function afterCrash(site: Site, rollout: Rollout, { node, why, action }: PodTrouble): Promise<KeelsonError> {
   const { from, to, advice } = rollout;
   const message = `the new kube-proxy does not come up on ${node}: ${why}`;
-  if (!(await readProxyPods(site.api, node)).some((pod) => to.isIn(pod) && !from.isIn(pod)))
+  if (rollout.failed > 0 || !(await readProxyPods(site.api, node)).some((pod) => to.isIn(pod) && !from.isIn(pod)))
     return down(message, action);
   await rollBack(site, rollout);
   return down(`${message}. It is being rolled back to ${from.name}`, advice.rolledBack ?? action);
