@@ -126,6 +126,12 @@ function judge(candidate: Candidate, view: View, policy: Policy, lacks: readonly
       ? { is: 'needed', changes: [], risk: isWorker(view, candidate.on) ? 'safe' : bound.risk }
       : bound.judge(view);
   if (check.is === 'satisfied') return check;
+  // Pods that cannot move are a reason to leave their node alone, but none to stop a renewal or a restore.
+  if (check.is === 'blocked' && check.finding.code === 'drain.stranded') {
+    const step = plannedStep(candidate, bound, { is: 'needed', changes: [] });
+    const lack: Lack = { finding: { ...check.finding, severity: 'warning' }, needs: [] };
+    return { is: 'waits', candidate, step, lacks: [lack], holdsOthers: false };
+  }
   if (check.is === 'blocked') return { is: 'refused', finding: check.finding, risk: bound.risk };
   const draft = { candidate, step: plannedStep(candidate, bound, check) };
   return lacked === null ? { is: 'needed', ...draft } : { is: 'waits', ...draft, ...lacked };

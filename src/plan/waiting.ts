@@ -59,7 +59,7 @@ export function withoutWaits(
   { kind }: Intent,
 ): { steps: readonly PlannedStep[]; warnings: readonly Finding[]; refusals: readonly Finding[] } {
   const gone = new Set<StepId>();
-  const found = lacks.map((lack): Finding => {
+  const found = [...new Set([...lacks, ...waits.flatMap((wait) => wait.lacks)])].map((lack): Finding => {
     const own = waits.filter((wait) => wait.lacks.includes(lack));
     if (own.length === 0) return lack.finding;
     const titles = new Map(own.map(({ step }) => [step.id, step.title]));

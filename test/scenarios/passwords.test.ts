@@ -334,7 +334,7 @@ it('the plan for a chart shows neither its old values nor its new ones, but the 
   const facts = { cluster: { releases } } as unknown as KubeFacts;
   const value = await withPreviews(facts, null, [release], kube, new AbortController().signal);
   const view = { desired: { software: { source: 'preinstalled' } }, facts: { kube: { is: 'known', value } } } as View;
-  const changes = chartChanges(view, release);
+  const changes = chartChanges(view, release, []);
   expect(leaksIn(changes)).toEqual([]);
   expect(changes.at(-1)?.diff).toEqual(
     expect.arrayContaining(['-    word: [redacted]', '+    word: [redacted]', '-    level: info', '+    level: warn']),

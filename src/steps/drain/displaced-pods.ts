@@ -161,10 +161,17 @@ const futureNodes = rememberedByIdentity((view: View) => {
   for (const { host } of view.desired.leaving) all.delete(host);
   for (const node of view.desired.nodes) {
     const fact = nodeFactOf(view, node.name);
+    const wanted = fact === undefined ? [...node.labels] : Object.entries(wantedLabels(node, fact));
+    // A node that must be drained itself may get its new labels too late for the pods of other nodes.
+    const isLate =
+      evictingTaints(view, node.host).length +
+        displacedBySettings(view, node.host, plannedPods(view, node.host) ?? []).length >
+      0;
     all.set(node.name, {
-      labels: fact === undefined ? Object.fromEntries(node.labels) : wantedLabels(node, fact),
+      labels: Object.fromEntries(wanted.filter(([key, value]) => !isLate || fact?.labels[key] === value)),
       taints: fact === undefined ? node.taints : wantedTaints(node, fact),
     });
   }
+  for (const [name, { silent }] of clusterOf(view)?.nodes ?? []) if (silent) all.delete(name);
   return [...all].map(([name, { labels, taints }]) => ({ name, labels, taints }));
 });

@@ -37,7 +37,7 @@ async function inUse(...more: readonly KubeObject[]) {
   const steps = () => shown.flatMap(({ result }) => (result.ok ? result.plan.steps : []));
   const lines = () =>
     steps().flatMap(({ on, risk, changes }) => changes.map(({ summary }) => `${on} ${risk}: ${summary}`));
-  return { sim, change, seen, lines };
+  return { sim, run, change, seen, lines };
 }
 
 it('the simulation deletes pods at a NoExecute taint, and at the start of a kubelet that no longer admits them', async () => {
@@ -94,6 +94,17 @@ it.each([
   const { change, seen } = await inUse(...objects);
   expect(await change(fields, hosts)).toMatch(refusal);
   expect(seen).toEqual({ fewestReady: 2, mostCordoned: 0 });
+});
+
+it('a label that moves to a node with a drain of its own evicts nothing before it has arrived', async () => {
+  const { sim, run, lines } = await inUse();
+  storeOf(sim).mergePatch(node('worker-2'), { metadata: WEB });
+  await deploy(sim, replicaSet('batch', 1, { nodeSelector: { pool: 'web' } }));
+  const host = (name: string) =>
+    name === 'worker-2' ? { labels: { pool: 'db' } } : WORKERS.includes(name) ? WEB : { labels: { rack: '7' } };
+  expect(await run({ version: OLD, host })).toMatch(/^drain\.stranded/);
+  expect([readyOn(sim, 'db'), readyOn(sim, 'batch')]).toEqual([['worker-0', 'worker-1'], ['worker-2']]);
+  expect(lines()).toContainEqual(expect.stringMatching(/^cp-0 safe: .*rack/));
 });
 
 it('a node to which pods have moved during the run is drained too', async () => {
