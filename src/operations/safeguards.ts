@@ -8,7 +8,7 @@ import { nextEtcd } from '../state/etcd-change.ts';
 import { isKnownMachine } from '../state/known-machine.ts';
 import { etcdConverted } from '../steps/conversion/etcd-converted.ts';
 import { etcdMemberRun } from '../steps/etcd/etcd-member.ts';
-import { apiServerResumed } from '../steps/kubernetes/control-plane/api-server-resumed.ts';
+import { restoreStop } from '../steps/etcd/restore.ts';
 import { controlPlaneComponent } from '../steps/kubernetes/control-plane/control-plane-component.ts';
 import { drainsForKubelet, nodeKubeletConfig } from '../steps/kubernetes/kubelet/node-kubelet-config.ts';
 import { kubeProxyConfig } from '../steps/kubernetes/node/kube-proxy-config.ts';
@@ -36,9 +36,8 @@ export const safeguards = {
     (is(step, nodeReassigned) && drainsForSettings(view, step.on)) ||
     (step.risk !== 'safe' &&
       (is(step, machineRebooted) || (is(step, nodeKubeletConfig) && drainsForKubelet(view, step.on)))),
-  /** The check that the audit log fits on its disk. */
-  auditSpace: (step, view) =>
-    is(step, controlPlaneComponent, controlPlaneUpgraded, apiServerResumed) && auditGrows(view),
+  /** The check that the audit log fits on its disk. A restore removes the API servers' manifests, so it must ask before. */
+  auditSpace: (step, view) => is(step, controlPlaneComponent, controlPlaneUpgraded, restoreStop) && auditGrows(view),
   /** A backup, before a new version stores data that the old one may be unable to read. */
   backup: (step, view) =>
     is(step, controlPlaneUpgraded, etcdConverted) || (is(step, etcdMemberRun) && nextEtcd(view) !== null),

@@ -56,10 +56,12 @@ async function rotated(sim: SimCluster, shape: Shape): Promise<void> {
   while (sim.vault.encryption?.state.rotation !== undefined);
 }
 
-/** Runs the whole command. Its test writes, which measure gaps, belong to no step of the journal. */
+/** Runs the whole command. Its test writes, which measure gaps, and its test pods belong to no step of the journal. */
 async function command(sim: SimCluster, request: RotateRequest) {
   const report = await sim.clock.drive(rotate(targetOf(sim, alone), request), HOURS);
-  const others = sim.violations.filter((one) => !/^journal-first: .* received (?:put|remove|\w+ ConfigMap)/.test(one));
+  const others = sim.violations.filter(
+    (one) => !/^journal-first: .* received (?:put|remove|create Pod|\w+ ConfigMap)/.test(one),
+  );
   sim.violations.splice(0, sim.violations.length, ...others);
   return report;
 }
