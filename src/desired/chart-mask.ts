@@ -41,7 +41,7 @@ export function maskOf(values: unknown): Mask {
 function textsIn(value: unknown, path: readonly string[]): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((one) => textsIn(one, path));
   if (isMap(value)) return Object.entries(value).flatMap(([key, one]) => textsIn(one, [...path, key]));
-  const text = String(value ?? '');
+  const text = ['string', 'number', 'bigint'].includes(typeof value) ? String(value) : '';
   const isSmall = /^\d{1,5}$/.test(text) && !isSecretField(path);
   return isSmall || /^(?:true|false)$/i.test(text) || PUBLIC.test(path.join('.')) ? [] : [text];
 }

@@ -120,8 +120,16 @@ const RUN_KUBEADM = [kubeadmInit, controlPlaneJoin, workerJoin, ...UPGRADES];
 /** These steps write the control plane's manifests, or begin or end work that needs new ones. */
 const NEED_MANIFESTS = [
   ...RUN_KUBEADM,
-  ...[restoreStop, apiServerResumed, directoriesConverted, adoptionFinished, releaseRecorded, machineReleased],
-  ...[encryptionMoved, encryptionFilePlaced, encryptionInUse, encryptionFilesRemoved],
+  restoreStop,
+  apiServerResumed,
+  directoriesConverted,
+  adoptionFinished,
+  releaseRecorded,
+  machineReleased,
+  encryptionMoved,
+  encryptionFilePlaced,
+  encryptionInUse,
+  encryptionFilesRemoved,
 ];
 const START_MEMBERS = [
   etcdMemberFound,

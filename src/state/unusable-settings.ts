@@ -12,7 +12,7 @@ export function areMistakesApplied(view: View): boolean {
   const mistakesIn = (config: ClusterConfig) =>
     plannedRules
       .flatMap((rule) => rule(config, desired.files.patches))
-      .map(({ path, message }) => `${path} ${message}`);
+      .map(({ path, message }) => `${path.join()} ${message}`);
   const old = applied === undefined ? [] : mistakesIn(applied as ClusterConfig);
   return mistakesIn(desired.config).every((mistake) => old.includes(mistake));
 }
