@@ -72,9 +72,12 @@ it('rights are revoked although a control plane is off, if the user agrees', asy
   const subject = having(large, STAY);
   sim.powerOff(hostId('cp-0'));
   await sim.clock.advance(120_000);
-  expect(await planned(sim, subject)).toMatchObject({ ok: false, said: [KEPT] });
+  expect((await planned(sim, subject)).steps[0]?.kind).toBe('rights-revoked');
+  // A further control plane needs all machines, so this plan is refused.
+  const growing = having(shapeOf('stacked-4+1', 'preinstalled'), STAY);
+  expect(await planned(sim, growing)).toMatchObject({ ok: false, said: [KEPT] });
 
-  const declined = await applied(sim, large, subject, { request: { confirm: async () => false } });
+  const declined = await applied(sim, large, growing, { request: { confirm: async () => false } });
   expect([declined, admins(sim)]).toEqual([expect.stringContaining(KEPT), ['oncall', 'leaver']]);
 
   const end = await applied(sim, large, subject);
