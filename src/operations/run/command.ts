@@ -14,7 +14,7 @@ import { runAndReport, type Tells } from './run-and-report.ts';
 /** A plan, with those safeguards that it needs. */
 type Runnable = Pick<Planned, 'report' | 'locked' | 'run'> & Partial<Planned>;
 
-/** What one command does differently from the others. */
+/** A command states here how it differs from the others. */
 export interface Command {
   name: string;
   plan: (request: PlanRequest) => Promise<Runnable>;

@@ -28,7 +28,7 @@ const ALREADY_MS = 15_000;
  */
 export const STAYS_S = 5;
 
-/** What a rollout works with. `host` is the control plane from which the Services are tested. */
+/** A rollout works with these parts. `host` is the control plane from which the Services are tested. */
 export interface Site {
   world: World;
   view: View;
