@@ -1,6 +1,7 @@
 import { parseEndpoint } from '../config/fields/address.ts';
 import { type PatchFile, patchProblems } from '../config/fields/kubeadm-patches.ts';
 import { refusedArgument } from '../config/refused-argument.ts';
+import { isOnlyUnsafe } from '../config/rules/component-arguments.ts';
 import { newClusterMistakes } from '../config/rules/new-cluster.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import { componentFields } from '../desired/components.ts';
@@ -200,7 +201,21 @@ function flagsToKeep({ made, running }: Pair): readonly OwnFlag[] {
 /** Returns why cluster.yaml cannot give a static pod this flag; undefined if it can. */
 function whyNot(pod: StaticPod, { name, values }: OwnFlag): string | undefined {
   if (name === '') return 'kubeadm starts it by its plain name';
-  return (values.length === 0 ? [null] : values).map((one) => refusedArgument(OWNERS[pod], name, one)).find(Boolean);
+  return (values.length === 0 ? [null] : values)
+    .filter((one) => !isOnlyUnsafe(OWNERS[pod], name, one))
+    .map((one) => refusedArgument(OWNERS[pod], name, one))
+    .find(Boolean);
+}
+
+/** Returns the flags as entries of `extraArgs`. */
+function entries(pod: StaticPod, flags: readonly OwnFlag[]): readonly Fields[] {
+  return flags.flatMap(({ name, values }) =>
+    (values.length === 0 ? [null] : values).map((value) => ({
+      name,
+      ...(value === null ? { omit: true } : { value }),
+      adopted: isOnlyUnsafe(OWNERS[pod], name, value) || undefined,
+    })),
+  );
 }
 
 function refusedFlags(pair: Pair): readonly Finding[] {
@@ -275,14 +290,10 @@ function lostKeys({ id, seen }: Seen, config: ClusterConfig): readonly Finding[]
  * `spec.controlPlane`. Other flags, and those that listen on a machine's own address, go into its entry in `spec.hosts`. Refused flags are left out.
  */
 function withFields(draft: Draft, pairs: readonly Pair[], kubeadm: Fields): Draft {
-  const entries = (flags: readonly OwnFlag[]) =>
-    flags.flatMap(({ name, values }): Fields[] =>
-      values.length === 0 ? [{ name, omit: true }] : values.map((value) => ({ name, value })),
-    );
   return [...Map.groupBy(pairs, ({ pod }) => pod)].reduce((before, [pod, all]) => {
     const flags = all.map((pair) => flagsToKeep(pair).filter((flag) => whyNot(pod, flag) === undefined));
     const common = shared(flags).filter((flag) => !all.some(({ machine }) => listensOn(flag, machine.address)));
-    const section = { extraArgs: entries(common) };
+    const section = { extraArgs: entries(pod, common) };
     const spec =
       pod === 'etcd'
         ? { etcd: { ...section, ...etcdImage(all, draft, kubeadm) } }
@@ -301,7 +312,12 @@ function withFields(draft: Draft, pairs: readonly Pair[], kubeadm: Fields): Draf
     return withSpec(before, spec, (host) => {
       const own = flags[all.findIndex(({ machine }) => machine.id === host)] ?? [];
       return {
-        extraArgs: { [OWNERS[pod]]: entries(own.filter(({ name }) => !common.some((flag) => flag.name === name))) },
+        extraArgs: {
+          [OWNERS[pod]]: entries(
+            pod,
+            own.filter(({ name }) => !common.some((flag) => flag.name === name)),
+          ),
+        },
       };
     });
   }, draft);

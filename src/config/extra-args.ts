@@ -38,6 +38,7 @@ interface PlacedEntry {
   /** The flag's value; null when the entry removes the flag with `omit: true`, and undefined when the value is invalid. */
   value: string | null | undefined;
   path: Path;
+  isAdopted: boolean;
   /** The index of the host whose list has the entry; absent for the common list. */
   host?: number;
 }
@@ -61,7 +62,15 @@ export function placedEntries(
     list.flatMap((entry, index) =>
       entry?.name === undefined
         ? []
-        : [{ name: entry.name, value: entry.omit === true ? null : entry.value, path: [...path, index], ...place }],
+        : [
+            {
+              name: entry.name,
+              value: entry.omit === true ? null : entry.value,
+              isAdopted: entry.adopted === true,
+              path: [...path, index],
+              ...place,
+            },
+          ],
     ),
   );
 }

@@ -21,6 +21,14 @@ export function extraArgsOf(of: ControlPlaneComponentName | 'etcd') {
         description: 'Runs the component without this flag, which kubeadm sets or somebody has added by hand.',
         examples: [true],
       }),
+    adopted: z
+      .literal(true)
+      .optional()
+      .meta({
+        description:
+          '`keelson adopt` sets this on an unsafe value that the cluster already runs with, which makes it a warning. Plans still refuse a new or changed one.',
+        examples: [true],
+      }),
   });
   return z.array(
     entry.superRefine((given, ctx) => {

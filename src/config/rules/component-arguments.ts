@@ -1,3 +1,4 @@
+import type { ConfigDraft } from '../draft.ts';
 import { type ArgumentOwner, argumentOwners, placedEntries } from '../extra-args.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
 import { quote } from '../yaml/path.ts';
@@ -105,11 +106,21 @@ export function wrongValue(
   return { message: why, action: name === 'anonymous-auth' ? ANONYMOUS : action.join(', ') };
 }
 
-export const componentArguments: ConfigRule = (draft) =>
-  argumentOwners.flatMap((of) =>
-    placedEntries(draft, of).flatMap(({ name, value, path }): FieldProblem[] => {
-      const wrong = value === undefined ? undefined : wrongValue(of, name, value);
-      if (wrong === undefined) return [];
+/** Whether the value is wrong for a new cluster, although the component runs with it. */
+export function isOnlyUnsafe(of: ArgumentOwner, name: string, value: string | null): boolean {
+  return wrongValue(of, name, value) !== undefined && essential[of]?.includes(name) !== true;
+}
+
+export const componentArguments: ConfigRule = (draft) => unsafeArguments(draft, 'new');
+
+/** Finds the wrong values either among the entries that an adoption has kept, or among all others. */
+export function unsafeArguments(draft: ConfigDraft, among: 'adopted' | 'new'): readonly FieldProblem[] {
+  return argumentOwners.flatMap((of) =>
+    placedEntries(draft, of).flatMap(({ name, value, path, isAdopted }): FieldProblem[] => {
+      if (value === undefined) return [];
+      const wrong = wrongValue(of, name, value);
+      const origin = isAdopted && isOnlyUnsafe(of, name, value) ? 'adopted' : 'new';
+      if (wrong === undefined || origin !== among) return [];
       const [field, what] = value === null ? ['omit', `omitting ${quote(name)}`] : ['value', quote(value)];
       return [
         {
@@ -121,6 +132,7 @@ export const componentArguments: ConfigRule = (draft) =>
       ];
     }),
   );
+}
 
 const ANONYMOUS =
   'set authentication-config to an AuthenticationConfiguration that keeps anonymous access to /healthz, /livez, /readyz and the ConfigMap kube-public/cluster-info';

@@ -75,7 +75,7 @@ export const networkSize: ConfigRule = (draft) => {
         `choose one from /${service.min} to /${service.max}`,
       );
     }
-    const bits = nodeMask(draft, [flag, 'node-cidr-mask-size']) ?? nodeBits;
+    const bits = subnetBits(draft, network);
     const counted = nodeMask(draft, [flag]) ?? nodeBits;
     if (bits !== counted && prefix.bits > counted)
       return at(
@@ -85,15 +85,38 @@ export const networkSize: ConfigRule = (draft) => {
     const most = Math.max(0, bits - MAX_DIFFERENCE);
     if (prefix.bits < most)
       return at(`${text} is larger than kubeadm allows, with a /${bits} for each node`, `choose one from /${most} on`);
-    const [nodes, room] = [nodeCount(draft), 2 ** (bits - prefix.bits)];
-    if (nodes <= room) return [];
-    const holds = room < 1 ? 'not even one' : `only ${room}`;
-    return at(
-      `${text} holds ${holds} of the /${bits} that each node gets, and there ${nodes === 1 ? 'is one node' : `are ${nodes} nodes`}`,
-      'choose a larger network',
-    );
+    return isOthersNetwork(draft) && prefix.bits <= bits ? [] : tooFewSubnets(draft, network);
   });
 };
+
+/** Finds a pod network with fewer subnets than nodes. A network that keelson does not install may ignore these subnets, as Calico and Cilium do. */
+export function fullPodNetwork(draft: ConfigDraft): readonly SettingMistake[] {
+  if (!hasNodes(draft) || !isOthersNetwork(draft)) return [];
+  const ifRunning = 'add nodes only if your pod network assigns addresses itself, as Calico and Cilium do by default';
+  return clusterNetworks(draft)
+    .filter(({ name }) => name === 'podSubnet')
+    .flatMap((network) =>
+      tooFewSubnets(draft, network).map((one) => ({ ...one, ifRunning, key: `${network.text} is full` })),
+    );
+}
+
+function isOthersNetwork(draft: ConfigDraft): boolean {
+  return draft.spec?.network?.cni?.kind === 'none';
+}
+
+function tooFewSubnets(draft: ConfigDraft, network: ClusterNetwork): FieldProblem[] {
+  const bits = subnetBits(draft, network);
+  const [nodes, room] = [nodeCount(draft), 2 ** (bits - network.prefix.bits)];
+  if (nodes <= room) return [];
+  const holds = room < 1 ? 'not even one' : `only ${room}`;
+  const message = `${network.text} holds ${holds} of the /${bits} that each node gets, and there ${nodes === 1 ? 'is one node' : `are ${nodes} nodes`}`;
+  return [{ code: 'config.network-size', path: pathOf(network), message, action: 'choose a larger network' }];
+}
+
+function subnetBits(draft: ConfigDraft, { text }: ClusterNetwork): number {
+  const { nodeBits, flag } = bounds[addressFamily(text)];
+  return nodeMask(draft, [flag, 'node-cidr-mask-size']) ?? nodeBits;
+}
 
 /**
  * Returns the prefix length of a node's subnet, from the controller manager's flags. If the flag is set several times, the last one takes effect, as in the

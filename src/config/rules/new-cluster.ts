@@ -3,9 +3,9 @@ import { formatPrefix } from '../fields/prefix.ts';
 import type { ClusterConfig } from '../schema.ts';
 import { quote } from '../yaml/path.ts';
 import { clusterNetworks } from './cluster-networks.ts';
-import { wrongValue } from './component-arguments.ts';
+import { unsafeArguments, wrongValue } from './component-arguments.ts';
 import type { SettingMistake } from './component-settings.ts';
-import { networkOverlap } from './networks.ts';
+import { fullPodNetwork, networkOverlap } from './networks.ts';
 
 // keelson gives no cluster these values, but kubeadm accepts them, so a cluster may already run with one. state/unusable-settings.ts tells the two cases apart.
 
@@ -32,9 +32,13 @@ function anonymousOff(config: ClusterConfig): readonly SettingMistake[] {
   });
 }
 
+function adoptedArguments(config: ClusterConfig): readonly SettingMistake[] {
+  return unsafeArguments(config, 'adopted');
+}
+
 /** Finds the values that are errors where a plan would bring them about, and warnings for a cluster that runs with them. */
 export function newClusterMistakes(config: ClusterConfig): readonly SettingMistake[] {
-  return [hostBits, networkOverlap, anonymousOff].flatMap((rule) =>
+  return [hostBits, networkOverlap, fullPodNetwork, anonymousOff, adoptedArguments].flatMap((rule) =>
     rule(config).map((one): SettingMistake => ({ ...one, refusesPlan: true })),
   );
 }

@@ -42,6 +42,7 @@ describe.each([
   ['contains the machines', '10.64.0.0/12', '10.64.0.0/12 holds 10.77.0.', 'config.network-overlap'],
   ['contains the Services', '10.0.0.0/8', '10.0.0.0/8 overlaps serviceSubnet', 'config.network-overlap'],
   ['has host bits', '10.244.0.1/16', '"10.244.0.1/16" is an address within 10.244.0.0/16', 'config.invalid-value'],
+  ['has fewer subnets than nodes', '10.244.0.0/24', '10.244.0.0/24 holds only 1 of the /24', 'config.network-size'],
 ])('A pod network that %s', (_name, podSubnet, text, code) => {
   const said = expect.stringContaining(text);
 
@@ -66,7 +67,10 @@ describe.each([
       software: { source: 'preinstalled' },
       etcd: { topology: 'stacked' },
       network: { podSubnet, cni: { kind: 'none' } },
-      hosts: [{ name: 'master', address: '10.77.0.10', roles: ['control-plane'] }],
+      hosts: [
+        { name: 'master', address: '10.77.0.10', roles: ['control-plane'] },
+        { name: 'node', address: '10.77.0.20', roles: ['worker'] },
+      ],
     };
     const head = { apiVersion: 'keelson.dev/v1alpha1', kind: 'Cluster', metadata: { name: 'prod' } };
     writeFileSync(file, JSON.stringify({ ...head, spec }));
@@ -84,6 +88,32 @@ it('refuses an edit that gives a running cluster such a value', async () => {
     spec.controlPlane = { apiServer: { extraArgs: [{ name: 'anonymous-auth', value: 'False' }] } };
   });
   expect(await refusalsOf(sim, file)).toEqual([expect.stringMatching(/^config.unsafe-argument: .*"False" would fail/)]);
+});
+
+it('keeps the unsafe flags that a cluster runs with, and refuses other values', async () => {
+  const [sim, file] = [await byHand(), newFile()];
+  await setFlag(sim, 'kube-apiserver', 'enable-admission-plugins', 'PodNodeSelector');
+  const warned = [expect.stringContaining('"PodNodeSelector" would let an attacker on one node')];
+  expect(await verdictOfInspect(sim)).toMatchObject({ summary: expect.stringMatching(/^no obst/), warned });
+  expect((await adoptIn(sim, file))?.warnings.map(messageOf)).toEqual(warned);
+  expect(await finishIn(sim, file)).toEqual({ is: 'done' });
+  expect(await applyIn(sim, file)).toBe('done');
+  const manifest = () => machineIn(sim, 'cp-0').files.get(paths.apiServerManifest)?.content;
+  expect(manifest()).toContain('--enable-admission-plugins=PodNodeSelector\n');
+  expect((await planIn(sim, file)).warnings.map(messageOf)).toContainEqual(warned[0]);
+
+  const want = (entry: object) =>
+    editSpec(file, ({ controlPlane: { apiServer } }) => {
+      const others = apiServer.extraArgs.filter(({ name }: { name: string }) => name !== 'enable-admission-plugins');
+      apiServer.extraArgs = [...others, { name: 'enable-admission-plugins', ...entry }];
+    });
+  want({ value: 'AlwaysDeny', adopted: true });
+  expect(await refusalsOf(sim, file)).toEqual([expect.stringMatching(/^config.unsafe-argument: .*"AlwaysDeny"/)]);
+  want({ value: 'PodNodeSelector' });
+  await expect(validateCluster({ file })).rejects.toMatchObject({ code: 'config.invalid' });
+  want({ value: 'PodNodeSelector,NodeRestriction' });
+  expect(await applyIn(sim, file)).toBe('done');
+  expect(manifest()).toContain('PodNodeSelector,NodeRestriction');
 });
 
 it('adopts a single control plane with the edits of tutorials at the first try', async () => {
