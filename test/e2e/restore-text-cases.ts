@@ -33,7 +33,10 @@ export function restoreTextCases(): void {
 
     it('on the same machine, to undo a deletion', LONG, async () => {
       const opened = await backUpAndChange(cluster);
+      const first = cluster.machine('cp-0');
+      await sh(first, 'cp /bin/sleep /root/etcd; systemd-run --unit application /root/etcd infinity');
       await follow(cluster, opened, etcdutl, [2, 3, 4]);
+      expect(await sh(first, 'systemctl is-active application && systemctl stop application')).toBe('active');
       await expectRestored(cluster);
     });
 
@@ -49,9 +52,11 @@ export function restoreTextCases(): void {
       const fresh = await cluster.lab.exchange('cp-0');
       // The text asks for a machine that is prepared as for kubeadm.
       await sh(fresh, 'test ! -e /etc/kubernetes/pki; sysctl -w net.ipv4.ip_forward=1; systemctl start containerd');
+      await sh(fresh, `mkdir -p /etc/containerd; printf '\\n# of the new machine\\n' >>${CONTAINERD}`);
       await follow(cluster, opened, etcdutl, [1, 2, 3, 4]);
       await expectRestored(cluster);
       expect(await fresh.readFile(CONTAINERD)).toContain(MARK);
+      expect(await sh(fresh, `cat ${CONTAINERD}.before-restore-*`)).toContain('# of the new machine');
       expect(await sh(fresh, 'stat -c %a /etc/hosts')).toBe('644');
     });
   });

@@ -122,6 +122,9 @@ describe.runIf(process.platform === 'linux')('the files of a backup', () => {
     expect(blocks[0]?.script.split('\n')).toEqual([
       '# on cp-0',
       'systemctl stop kubelet',
+      ...[paths.containerdConfig, '/etc/containerd/certs.d/registry.k8s.io/hosts.toml'].map(
+        (path) => `[ ! -e ${path} ] || cp -p ${path} ${path}.before-restore-"$(date +%s)"`,
+      ),
       "(cd machines/cp-0 && find . -type f ! -path ./etc/hosts -exec install -D -m 600 {} /{} ';')",
       'chmod 640 /etc/haproxy/haproxy.cfg',
       'chmod 640 /etc/containerd/config.toml',
@@ -139,6 +142,31 @@ describe.runIf(process.platform === 'linux')('the files of a backup', () => {
     ]);
     expect(blocks[3]?.script).toContain('systemctl enable --now kubelet');
   });
+
+  async function stopScript(flag: string): Promise<string> {
+    const saved = await read([], { [paths.manifest]: staticPod('etcd', [flag], {}) });
+    return restoreBlocks(restoreText({ etcdVersion: '3.6.5' } as BackupNote, [saved], [], []))[1]?.script ?? '';
+  }
+
+  it.each(['192.0.2.10', '[fd00::a]'])('come with a RESTORE.txt that kills only the member on %s', async (host) => {
+    const flag = `--listen-peer-urls=https://${host}:2380`;
+    const script = await stopScript(flag);
+    const [line = '', ...more] = script.split('\n').filter((one) => one.includes('etcd'));
+    expect(more).toEqual([]);
+    const members = [`etcd --name=a ${flag} --data-dir=/d`, `/usr/local/bin/etcd ${flag.replace('=', ' ')}`];
+    const others = ['etcd', `etcd ${flag}0`, 'etcd --listen-peer-urls=https://127.0.0.1:2380', `sh -c etcd ${flag}`];
+    // grep reads the same expressions as pkill, and kills nothing on this computer.
+    const input = [...members, ...others].join('\n');
+    const matched = execFileSync('grep', ['-E', / -f '(.+)'/.exec(line)?.[1] ?? ''], { input, encoding: 'utf8' });
+    expect(matched.trim().split('\n')).toEqual(members);
+  });
+
+  it.each(['--config-file=/etc/etcd.yaml', '--listen-peer-urls=https://$(POD_IP):2380'])(
+    'come with a RESTORE.txt that kills etcd by its name, and says so, with %s',
+    async (flag) => {
+      expect(await stopScript(flag)).toMatch(/pkill .* -x etcd; .*# This also kills an application's etcd/);
+    },
+  );
 
   it('say that the keys of an external CA and of a KMS are elsewhere', async () => {
     const saved = await read([ENCRYPTS, `--client-ca-file=${paths.kubernetesCa}`], {

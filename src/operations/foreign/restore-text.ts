@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { urlHost } from '../../desired/members.ts';
 import { paths } from '../../desired/paths.ts';
 import { flagsOn, manifestPaths, type Seen } from '../../facts/survey/cluster.ts';
 import type { SurveyedMember } from '../../facts/survey/types.ts';
@@ -11,16 +12,6 @@ import { type BackupNote, DATABASE, NOTE } from '../../vault/backup.ts';
 import { HOSTS_FILE, type MachineFiles } from './backup-files.ts';
 
 const OF_KUBERNETES = /^\/(?:etc\/kubernetes|var\/lib\/kubelet)\//;
-
-/**
- * Kills the control plane's processes, and waits for their end. This needs neither a kubelet nor crictl. Linux cuts the name of a process after 15 characters.
- * Only the host's network counts, because an application may have an etcd of its own.
- */
-const KILL = [
-  'for name in kube-apiserver kube-controller kube-scheduler etcd; do',
-  '  while pkill -KILL --ns 1 --nslist net -x "$name"; do sleep 1; done',
-  'done',
-];
 
 /**
  * Returns the instructions for a restore without keelson. `voters` is etcd's member list without the learners. `asked` has the status of the member on each
@@ -55,7 +46,7 @@ export function restoreText(
     '',
     '1. Only on a machine that has lost its files: put them back. A new machine needs the old name and address,',
     `   the same container runtime, the kubelet ${note.kubernetesVersion}, and kubeadm's prerequisites, such as IP forwarding.`,
-    `   ${NOTE} has the former modes and owners.`,
+    `   ${NOTE} has the former modes and owners. The machine's own containerd files stay as NAME.before-restore-TIME.`,
     ...each(putBack),
     '',
     '2. Stop the control plane and etcd, also on machines that are not listed. Switch off those that you cannot reach.',
@@ -81,9 +72,10 @@ function putBack(of: MachineFiles): readonly string[] {
   const links = [...files.values()].flatMap(({ path, linkTo = '' }) =>
     files.has(linkTo) ? [`ln -sfn ${word(linkTo)} ${word(path)}`] : [],
   );
-  const hasRuntime = [...files.keys()].some((path) => /\/containerd(?:\.service\.d)?\//.test(path));
+  const ofRuntime = [...files.keys()].filter((path) => /\/containerd(?:\.service\.d)?\//.test(path));
   return [
     ...(hasKubelet(of) ? ['systemctl stop kubelet'] : []),
+    ...ofRuntime.map(word).map((path) => `[ ! -e ${path} ] || cp -p ${path} ${path}.before-restore-"$(date +%s)"`),
     `(cd ${folder} && find . -type f ! -path .${HOSTS_FILE} -exec install -D -m 600 {} /{} ';')`,
     ...links,
     ...formerModes(of),
@@ -92,7 +84,7 @@ function putBack(of: MachineFiles): readonly string[] {
     ),
     ...hostPaths(of),
     'systemctl daemon-reload',
-    ...(hasRuntime ? ['systemctl try-restart containerd'] : []),
+    ...(ofRuntime.length > 0 ? ['systemctl try-restart containerd'] : []),
   ];
 }
 
@@ -150,7 +142,28 @@ function stop(of: MachineFiles): readonly string[] {
   return [
     ...(unit ? [`systemctl stop ${word(unit)}`] : []),
     // The kubelet is disabled, so that a reboot before the last step starts no static pod on the old data.
-    ...(hasKubelet(of) ? ['systemctl disable --now kubelet', ...KILL] : []),
+    ...(hasKubelet(of) ? ['systemctl disable --now kubelet', ...kill(of.machine)] : []),
+  ];
+}
+
+/**
+ * Kills the control plane's processes, and waits for their end. This needs neither a kubelet nor crictl. Linux cuts the name of a process after 15 characters.
+ * An application may have an etcd of its own, even in the host's network, but that cannot listen on the member's peer URL.
+ */
+function kill({ address, seen }: Seen): readonly string[] {
+  const all = (match: string) => `while pkill -KILL --ns 1 --nslist net ${match}; do sleep 1; done`;
+  const urls = seen.manifests.has(paths.manifest)
+    ? (flagValue(flagsOn(seen, 'etcd'), 'listen-peer-urls') ?? '')
+    : `https://${urlHost(address)}:2380`;
+  const pattern = `^([^ ]*/)?etcd .*-listen-peer-urls[= ]${urls.replace(/[.[\]]/g, '\\$&')}( |$)`;
+  return [
+    'for name in kube-apiserver kube-controller kube-scheduler; do',
+    `  ${all('-x "$name"')}`,
+    'done',
+    // A member that keeps running would spoil the restore, so its name counts if the manifest has no literal URL.
+    /^[\w.:/,[\]-]+$/.test(urls)
+      ? all(`-f ${quote(pattern)}`)
+      : `${all('-x etcd')} # This also kills an application's etcd in the host's network.`,
   ];
 }
 
