@@ -1,4 +1,3 @@
-import { parseEndpoint } from '../config/fields/address.ts';
 import { networkDefaults } from '../config/fields/network.ts';
 import { API_VERSION, defaults } from '../config/schema.ts';
 import { DEFAULT_CRI_SOCKET } from '../desired/desire.ts';
@@ -6,7 +5,6 @@ import { paths } from '../desired/paths.ts';
 import { flagsOn, placesIn, type Seen, type StaticPod, seenIn } from '../facts/survey/cluster.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import { type Fields, isMap } from '../model/fields.ts';
-import { parseIp } from '../model/ip.ts';
 import { OLDEST_MINOR } from '../model/kubernetes/minors.ts';
 import { compareVersions, minorOf } from '../model/version.ts';
 import { tryParseCertificate } from '../model/x509.ts';
@@ -16,6 +14,7 @@ import { manifestImage, manifestVersion } from '../render/manifest.ts';
 import { ignoresKubeadm } from '../state/adopted.ts';
 import { addedFlags } from '../state/adopted-kubelet.ts';
 import { kubeletSettingsOf } from './kubelets.ts';
+import { isBalanced } from './load-balancer.ts';
 import { extraNames } from './names.ts';
 
 /** The content of a cluster.yaml before its validation. Undefined values and empty sections are left out of the file. */
@@ -105,7 +104,7 @@ export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Dra
     etcd: etcdOf(listed, member ?? first),
     controlPlane: {
       endpoint,
-      loadBalancer: isBalanced(endpoint, listed) ? { kind: 'external' } : undefined,
+      loadBalancer: isBalanced(endpoint, survey) ? { kind: 'external' } : undefined,
       apiServerPort: unless(
         Number(flag('kube-apiserver', 'secure-port') ?? defaults.ports.apiServer),
         defaults.ports.apiServer,
@@ -195,14 +194,6 @@ function endpointOf(survey: Survey, { address, seen }: Seen): string | undefined
   const server = seen.servers.get('admin');
   const isAlone = seenIn(survey, 'control-plane').length === 1;
   return isAlone && placesIn(server)[0]?.address === address ? undefined : server?.replace(/^https:\/\/|\/$/g, '');
-}
-
-/** Whether the endpoint is an IP address and a port on which no API server itself listens. */
-function isBalanced(endpoint: string | undefined, machines: readonly Seen[]): boolean {
-  const { host = '', port = null } = parseEndpoint(endpoint ?? '') ?? {};
-  const listens = ({ address, seen }: Seen): boolean =>
-    address === host && (port === null || String(port) === flagValue(flagsOn(seen, 'kube-apiserver'), 'secure-port'));
-  return parseIp(host) !== null && !machines.some(listens);
 }
 
 export function criSocketOf({ seen, node }: Seen): string {

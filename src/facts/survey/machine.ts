@@ -1,7 +1,7 @@
 import { type Component, componentManifests, components } from '../../desired/components.ts';
 import { etcdClientKeyOf, installerPaths, ownersSources } from '../../desired/installers.ts';
 import { paths } from '../../desired/paths.ts';
-import { CONTAINERD, KUBELET } from '../../desired/units.ts';
+import { CONTAINERD, KEEPALIVED, KUBELET } from '../../desired/units.ts';
 import { askAll } from '../../ports/answer.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { inspectFiles, readFiles } from '../../ports/commands/files/files.ts';
@@ -55,7 +55,7 @@ export async function surveyMachine(host: ReadHost, clock: Clock, signal: AbortS
     machine(),
     readFiles([paths.record]),
     nodeState([]),
-    units([KUBELET, CONTAINERD]),
+    units([KUBELET, CONTAINERD, KEEPALIVED]),
     versions([], { holds: true }),
   ];
   const answers = await askAll(host, [...asked, runtime(), survey()], signal);
@@ -98,6 +98,7 @@ export async function surveyMachine(host: ReadHost, clock: Clock, signal: AbortS
     node: nodeIn(answer(2)),
     kubelet,
     containerd: services.get(CONTAINERD),
+    keepalived: services.get(KEEPALIVED),
     tools: toolsIn(answer(4)),
     runtime: runtimeIn(answer(5)),
     manifests,

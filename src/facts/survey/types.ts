@@ -35,6 +35,7 @@ export interface SeenMachine {
   node: NodeFact;
   kubelet: UnitFacts | undefined;
   containerd?: UnitFacts | undefined;
+  keepalived?: UnitFacts | undefined;
   tools: ReadonlyMap<string, ToolFact>;
   runtime: RuntimeFact;
   /** The text of each file that the kubelet reads as a static pod, by its path. Copies such as `etcd.yaml.backup` are among them. */

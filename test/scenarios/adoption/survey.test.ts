@@ -6,14 +6,18 @@ import { validated } from '../../../src/adoption/file.ts';
 import { adoptionRefusals, hasExpired } from '../../../src/adoption/refusals.ts';
 import { dropped } from '../../../src/checks/inspect/dropped.ts';
 import { installerPaths } from '../../../src/desired/installers.ts';
+import { paths } from '../../../src/desired/paths.ts';
+import { seenIn } from '../../../src/facts/survey/cluster.ts';
 import type { Survey } from '../../../src/facts/survey/types.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { dryRuns } from '../../../src/operations/foreign/dry-run.ts';
 import { surveyCluster } from '../../../src/operations/foreign/survey.ts';
+import { textAt } from '../../../src/render/fields.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { age } from '../sim/ageing.ts';
 import { shapeOf } from '../sim/world.ts';
 import { editAsUsual, editKubelet, madeByHand, putByHand, reachOf, usualEdits, usualShapes } from './by-hand.ts';
+import { restart } from './owner.ts';
 import { plainKubeletConfiguration } from './plain-kubeadm.ts';
 import { tracesIn } from './traces.ts';
 
@@ -104,6 +108,30 @@ describe('A survey', () => {
     expect(validated(draftOf(alone, { name: 'lab' }))).toMatchObject({
       config: { spec: { controlPlane: { loadBalancer: { kind: 'external' } } } },
     });
+  });
+
+  it('takes a control plane’s second address for a load balancer only if it is a virtual IP', async () => {
+    const sim = await byHand('stacked-3+1');
+    const endpoint = '10.77.0.100';
+    const kubeVip = (address: string) => `image: kube-vip\nenv: [{ name: address, value: "${address}" }]`;
+    const balancerWith = async (holders: number, pod = '') => {
+      const survey = await surveyOf(sim);
+      for (const { address, seen } of seenIn(survey, 'control-plane').slice(0, holders)) {
+        seen.node = { ...seen.node, addresses: new Set([address, endpoint]) };
+        seen.manifests = new Map([...seen.manifests, [`${paths.manifestDirectory}/other.yaml`, pod]]);
+      }
+      const { spec } = draftOf(survey, { name: 'lab' });
+      return textAt(spec, ['controlPlane', 'loadBalancer', 'kind']) ?? 'none';
+    };
+    expect(await balancerWith(0)).toBe('external');
+    expect(await balancerWith(1)).toBe('none');
+    expect(await balancerWith(1, kubeVip('10.77.0.10'))).toBe('none');
+    expect(await balancerWith(1, kubeVip(endpoint))).toBe('external');
+    expect(await balancerWith(1, 'image: keepalived')).toBe('external');
+    expect(await balancerWith(3)).toBe('external');
+    putByHand(sim, 'cp-0', paths.keepalivedConfig, 'vrrp_instance api {}\n');
+    await restart(sim, 'cp-0', 'keepalived.service');
+    expect(await balancerWith(1)).toBe('external');
   });
 
   it('keeps a value of kubelet-config for new nodes, although one node has replaced it', async () => {
