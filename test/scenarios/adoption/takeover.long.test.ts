@@ -53,6 +53,7 @@ it.each([OLD, NEW])(
     expect(flags).toContain('--runtime-cgroups=/system.slice/containerd.service');
     expect(kubeletOn(sim, 'worker-0').argv).toEqual(expect.arrayContaining(flags));
     expect(fileOn(sim, 'worker-0', '/usr/local/bin/kubelet.converted')).toBe(binary);
+    expect(fileOn(sim, 'worker-0', paths.nodeKubeletConfig)).toContain('address: "10.77.0.30"');
     expect(runtime()).toEqual(before);
     await sim.clock.advance(20_000);
     expect(await applyFrom(sim, file, 'bundle', version)).toBe('nothing-to-do');

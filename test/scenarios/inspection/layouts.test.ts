@@ -565,3 +565,14 @@ describe('The layout', () => {
     ]);
   });
 });
+
+it('does not call API servers that are ready but slow not ready', () => {
+  const cluster = plainCluster();
+  const ready = { is: 'ok', ready: true, failing: [], version: 'v1.36.3' } as const;
+  cluster.apiDown = 'the request has timed out';
+  cluster.facts = { servers: new Map(on(cluster, 'cp').map(({ id }) => [id, ready])) };
+  const report = JSON.stringify(reportOf(cluster));
+  expect(report).toContain('3 of 3 API servers ready');
+  expect(report).toContain('keelson cannot read the API: the request has timed out');
+  expect(report).not.toContain('no API server is ready');
+});
