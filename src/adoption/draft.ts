@@ -13,6 +13,7 @@ import { flagsOf, flagValue } from '../render/flags.ts';
 import { manifestImage, manifestVersion } from '../render/manifest.ts';
 import { ignoresKubeadm } from '../state/adopted.ts';
 import { addedFlags } from '../state/adopted-kubelet.ts';
+import { addedSettings } from '../state/kubeadm-drop-in.ts';
 import { kubeletSettingsOf } from './kubelets.ts';
 import { isBalanced } from './load-balancer.ts';
 import { extraNames } from './names.ts';
@@ -158,7 +159,11 @@ function softwareOf(listed: readonly Seen[], version: string | undefined): Field
     });
   if (listed.every(isPackaged)) return { source: 'packages' };
   const isForeign = listed.some(
-    ({ role, seen }) => role !== 'etcd' && (ignoresKubeadm(seen.kubelet) || addedFlags(seen.packagedDropIn).length > 0),
+    ({ role, seen }) =>
+      role !== 'etcd' &&
+      (ignoresKubeadm(seen.kubelet) ||
+        addedFlags(seen.packagedDropIn).length > 0 ||
+        addedSettings(seen.packagedDropIn) !== ''),
   );
   return { source: 'preinstalled', convertKubelets: isForeign || undefined };
 }

@@ -25,6 +25,8 @@ export const installerPaths = {
   /** Lists the copies of the owner's binaries. It is written when they are complete. */
   copiedPrograms: '/etc/keelson/former-binaries',
   packagedDropIn: '/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf',
+  /** The owner's settings from a replaced 10-kubeadm.conf. It sorts just before that file, so later drop-ins still override it. */
+  keptDropIn: '/etc/systemd/system/kubelet.service.d/10-kubeadm-kept.conf',
   /** The owner's further flags for the kubelet. */
   extraFlags: '/etc/default/kubelet',
   /** The same file of the rpm packages. */

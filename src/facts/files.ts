@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { etcdClientKeyOf, installerPaths, ownersSources, rootDirectories, SET_ASIDE } from '../desired/installers.ts';
+import { etcdClientKeyOf, installerPaths, rootDirectories, SET_ASIDE } from '../desired/installers.ts';
 import { managedPaths, ownFolders } from '../desired/managed.ts';
 import { paths } from '../desired/paths.ts';
 import { plainPaths } from '../desired/release.ts';
@@ -30,7 +30,7 @@ export const filesProbe = defineProbe<FilesFact>({
     const { ssl, converting, copiedPrograms, packagedDropIn, extraFlags, rpmExtraFlags } = installerPaths;
     const ofInstallers = isAdopted ? [ssl, converting, copiedPrograms, etcdClientKeyOf(on), ...rootDirectories] : [];
     const ofOwners = [
-      ...ownersSources,
+      installerPaths.keptDropIn,
       packagedDropIn,
       extraFlags,
       rpmExtraFlags,

@@ -4,6 +4,7 @@ import { listAll } from '../ports/kube-list.ts';
 import { at } from '../render/fields.ts';
 import { dataIn } from './kube-trust.ts';
 import { isLoopback } from './survey/cluster.ts';
+import type { LocalhostUser } from './types.ts';
 
 /** The variable with which Cilium's `k8sServiceHost` and Calico's ConfigMap `kubernetes-services-endpoint` replace the API's Service. */
 const HOST = 'KUBERNETES_SERVICE_HOST';
@@ -14,14 +15,14 @@ interface Container {
 }
 
 /** Names the DaemonSets that look for the API on localhost, or the ConfigMaps that make them do so. An object that cannot be read counts as one. */
-export async function readLocalhostUsers(kube: KubeApi, call: KubeCall): Promise<readonly string[]> {
+export async function readLocalhostUsers(kube: KubeApi, call: KubeCall): Promise<readonly LocalhostUser[]> {
   const listed = await listAll(kube, call, { apiVersion: 'apps/v1', kind: 'DaemonSet' });
-  if (listed.is !== 'ok') return ['DaemonSets that could not be read'];
+  if (listed.is !== 'ok') return [{ name: 'DaemonSets that could not be read' }];
   const found = await Promise.all(listed.objects.map((daemonSet) => usersIn(kube, call, daemonSet)));
-  return [...new Set(found.flat())];
+  return found.flat();
 }
 
-async function usersIn(kube: KubeApi, call: KubeCall, daemonSet: KubeObject): Promise<readonly string[]> {
+async function usersIn(kube: KubeApi, call: KubeCall, daemonSet: KubeObject): Promise<readonly LocalhostUser[]> {
   const pod = at(daemonSet, ['spec', 'template', 'spec']) as
     | { hostNetwork?: boolean; containers?: readonly Container[]; initContainers?: readonly Container[] }
     | undefined;
@@ -30,7 +31,7 @@ async function usersIn(kube: KubeApi, call: KubeCall, daemonSet: KubeObject): Pr
   const maps = new Map<string, string>();
   for (const { env = [], envFrom = [] } of [...(pod.initContainers ?? []), ...(pod.containers ?? [])]) {
     const own = env.find((variable) => variable.name === HOST);
-    if (isLoopback(own?.value ?? '')) return [`DaemonSet ${namespace}/${name}`];
+    if (isLoopback(own?.value ?? '')) return [{ name: `DaemonSet ${namespace}/${name}` }];
     const from = own?.valueFrom?.configMapKeyRef;
     if (from !== undefined) maps.set(from.name, from.key);
     if (own === undefined) for (const { configMapRef } of envFrom) if (configMapRef) maps.set(configMapRef.name, HOST);
@@ -38,7 +39,8 @@ async function usersIn(kube: KubeApi, call: KubeCall, daemonSet: KubeObject): Pr
   const found = [...maps].map(async ([map, key]) => {
     const got = await kube.get(call, { apiVersion: 'v1', kind: 'ConfigMap', namespace, name: map });
     const isUser = got.is === 'ok' ? isLoopback(dataIn(got.object)[key] ?? '') : got.is === 'refused';
-    return isUser ? [`ConfigMap ${namespace}/${map}`] : [];
+    const source = got.is === 'ok' && key === HOST ? { from: { namespace, configMap: map, daemonSet: name } } : {};
+    return isUser ? [{ name: `ConfigMap ${namespace}/${map}`, ...source }] : [];
   });
   return (await Promise.all(found)).flat();
 }

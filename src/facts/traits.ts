@@ -8,6 +8,7 @@ import { STATIC_PODS } from '../ports/commands/node/node-words.ts';
 import { survey } from '../ports/commands/survey.ts';
 import { traits } from '../ports/commands/traits.ts';
 import { parseTexts } from './files.ts';
+import { packageSourcesIn } from './package-sources.ts';
 import { defineProbe, keyValues } from './probe.ts';
 import type { TraitsFact } from './types.ts';
 
@@ -35,6 +36,7 @@ export const traitsProbe = defineProbe<TraitsFact | null>({
       servers: new Map(pairs('server')),
       staticPods: new Map(pods.map(([file, text]) => [file, /\/etc\/kubernetes\/[\w-]+\.conf\b/.test(text)])),
       backends: new Set(settings.join('\n').match(/(?:\[[\da-f:]+\]|[\w.-]+):\d+/g)),
+      packageSources: packageSourcesIn(all('source')),
       renewalJobs: pairs('job').flatMap(([does, job]) =>
         does === 'renewal' && !job.startsWith('keelson-') ? job : [],
       ),

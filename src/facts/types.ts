@@ -297,6 +297,8 @@ export interface TraitsFact {
   staticPods: ReadonlyMap<string, boolean>;
   /** Each `host:port` in these static pods, and in the configuration of haproxy and nginx. */
   backends: ReadonlySet<string>;
+  /** The repository URLs in each of the owner's source files of apt and dnf. */
+  packageSources: ReadonlyMap<string, readonly string[]>;
   /** The cron files and timers that renew certificates, without keelson's. */
   renewalJobs: readonly string[];
   /** The addresses that /etc/hosts has for the endpoint's name. */
@@ -313,6 +315,14 @@ export interface TraitsFact {
   kubeletConfig: string;
   /** The files that the control plane's flags and volumes need, and that the machine lacks. */
   lacking: readonly string[];
+}
+
+/** An object that makes the pods of a DaemonSet look for the API on localhost. */
+export interface LocalhostUser {
+  /** The object's kind, namespace and name, for messages. */
+  name: string;
+  /** Set if a ConfigMap has the address in `KUBERNETES_SERVICE_HOST`, as Calico's does. */
+  from?: { namespace: string; configMap: string; daemonSet: string };
 }
 
 export interface HostFacts {
@@ -503,7 +513,7 @@ export interface KubeClusterFact {
   /** The URL that cluster-info had before; present only while clients move to a new endpoint. */
   formerServer?: string;
   /** The objects that make DaemonSets look for the API on localhost. Read only in an adopted cluster; absent when there is none. */
-  localhostUsers?: readonly string[];
+  localhostUsers?: readonly LocalhostUser[];
   /** The start time of the last key rotation that was applied to the cluster's objects; absent if there was none. */
   lastRotation?: string;
   /** Set only during a rotation of Kubernetes' keys, or when the cluster's objects predate the last rotation. */

@@ -6,10 +6,12 @@ import type { View } from '../facts/types.ts';
 import type { FileSpec } from '../model/file.ts';
 import type { HostId } from '../model/ids.ts';
 import { hasMark } from '../model/mark.ts';
+import { Secret } from '../model/secret.ts';
 import { flagsOf, flagValue } from '../render/flags.ts';
 import { kubeadmDropIn } from '../render/systemd.ts';
 import { hasForeignKubelet, standsInAdopted, textOn, traitsOn, unitOn } from './adopted.ts';
 import { factOf, newerThan } from './fact.ts';
+import { addedSettings } from './kubeadm-drop-in.ts';
 import { isMarked } from './owner.ts';
 
 /** Matches the flags that kubeadm's drop-in sets itself. */
@@ -25,13 +27,22 @@ function isAsked({ desired: { software, config } }: View): boolean {
   return software.source !== 'preinstalled' || config.spec.software.convertKubelets === true;
 }
 
-/** Whether the owner has added flags to the kubelet's 10-kubeadm.conf, and the next package or bundle would replace that file. */
+/** Whether the owner has added flags or settings to the kubelet's 10-kubeadm.conf, and the next package or bundle would replace that file. */
 export function hasEditedDropIn(view: View, on: HostId): boolean {
   if (!isAsked(view) || !standsInAdopted(view, on) || !view.desired.nodes.some(({ host }) => host === on)) return false;
   const own = textOn(view, on, paths.kubeadmDropIn);
   // The file in /etc hides that of the package, and only a bundle replaces it.
   if (own !== undefined && view.desired.software.source !== 'bundle') return false;
-  return addedFlags(own ?? textOn(view, on, installerPaths.packagedDropIn)).length > 0;
+  return addedFlags(own ?? textOn(view, on, installerPaths.packagedDropIn)).length > 0 || ownSettings(view, on) !== '';
+}
+
+/** Returns the settings of the active 10-kubeadm.conf that keelson's lacks. */
+function ownSettings(view: View, on: HostId): string {
+  const { packagedDropIn, extraFlags, rpmExtraFlags } = installerPaths;
+  const usual = [extraFlags, rpmExtraFlags].filter(
+    (path) => path === extraFlagsFile(view, on) || !textOn(view, on, path),
+  );
+  return addedSettings(textOn(view, on, paths.kubeadmDropIn) ?? textOn(view, on, packagedDropIn), usual);
 }
 
 /** Whether the kubelet needs a conversion, and cluster.yaml asks for it. */
@@ -43,7 +54,7 @@ export function isKubeletToConvert(view: View, on: HostId): boolean {
  * Returns kubeadm's files, with the flags and the configuration of the running kubelet. Returns null if the kubelet does not run, or if it would not start in
  * the same way from these files.
  */
-export function convertedKubelet(view: View, on: HostId): readonly (FileSpec & { content: string })[] | null {
+export function convertedKubelet(view: View, on: HostId): readonly FileSpec[] | null {
   const { argv = [], execStart = '' } = unitOn(view, on, KUBELET) ?? {};
   const program = /\bpath=(\S+\/kubelet) /.exec(execStart)?.[1];
   const given = (name: string) => flagValue(flagsOf(argv), name);
@@ -56,7 +67,9 @@ export function convertedKubelet(view: View, on: HostId): readonly (FileSpec & {
   const flags = ownFlags(view, on, argv);
   if (flags === null || isOverridden(view, on)) return null;
   const mode = view.desired.config.spec.hardening === undefined ? '644' : '600';
+  const kept = ownSettings(view, on);
   return [
+    ...(kept === '' ? [] : [{ path: installerPaths.keptDropIn, mode: '600', content: new Secret(kept) }]),
     ...(isMoved ? [{ path: paths.nodeKubeletConfig, mode: '600', content: config }] : []),
     { path: paths.kubeletFlags, mode, content: `KUBELET_KUBEADM_ARGS="${flags.join(' ')}"\n` },
     { path: paths.kubeadmDropIn, mode, content: kubeadmDropIn(program, extraFlagsFile(view, on)) },

@@ -5,7 +5,7 @@ import { paths } from '../desired/paths.ts';
 import { CONTAINERD, KUBELET } from '../desired/units.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { standsInAdopted, unitOn } from './adopted.ts';
+import { standsInAdopted, traitsOn, unitOn } from './adopted.ts';
 import { isThere } from './fact.ts';
 import { isMarked } from './owner.ts';
 
@@ -47,13 +47,17 @@ export function uncopiedPrograms(view: View, on: HostId): readonly string[] {
   return found.length > 0 && hasDropIn ? [...found, paths.kubeadmDropIn] : found;
 }
 
+/** Matches the Kubernetes repositories and their mirrors, but not CRI-O's on the same host. */
+const KUBERNETES = /\/core:?\/stable:?\/v1\.\d+\/|\/dists\/kubernetes-xenial$|\/repos\/kubernetes-el7/;
+
 /** Returns the owner's package sources for Kubernetes, which keelson's replaces. apt refuses a repository that is listed with two keys. */
 export function replacedSources(view: View, on: HostId): readonly string[] {
-  const files = view.facts.hosts.get(on)?.files;
-  if (view.desired.software.source !== 'packages' || files?.is !== 'known' || !hasKubelet(view.desired, on)) return [];
-  if (!standsInAdopted(view, on)) return [];
+  const { software } = view.desired;
+  if (software.source !== 'packages' || !hasKubelet(view.desired, on) || !standsInAdopted(view, on)) return [];
+  const stem = (url: string): string => url.replaceAll(/^\w+:|(?:\/deb|\/rpm)?\/*$/g, '');
+  const isReplaced = (url: string): boolean => KUBERNETES.test(url) || stem(url) === stem(software.repository.url);
   // A file that also lists another repository stays, because the machine may need that one.
-  const isSingle = (text = ''): boolean =>
-    new Set(text.match(/(?<=^(?:deb(?:-src)? .*?|URIs:.*?|baseurl *= *))\b[a-z+]+:\/\S+/gm)).size === 1;
-  return ownersSources.filter((path) => isSingle(files.value.text.get(path)));
+  return [...(traitsOn(view, on)?.packageSources ?? [])].flatMap(([path, urls]) =>
+    (urls.length === 1 && ownersSources.includes(path)) || (urls.length > 0 && urls.every(isReplaced)) ? path : [],
+  );
 }

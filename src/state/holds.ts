@@ -15,7 +15,14 @@ import { hasEditedDropIn } from './adopted-kubelet.ts';
 import { clusterOf } from './cluster-view.ts';
 import { convertsKubelet, hasInstallersDirectories, isService } from './conversion.ts';
 import { isUp } from './fact.ts';
-import { apiPortOf, hasLastingEndpoint, mayLeaveProxies, otherProxyUsers, usesOwnProxies } from './own-proxies.ts';
+import {
+  apiPortOf,
+  hasLastingEndpoint,
+  mayLeaveProxies,
+  movingCommands,
+  otherProxyUsers,
+  usesOwnProxies,
+} from './own-proxies.ts';
 
 /** A trait of an adopted cluster that cluster.yaml cannot express. keelson keeps it, and refuses the operations that would lose or break it. */
 export interface Hold {
@@ -196,10 +203,12 @@ const nodeBalancer: Row = (view) => {
 function leavingBalancers(view: View, hosts: readonly HostId[]): string {
   const { config, controlPlanes } = view.desired;
   const users = list([...new Set(hosts.flatMap((on) => otherProxyUsers(view, on)))], 5);
+  const commands = movingCommands(view).join(' && ');
+  const how = commands === '' ? '' : ` (${commands})`;
   const others =
     users === ''
       ? ''
-      : ` The proxies stay for ${users}: replace localhost there with the endpoint, restart the pods, and run keelson apply again. Add new workers after that.`;
+      : ` The proxies stay for ${users}: replace localhost there with the endpoint, restart the pods${how}, and run keelson apply again. Add new workers after that.`;
   const moves =
     'run keelson apply while all machines are up and no rotation is under way, which moves kubelets and kube-proxy from localhost to';
   if (hasLastingEndpoint(view)) {

@@ -49,7 +49,23 @@ export function otherProxyUsers(view: View, on: HostId): readonly string[] {
   const connected = (traitsOn(view, on)?.localClients ?? []).filter(
     ({ port, program }) => (port ?? apiPortOf(view)) === apiPortOf(view) && !moved.includes(program),
   );
-  return [...(clusterOf(view)?.localhostUsers ?? []), ...connected.map(({ program }) => `${program} on ${on}`)];
+  const named = (clusterOf(view)?.localhostUsers ?? []).map(({ name }) => name);
+  return [...named, ...connected.map(({ program }) => `${program} on ${on}`)];
+}
+
+/** Returns the commands that move a pod network such as Calico from localhost to the endpoint. There are none until kubelets and kube-proxy have proven it. */
+export function movingCommands(view: View): readonly string[] {
+  const { endpoint } = view.desired;
+  if (endpoint === null || !hasLastingEndpoint(view) || usesOwnProxies(view)) return [];
+  const data = { KUBERNETES_SERVICE_HOST: endpoint.host, KUBERNETES_SERVICE_PORT: String(endpoint.port) };
+  const commands = (clusterOf(view)?.localhostUsers ?? [])
+    .flatMap(({ from }) => from ?? [])
+    .flatMap(({ namespace, configMap, daemonSet }) => [
+      `kubectl -n ${namespace} patch configmap ${configMap} -p '${JSON.stringify({ data })}'`,
+      `kubectl -n ${namespace} rollout restart daemonset/${daemonSet}`,
+      `kubectl -n ${namespace} rollout status daemonset/${daemonSet}`,
+    ]);
+  return [...new Set(commands)];
 }
 
 /**

@@ -1,5 +1,5 @@
 import { type Component, componentManifests, components } from '../../desired/components.ts';
-import { etcdClientKeyOf, installerPaths, ownersSources } from '../../desired/installers.ts';
+import { etcdClientKeyOf, installerPaths } from '../../desired/installers.ts';
 import { paths } from '../../desired/paths.ts';
 import { CONTAINERD, KEEPALIVED, KUBELET } from '../../desired/units.ts';
 import { askAll } from '../../ports/answer.ts';
@@ -16,6 +16,7 @@ import { hostPathIn, manifestCommand } from '../../render/manifest.ts';
 import { parseInspected, parseTexts, recordIn } from '../files.ts';
 import { machineIn } from '../machine.ts';
 import { nodeIn } from '../node.ts';
+import { packageSourcesIn } from '../package-sources.ts';
 import { keyValues, only } from '../probe.ts';
 import { unitsIn } from '../services.ts';
 import { runtimeIn, toolsIn } from '../software.ts';
@@ -35,7 +36,7 @@ const CERTIFICATES = [
     (n) => `/var/lib/kubelet/pki/${n}`,
   ),
 ];
-const PUBLIC_SOURCE = /^(?:deb .*|URIs: *|baseurl *= *)https:\/\/pkgs\.k8s\.io\/core:\/stable:\//m;
+const PUBLIC_SOURCE = 'https://pkgs.k8s.io/core:/stable:/';
 const KEYS = inPki(['ca.key', 'front-proxy-ca.key', 'sa.key', 'etcd/ca.key']);
 
 /** Files that only one installer leaves on a machine. */
@@ -86,12 +87,13 @@ export async function surveyMachine(host: ReadHost, clock: Clock, signal: AbortS
     [
       certificatesIn(certificates),
       inspectFiles(files),
-      readFiles([config, ...ownersSources, paths.kubeadmDropIn, installerPaths.packagedDropIn]),
+      readFiles([config, paths.kubeadmDropIn, installerPaths.packagedDropIn]),
     ],
     signal,
   );
   const texts = parseTexts(more[2]?.stdout ?? '');
   const text = texts.get(config);
+  const sources = [...packageSourcesIn(found.get('source') ?? []).values()].flat();
   return {
     machine: identity,
     record: recordIn(answer(1)),
@@ -103,7 +105,7 @@ export async function surveyMachine(host: ReadHost, clock: Clock, signal: AbortS
     runtime: runtimeIn(answer(5)),
     manifests,
     kubeletConfig: text === undefined ? null : { path: config, text },
-    hasPublicSource: ownersSources.some((path) => PUBLIC_SOURCE.test(texts.get(path) ?? '')),
+    hasPublicSource: sources.some((url) => url.startsWith(PUBLIC_SOURCE)),
     packagedDropIn: texts.has(paths.kubeadmDropIn) ? undefined : texts.get(installerPaths.packagedDropIn),
     servers: new Map((found.get('server') ?? []).map((line) => line.trim().split('|', 2) as [string, string])),
     certificates: parseTexts(only(more).stdout),

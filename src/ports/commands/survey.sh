@@ -15,6 +15,12 @@ for name in kubelet admin; do
   [ ! -f "$file" ] || sed -n "s/^ *server: *[\"']*\([^\"' ]*\).*/server=$name|\1/p" "$file" || exit 74
 done
 
+for file in /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources /etc/yum.repos.d/*.repo; do
+  [ -f "$file" ] || continue
+  entries=$(grep -aiE ':/|^Suites:' -- "$file") || [ $? = 1 ] || exit 74
+  echo "source=$file|$(printf %s "$entries" | base64 -w0)"
+done
+
 served=
 # An etcd in another network namespace belongs to a workload.
 for process in /proc/[0-9]*; do

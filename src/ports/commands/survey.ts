@@ -6,6 +6,7 @@ import { type ReadCommand, readCommand, script } from '../command.ts';
  * output has these lines:
  * - `manifest=PATH|BASE64` for each file that the kubelet reads as a static pod
  * - `server=KUBECONFIG|URL` for kubelet.conf and admin.conf
+ * - `source=PATH|BASE64` with the URLs and suites of each package source of apt and dnf
  * - `etcd=ARGUMENTS|VARIABLES|UNIT` for each etcd process, the first two in base64. UNIT is empty for a pod.
  * - `log=BASE64` with the first bytes of etcd's write-ahead log
  * - `member=NAME=PEER_URL` for each member in etcd's database, if etcd's certificate has expired

@@ -20,7 +20,7 @@ export const softwareConverted = defineStep({
   parse: noParams,
   title: (_params, on) => `take over the Kubernetes software on ${on}`,
   reads: (_params, on) => [
-    ...(['files', 'units', 'artefacts', 'foundSoftware'] as const).map((fact) => ({ on, fact })),
+    ...(['files', 'units', 'artefacts', 'foundSoftware', 'traits'] as const).map((fact) => ({ on, fact })),
     'vault',
   ],
   judge: (_params, view, on) =>

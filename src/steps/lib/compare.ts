@@ -1,6 +1,8 @@
+import { paths } from '../../desired/paths.ts';
 import type { FilesFact, View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
+import { hasMark } from '../../model/mark.ts';
 import { Secret } from '../../model/secret.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { lossOf } from '../../state/lost-member.ts';
@@ -40,7 +42,10 @@ export function fileChanges(files: FilesFact, spec: FileSpec): Change[] {
   if (fact.is !== 'file') return [{ summary: `${spec.path} is a ${fact.is} and must be a file` }];
   const changes: Change[] = [];
   if (text !== undefined && files.text.get(spec.path) !== text) {
-    changes.push({ summary: `change ${spec.path}`, diff: diffLines(files.text.get(spec.path) ?? '', text) });
+    const old = files.text.get(spec.path) ?? '';
+    // The owner's drop-in may contain a proxy's password, even in a comment.
+    const isPrivate = spec.path === paths.kubeadmDropIn && !hasMark(old);
+    changes.push({ summary: `change ${spec.path}`, diff: diffLines(isPrivate ? '' : old, text) });
   }
   return [...changes, ...attributeChanges(files, spec.path, spec.mode)];
 }

@@ -136,7 +136,10 @@ function originOf(m: SimMachine, name: string): string {
 /** Simulates `apt-get update`. If a repository fails, apt keeps the package list that it downloaded from it earlier. */
 function update(m: SimMachine): CommandResult {
   const sources = sourcesOf(m);
-  const theirs = m.files.get(`${SOURCES}/kubernetes.list`)?.content ?? '';
+  const theirs = m
+    .children(SOURCES)
+    .map((path) => (path.endsWith('.list') ? m.files.get(path)?.content : ''))
+    .join('\n');
   const twice = sources.find(({ url }) => theirs.includes(`] ${url}/ `));
   if (twice !== undefined)
     return fail(100, `E: Conflicting values set for option Signed-By regarding source ${twice.url}/ /: a != b\n`);

@@ -19,6 +19,10 @@ export function surveyOf(m: SimMachine, { etcd, wallMs }: HandlerWorld): string 
     ...stored.map(({ name, peerUrl }) => `member=${name}=${peerUrl}`),
     ...manifests.map(([path, { content }]) => `manifest=${path}|${base64(content)}`),
     ...servers,
+    ...['/etc/apt/sources.list.d', '/etc/yum.repos.d']
+      .flatMap((directory) => m.children(directory))
+      .filter((path) => /\.(?:list|sources|repo)$/.test(path))
+      .map((path) => `source=${path}|${base64(m.files.get(path)?.content ?? '')}`),
     ...m
       .children('/etc/cron.d')
       .flatMap((job) => (m.files.get(job)?.content.includes('certs renew') ? `job=renewal|${job}` : [])),

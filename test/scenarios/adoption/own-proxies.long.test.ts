@@ -197,6 +197,14 @@ describe('a worker with a proxy for one control plane', () => {
     expect(await refusalsOf(sim, file)).toEqual([
       'adopt.hold: the hold node-load-balancer blocks joining a node (worker-1)',
     ]);
+    const commands = [
+      `patch configmap ${name} -p '{"data":{"KUBERNETES_SERVICE_HOST":"10.77.0.20","KUBERNETES_SERVICE_PORT":"6443"}}'`,
+      'rollout restart daemonset/kube-flannel-ds',
+      'rollout status daemonset/kube-flannel-ds',
+    ].map((words) => `kubectl -n kube-flannel ${words}`);
+    expect(await planIn(sim, file)).toMatchObject({
+      refusals: [{ action: expect.stringContaining(commands.join(' && ')) }],
+    });
     undo();
 
     setHost('10.77.0.20');

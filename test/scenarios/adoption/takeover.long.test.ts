@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
 import { installerPaths } from '../../../src/desired/installers.ts';
 import { paths } from '../../../src/desired/paths.ts';
+import { makePlan } from '../../../src/operations/run/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
-import { unitOf } from '../../../src/testing/sim/systemd.ts';
+import { loadedText, unitOf } from '../../../src/testing/sim/systemd.ts';
 import { releaseOnce } from '../sim/release.ts';
 import { fileOn, NEW, OLD, storeOf } from '../sim/tuned.ts';
 import { shapeOf, subjectOf } from '../sim/world.ts';
@@ -137,6 +138,58 @@ it('a drop-in in /etc stays with packages, because no package replaces it', asyn
   editSpec(file, (spec) => Object.assign(spec.software, { source: 'packages' }));
   expect(await applyFrom(sim, file, 'packages', OLD)).toBe('done');
   expect(fileOn(sim, 'worker-0', paths.kubeadmDropIn)).toBe(own);
+});
+
+it.each([
+  ['packages', installerPaths.packagedDropIn],
+  ['bundle', paths.kubeadmDropIn],
+] as const)('the owner’s other lines outlast the drop-in of %s, and no plan shows them', async (source, path) => {
+  const sim = await (source === 'bundle' ? madeBy('Kubespray', 'stacked-1+1', OLD) : byHand('stacked-1+1', OLD));
+  const proxy = 'Environment="HTTP_PROXY=http://me:hunter2@proxy.example:3128"\n';
+  const own = `${fileOn(sim, 'worker-0', path) || '[Service]\n'}${proxy}`;
+  putByHand(sim, 'worker-0', path, own, '644');
+  await restart(sim, 'worker-0');
+  const file = await adopted(sim);
+  editSpec(file, (spec) => Object.assign(spec.software, { source }, source === 'bundle' && { bundle: './bundle' }));
+  const subject = await subjectIn(sim, file, subjectOf({ ...shapeOf('stacked-1+1', source), version: OLD }).software);
+  const planned = makePlan(subject, sim.process().ports, { kind: 'apply' }, new AbortController().signal);
+  const plan = JSON.stringify((await sim.clock.drive(planned)).result);
+  expect(plan).toContain(`create ${installerPaths.keptDropIn} (600)`);
+  expect(plan).not.toContain('hunter2');
+
+  const worker = machineIn(sim, 'worker-0');
+  worker.rejects.set('kubelet.service', { path: installerPaths.keptDropIn, text: /PROXY/, logs: 'it cannot start' });
+  expect(await applyFrom(sim, file, source, OLD)).toMatch(/It runs again with its previous configuration$/);
+  expect(fileOn(sim, 'worker-0', path)).toBe(own);
+  worker.rejects.clear();
+  editSpec(file, (spec) => Object.assign(spec, { kubernetesVersion: NEW }));
+  expect(await applyFrom(sim, file, source, NEW)).toBe('done');
+  expect(loadedText(worker, 'kubelet.service')).toContain(`${installerPaths.keptDropIn}\n[Service]\n${proxy}`);
+  expect(sim.violations).toEqual([]);
+});
+
+it('a Kubernetes source is found under any name, and other sources stay', async () => {
+  const sim = await byHand('stacked-1+1', OLD);
+  const [apt, core] = ['/etc/apt/sources.list.d', 'https://pkgs.k8s.io/core:/stable:/v1.35'];
+  const replaced = {
+    [`${apt}/pkgs_k8s_io_core_stable_v1_35_deb.list`]: `deb [signed-by=/k.gpg] ${core}/deb/ /\n`,
+    [`${apt}/k8s.list`]: '# deb https://old.example/ /\ndeb [signed-by=/k.gpg] https://packages.example/ /\n',
+    [`${apt}/k8s.sources`]: `Types: deb\nURIs: ${core}/deb/\nSuites: /\n`,
+    '/etc/yum.repos.d/k8s.repo': `[k8s]\nbaseurl = ${core}/rpm/\ngpgkey = https://keys.example/k\n`,
+  };
+  const others = {
+    [`${apt}/cri-o.list`]: 'deb https://pkgs.k8s.io/addons:/cri-o:/stable:/v1.32/deb/ /\n',
+    [`${apt}/debian.list`]: 'deb https://packages.example/ bookworm main\n',
+    '/etc/yum.repos.d/all.repo': `[k8s]\nbaseurl=${core}/rpm/\n[os]\nmetalink=https://os.example/\n`,
+  };
+  for (const [path, text] of Object.entries({ ...replaced, ...others }))
+    for (const host of NODES) putByHand(sim, host, path, text, '644');
+  const file = await adopted(sim);
+  expect((await subjectIn(sim, file)).config.spec.software.source).toBe('packages');
+  expect(await applyFrom(sim, file, 'packages', OLD)).toBe('done');
+  for (const [path, text] of Object.entries(replaced)) expect(fileOn(sim, 'cp-0', `${path}.disabled`)).toBe(text);
+  for (const [path, text] of Object.entries(others)) expect(fileOn(sim, 'cp-0', path)).toBe(text);
+  expect(await applyFrom(sim, file, 'packages', OLD)).toBe('nothing-to-do');
 });
 
 it('a release says that kubeadm would let Kubespray’s kubelets listen on all addresses', async () => {

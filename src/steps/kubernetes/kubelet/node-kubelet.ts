@@ -6,6 +6,7 @@ import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { systemctl } from '../../../ports/commands/services.ts';
 import { kubeadmDropIn, kubeletWithoutProxy } from '../../../render/systemd.ts';
+import { hasEditedDropIn } from '../../../state/adopted-kubelet.ts';
 import { factOf, isThere } from '../../../state/fact.ts';
 import { flagsAsConfigured } from '../../../state/kubelet-flags.ts';
 import { recordedKubelet } from '../../../state/own-kubelet.ts';
@@ -99,7 +100,8 @@ export function nodeKubeletFiles(view: View, on: HostId): FileSpec[] {
     hasDropIn || (isNew && node?.proxied === true)
       ? [{ path: paths.kubeletEnvironment, mode: '644', content: kubeletWithoutProxy }]
       : [];
-  if (software.source !== 'bundle') return environment;
+  // Only the conversion replaces a node's edited drop-in, because it keeps the edits.
+  if (software.source !== 'bundle' || hasEditedDropIn(view, on)) return environment;
   const program = programOf(software.bundle.manifest, 'kubelet')?.install ?? '/usr/local/bin/kubelet';
   const mode = config.spec.hardening === undefined ? '644' : '600';
   return [{ path: paths.kubeadmDropIn, mode, content: kubeadmDropIn(program) }, ...environment];
