@@ -1,3 +1,4 @@
+import { refusesAnonymous } from '../config/rules/new-cluster.ts';
 import { hostFilesOf } from '../desired/host-files.ts';
 import { controlPlaneEndpoint } from '../desired/kubeadm-cluster.ts';
 import { signsKubelets } from '../desired/kubelet-serving.ts';
@@ -333,6 +334,20 @@ const kubeletCertificates: Row = (view) =>
     }),
   );
 
+const anonymousAuth: Row = (view) => {
+  const hosts = [...view.desired.controlPlanes.keys()];
+  if (hosts.length === 0 || !hosts.every((on) => refusesAnonymous(view.desired.config, on))) return [];
+  return [
+    {
+      hosts,
+      what: 'API servers refuse anonymous requests, so kubeadm join cannot read the ConfigMap kube-public/cluster-info.',
+      // A restore onto a new machine starts the first API server without a join.
+      blocks: { 'joining a node': () => clusterOf(view) !== null },
+      lift: 'Remove anonymous-auth from extraArgs, and run keelson apply before you add machines. An AuthenticationConfiguration can limit anonymous access to /healthz, /livez, /readyz and that ConfigMap.',
+    },
+  ];
+};
+
 const renewalTimer: Row = (view) => {
   const jobs = (on: HostId): readonly string[] => traitsOn(view, on)?.renewalJobs ?? [];
   const has = (on: HostId): boolean => jobs(on).length > 0;
@@ -389,6 +404,7 @@ const table: Readonly<Record<string, Row>> = {
   'kms-plugin': kmsPlugin,
   'foreign-kubelet': foreignKubelet,
   'kubelet-certificates': kubeletCertificates,
+  'anonymous-auth': anonymousAuth,
   'renewal-timer': renewalTimer,
   'unlisted-nodes': unlistedNodes,
 };

@@ -1,4 +1,5 @@
 import { configDigest } from '../config/digest.ts';
+import { unsafeArguments } from '../config/rules/component-arguments.ts';
 import type { SettingMistake } from '../config/rules/component-settings.ts';
 import { plannedRules } from '../config/rules/planned.ts';
 import type { ClusterConfig } from '../config/schema.ts';
@@ -40,7 +41,11 @@ export function newSettingMistakes(view: View): readonly SettingMistake[] {
   const all = certainMistakes(view);
   if (all.length === 0 || (inventoryIn(view) === undefined && view.desired.cluster.phase === 'new')) return all;
   const old = certainMistakes(view, appliedConfig(view)).map(({ message, key = message }) => key);
-  return all.filter(({ message, key = message }) => !old.includes(key));
+  // A cluster that keelson has created has no adopted flags, even if that record is missing.
+  const { cluster, config } = view.desired;
+  const isUnproven = cluster.adoptedAt === undefined && cluster.seed === null && appliedConfig(view) === undefined;
+  const copied = isUnproven ? unsafeArguments(config, 'adopted').map(({ message }) => message) : [];
+  return all.filter(({ message, key = message }) => !old.includes(key) || copied.includes(message));
 }
 
 /** Warns about the mistakes of a running cluster. The planner or the preflight checks refuse new ones, and the upgrade checks those of the next version. */

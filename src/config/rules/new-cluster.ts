@@ -1,4 +1,4 @@
-import { placedEntries } from '../extra-args.ts';
+import { entriesOf, placedEntries } from '../extra-args.ts';
 import { formatPrefix } from '../fields/prefix.ts';
 import type { ClusterConfig } from '../schema.ts';
 import { quote } from '../yaml/path.ts';
@@ -21,10 +21,34 @@ function hostBits(config: ClusterConfig): readonly SettingMistake[] {
     }));
 }
 
-/** Finds the other spellings that Go's ParseBool reads as false. `componentArguments` refuses the usual one. */
+/** Matches the spellings that Go's ParseBool reads as false. */
+const FALSE = /^(?:0|f|F|false|False|FALSE)$/;
+
+/** Whether the API server of this control plane refuses all anonymous requests. */
+export function refusesAnonymous(config: ClusterConfig, host: string): boolean {
+  return FALSE.test(
+    entriesOf(config, 'apiServer', host).findLast(({ name }) => name === 'anonymous-auth')?.value ?? '',
+  );
+}
+
+function failingHealthChecks(config: ClusterConfig): readonly SettingMistake[] {
+  const { controlPlane, hosts } = config.spec;
+  if (controlPlane?.loadBalancer?.kind !== 'haproxy-keepalived') return [];
+  if (!hosts.some(({ name, roles }) => roles.includes('control-plane') && refusesAnonymous(config, name))) return [];
+  return [
+    {
+      code: 'config.unsafe-argument',
+      path: ['spec', 'controlPlane', 'loadBalancer'],
+      message: 'haproxy’s health checks are anonymous, so an API server with anonymous-auth=false counts as down',
+      action: 'remove anonymous-auth from extraArgs, and apply that before you add the load balancer',
+    },
+  ];
+}
+
+/** Finds the other spellings of false. `componentArguments` refuses the usual one. */
 function anonymousOff(config: ClusterConfig): readonly SettingMistake[] {
   return placedEntries(config, 'apiServer').flatMap(({ name, value, path }): SettingMistake[] => {
-    const isOff = name === 'anonymous-auth' && /^(?:0|f|F|False|FALSE)$/.test(value ?? '');
+    const isOff = name === 'anonymous-auth' && value !== 'false' && FALSE.test(value ?? '');
     const wrong = isOff ? wrongValue('apiServer', name, 'false') : undefined;
     if (wrong === undefined) return [];
     const message = `${quote(value ?? '')} ${wrong.message}`;
@@ -38,7 +62,7 @@ function adoptedArguments(config: ClusterConfig): readonly SettingMistake[] {
 
 /** Finds the values that are errors where a plan would bring them about, and warnings for a cluster that runs with them. */
 export function newClusterMistakes(config: ClusterConfig): readonly SettingMistake[] {
-  return [hostBits, networkOverlap, fullPodNetwork, anonymousOff, adoptedArguments].flatMap((rule) =>
-    rule(config).map((one): SettingMistake => ({ ...one, refusesPlan: true })),
+  return [hostBits, networkOverlap, fullPodNetwork, anonymousOff, adoptedArguments, failingHealthChecks].flatMap(
+    (rule) => rule(config).map((one): SettingMistake => ({ ...one, refusesPlan: true })),
   );
 }

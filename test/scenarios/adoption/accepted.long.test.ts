@@ -7,8 +7,11 @@ import { KeelsonError } from '../../../src/model/errors.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { inspectThrough } from '../../../src/operations/foreign/inspect.ts';
 import { surveyCluster } from '../../../src/operations/foreign/survey.ts';
+import { makePlan } from '../../../src/operations/run/run.ts';
 import { validateCluster } from '../../../src/operations/validate.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { founded } from '../sim/founded.ts';
+import { shapeOf, subjectOf } from '../sim/world.ts';
 import { adopted, adoptIn, applyIn, finishIn, newFile, planIn } from './adopting.ts';
 import { editManifest, machineIn, reachOf } from './by-hand.ts';
 import { madeBy } from './installers.ts';
@@ -114,6 +117,43 @@ it('keeps the unsafe flags that a cluster runs with, and refuses other values', 
   want({ value: 'PodNodeSelector,NodeRestriction' });
   expect(await applyIn(sim, file)).toBe('done');
   expect(manifest()).toContain('PodNodeSelector,NodeRestriction');
+});
+
+it('refuses a join and haproxy while the API servers refuse anonymous requests', async () => {
+  const sim = await byHand();
+  await setFlag(sim, 'kube-apiserver', 'anonymous-auth', 'false');
+  const file = await adopted(sim);
+  expect(await applyIn(sim, file)).toBe('done');
+  const loadBalancer = { kind: 'haproxy-keepalived', virtualIP: '10.77.0.100' };
+  const undo = editSpec(file, (spec) =>
+    Object.assign(spec.controlPlane, { endpoint: '10.77.0.100:8443', loadBalancer }),
+  );
+  expect(await refusalsOf(sim, file)).toContainEqual(expect.stringMatching(/^config.unsafe-argument: .*haproxy/));
+  undo();
+  const addWorker = () =>
+    editSpec(file, ({ hosts }) => hosts.push({ name: 'worker-1', address: '10.77.0.31', roles: ['worker'] }));
+  const removeWorker = addWorker();
+  expect(await refusalsOf(sim, file)).toEqual(['adopt.hold: the hold anonymous-auth blocks joining a node (worker-1)']);
+  removeWorker();
+  editSpec(file, ({ controlPlane: { apiServer } }) => {
+    apiServer.extraArgs = apiServer.extraArgs.filter(({ name }: { name: string }) => name !== 'anonymous-auth');
+  });
+  expect(await applyIn(sim, file)).toBe('done');
+  addWorker();
+  expect(await applyIn(sim, file)).toBe('done');
+});
+
+it('refuses an adopted flag in a cluster that keelson has created, also without a record of the last apply', async () => {
+  const shape = shapeOf('stacked-1+1', 'preinstalled');
+  const [sim, subject] = [await founded(shape, 1), subjectOf(shape)];
+  delete sim.vault.applied;
+  const config = structuredClone(subject.config);
+  const extraArgs = [{ name: 'authorization-mode', value: 'AlwaysAllow', adopted: true }];
+  Object.assign(config.spec.controlPlane?.apiServer ?? {}, { extraArgs });
+  const { result } = await sim.clock.drive(
+    makePlan({ ...subject, config }, sim.process().ports, { kind: 'apply' }, never),
+  );
+  expect(result).toMatchObject({ ok: false, refusals: [{ code: 'config.unsafe-argument' }] });
 });
 
 it('adopts a single control plane with the edits of tutorials at the first try', async () => {

@@ -176,6 +176,8 @@ it('a Kubernetes source is found under any name, and other sources stay', async 
     [`${apt}/k8s.list`]: '# deb https://old.example/ /\ndeb [signed-by=/k.gpg] https://packages.example/ /\n',
     [`${apt}/k8s.sources`]: `Types: deb\nURIs: ${core}/deb/\nSuites: /\n`,
     '/etc/yum.repos.d/k8s.repo': `[k8s]\nbaseurl = ${core}/rpm/\ngpgkey = https://keys.example/k\n`,
+    '/etc/yum.repos.d/kubernetes.repo':
+      '[kubernetes]\nbaseurl=https://old.example/yum/repos/kubernetes-el7-x86_64\ngpgkey=https://old.example/yum-key.gpg\n  https://old.example/rpm-package-key.gpg\n',
   };
   const others = {
     [`${apt}/cri-o.list`]: 'deb https://pkgs.k8s.io/addons:/cri-o:/stable:/v1.32/deb/ /\n',
