@@ -53,7 +53,7 @@ export const TRUSTED_SINCE = 'keelson.dev/trusted-since';
  * - kubeadm-config, because `kubeadm init` replaces cluster-info in a restore on new machines.
  */
 export const LAST_ROTATION = 'keelson.dev/last-rotation';
-/** The annotation on cluster-info while clients move to a new endpoint. Its value is the URL that they leave. */
+/** The annotation on cluster-info while clients move to a new endpoint. Its value lists the URLs that they leave, separated by spaces. */
 export const FORMER_SERVER = 'keelson.dev/former-server';
 export const SERVER_LINE = /^( *server: *)(\S+)/m;
 /** Matches the line of a kubeconfig that contains the CAs in base64. */

@@ -1712,8 +1712,8 @@ export const errorCodes = {
   },
   'change.endpoint': {
     exit: 5,
-    when: 'cluster.yaml changes an endpoint that is a DNS name or the address of a load balancer. Or a cluster is to get an endpoint during an upgrade, a rotation, or the removal of a control plane.',
-    action: 'Restore the old spec.controlPlane.endpoint. keelson can only replace the address of a control plane.',
+    when: 'The endpoint is to change during the bootstrap, an upgrade, a rotation, or the removal of a control plane. Or the old endpoint cannot go, because a workload or a DNS record still names it.',
+    action: 'Restore the old spec.controlPlane.endpoint, and change it after keelson apply has finished.',
   },
   'change.encryption': {
     exit: 5,

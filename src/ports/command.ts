@@ -43,6 +43,7 @@ export type BuilderName =
   | 'load-balancer-state'
   | 'balancer-use'
   | 'probe-endpoint'
+  | 'resolve-name'
   | 'heard-routers'
   | 'other-holders'
   | 'certificates-in'

@@ -12,6 +12,8 @@ export interface HaproxyServer {
 export interface HaproxyConfig {
   /** The port of the control plane's endpoint. */
   port: number;
+  /** The ports of old endpoints that clients may still use. */
+  formerPorts?: readonly number[];
   /** `both` opens one IPv6 socket for both families. `ipv4` opens no IPv6 socket: a kernel without IPv6 would refuse it. */
   families: 'ipv4' | 'ipv6' | 'both';
   /** The port of the API server on the same machine; absent when there is none. */
@@ -52,6 +54,7 @@ export function haproxyConfig(config: HaproxyConfig): string {
   if (config.port === config.apiPortHere) {
     throw new Error(`haproxy cannot listen on port ${config.port}: the API server of the same machine does`);
   }
+  const ports = [config.port, ...(config.formerPorts ?? [])];
   return `${MARK}
 global
   log stdout format raw local0 info
@@ -79,7 +82,7 @@ defaults
   timeout check 2s
 
 frontend control-plane-endpoint
-  bind ${bindAddress(config)}
+${ports.map((port) => `  bind ${bindAddress({ ...config, port })}`).join('\n')}
   default_backend ${HAPROXY_BACKEND}
 
 backend ${HAPROXY_BACKEND}
@@ -129,6 +132,12 @@ function serverLine({ name, address, port }: HaproxyServer): string {
 /** Returns the names of the API servers in a haproxy.cfg. */
 export function haproxyServers(config: string): readonly string[] {
   return [...config.matchAll(/^ {2}server (\S+) /gm)].map(([, name = '']) => name);
+}
+
+/** Returns the ports on which a haproxy.cfg serves the API. */
+export function haproxyPorts(config: string): readonly number[] {
+  const [, binds = ''] = /^frontend control-plane-endpoint\n((?: {2}bind .*\n)+)/m.exec(config) ?? [];
+  return (binds.match(/(?<=:)\d+(?=\s)/g) ?? []).map(Number);
 }
 
 export interface HaproxyPod {

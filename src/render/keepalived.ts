@@ -28,6 +28,8 @@ export interface KeepalivedConfig {
   /** The VRRP router id, 1 to 255. It must be unique on the network segment. */
   virtualRouterId: number;
   virtualIp: string;
+  /** The addresses that the holder serves too, while the virtual IP changes. */
+  furtherIps?: readonly string[];
   prefixLength: number;
   advertSeconds: number;
   /** The health check's timing. `seconds` is the interval. The state changes after `fall` failures or `rise` successes in a row. */
@@ -70,6 +72,12 @@ export function keepalivedConfig(config: KeepalivedConfig): string {
   // keepalived can ignore adverts from unlisted peers. The static pod runs keepalived 2.0, where this needs `vrrp_check_unicast_src` in `global_defs`. With a
   // systemd service, keelson keeps `check_unicast_src` in `vrrp_instance` instead, because changing the configuration would restart the service.
   const checksSource = hears !== '' && config.runsAs === 'static-pod';
+  const line = (ip: string): string =>
+    `    ${ip}/${version6 ? 128 : config.prefixLength}${elsewhere ? ` dev ${config.interface}` : ''}\n`;
+  // keepalived ignores an advert with other addresses than its own, and becomes a second holder. So further addresses stay out of the adverts.
+  // `skip_check_adv_addr` lets the backups follow the holder when it is the first to advertise the new address.
+  const lines = (config.furtherIps ?? []).map(line).join('');
+  const further = lines === '' ? '' : `  virtual_ipaddress_excluded {\n${lines}  }\n  skip_check_adv_addr\n`;
   return `${MARK}
 global_defs {
   router_id ${self.name}
@@ -86,9 +94,8 @@ vrrp_instance control-plane-endpoint {
   priority ${self.priority}
   advert_int ${config.advertSeconds}
 ${config.lastAdvert === true ? '  higher_prio_send_advert\n' : ''}${version6 ? '  native_ipv6\n' : ''}${hears}${version6 ? '' : authentication(config.authPass)}  virtual_ipaddress {
-    ${config.virtualIp}/${version6 ? 128 : config.prefixLength}${elsewhere ? ` dev ${config.interface}` : ''}
-  }
-${elsewhere ? tracked(config.interface) : ''}  track_script {
+${line(config.virtualIp)}  }
+${further}${elsewhere ? tracked(config.interface) : ''}  track_script {
     check_haproxy
     check_apiserver
   }
@@ -141,6 +148,11 @@ ${peers.map((peer) => `    ${peer.address}\n`).join('')}  }
 export function keepalivedPeers(config: string): readonly string[] {
   const [, list = ''] = (hasMark(config) && /^ {2}unicast_peer \{\n([^}]*)\}/m.exec(config)) || [];
   return list.split(/\s+/).filter((word) => word !== '');
+}
+
+/** Returns the virtual IPs in a configuration that keelson has written. The first one is in the adverts. */
+export function keepalivedAddresses(config: string): readonly string[] {
+  return config.match(/(?<=^ {4})[\da-f.:]+(?=\/\d)/gim) ?? [];
 }
 
 function authentication(password: string): string {

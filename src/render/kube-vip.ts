@@ -6,6 +6,8 @@ export interface KubeVipPod {
   image: string;
   interface: string;
   virtualIp: string;
+  /** The addresses that the holder serves too, while the virtual IP changes. */
+  furtherIps?: readonly string[];
   /** The port of the API servers and of the endpoint. Both have the same port, because kube-vip moves only an address. */
   port: number;
   /**
@@ -52,6 +54,11 @@ export function kubeVipPod(pod: KubeVipPod): string {
   return `${MARK}\n${yamlText(manifest)}`;
 }
 
+/** Returns the virtual IPs in a manifest that keelson has written. */
+export function kubeVipAddresses(manifest: string): readonly string[] {
+  return /name: address\s+value: ["']?([^\s"']+)/.exec(manifest)?.[1]?.split(',') ?? [];
+}
+
 function environment(pod: KubeVipPod): readonly unknown[] {
   const values: readonly (readonly [string, string])[] = [
     // This variable makes kube-vip 1.2.2 reach the API server by the name `kubernetes`, as other versions do by default. Without it, 1.2.2 would connect to the
@@ -67,7 +74,7 @@ function environment(pod: KubeVipPod): readonly unknown[] {
     ['vip_leaseduration', '5'],
     ['vip_renewdeadline', '3'],
     ['vip_retryperiod', '1'],
-    ['address', pod.virtualIp],
+    ['address', [pod.virtualIp, ...(pod.furtherIps ?? [])].join(',')],
     ['prometheus_server', ':2112'],
   ];
   return [

@@ -1,34 +1,44 @@
 import { parseEndpoint } from '../config/fields/address.ts';
 import { API_SERVER_PORT, controlPlaneEndpoint, kubeadmClusterOf } from '../desired/kubeadm-cluster.ts';
 import { urlHost } from '../desired/members.ts';
+import { API_SERVER_CERTIFICATE } from '../desired/node-certificates.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
+import { tryParseCertificate } from '../model/x509.ts';
 import { kubeadmNetworking } from '../render/cluster-configuration.ts';
+import { isMade } from './cluster-complete.ts';
 import { clusterOf } from './cluster-view.ts';
 import { isLocalhost, usesOwnProxies } from './own-proxies.ts';
 
-// keelson can give a control plane endpoint to a running cluster in three cases: the cluster has no endpoint, its endpoint is the address of one control
-// plane, or its nodes use proxies of their own. The old address keeps working, so the clients can switch to the new endpoint one at a time.
+// A running cluster can get another control plane endpoint. The old one keeps working (see former-endpoint.ts), so the clients can move one at a time.
 
 /**
  * Returns how far the cluster has got in switching to the control plane endpoint in cluster.yaml; null if no switch is pending.
  * - `wanted`: kubeadm's ConfigMap does not have the endpoint yet.
- * - `published`: the ConfigMap has the endpoint, but some clients may still use a control plane's own address.
+ * - `published`: the ConfigMap has the endpoint, but some clients may still use an old one.
  */
 export function endpointChange(view: View): 'wanted' | 'published' | null {
   const cluster = clusterOf(view);
   const running = runningEndpoint(view);
   if (cluster === null || running === undefined) return null;
-  if (running === controlPlaneEndpoint(view.desired.config))
+  if (running === null ? view.desired.endpoint === null : running === controlPlaneEndpoint(view.desired.config))
     return cluster.formerServer === undefined ? null : 'published';
-  const mayChange =
-    running === null || ownerOf(view, running) !== undefined || isOnMachines(view) || usesOwnProxies(view);
-  return view.desired.endpoint !== null && mayChange ? 'wanted' : null;
+  return running === null || isMade(view) || ownerOf(view, running) !== undefined || isOnMachines(view)
+    ? 'wanted'
+    : null;
 }
 
-/** Returns the old endpoint's name, if the API servers' certificates would lose it while clients still use it. kubeadm adds only the present endpoint. */
+/** Returns the SANs of a control plane's API server; undefined if its certificate cannot be read. */
+export function certifiedNames(view: View, on: HostId): readonly string[] | undefined {
+  const files = view.facts.hosts.get(on)?.files;
+  const found = tryParseCertificate((files?.is === 'known' && files.value.text.get(API_SERVER_CERTIFICATE)) || '');
+  return found === null ? undefined : [...found.dns, ...found.ips];
+}
+
+/** Returns the old endpoint's name, if the API servers' certificates would lose it while the nodes' own proxies still serve it. */
 export function droppedName(view: View): string | undefined {
   const running = runningEndpoint(view);
+  if (!usesOwnProxies(view)) return undefined;
   if (typeof running !== 'string' || ownerOf(view, running) !== undefined || isOnMachines(view)) return undefined;
   const { config, endpoint } = view.desired;
   const name = parseEndpoint(running)?.host;
@@ -40,16 +50,25 @@ export function droppedName(view: View): string | undefined {
  * date, for example after an older backup was restored.
  */
 function isOnMachines(view: View): boolean {
-  const servers = [...view.desired.controlPlanes.keys()].flatMap((on) => {
-    const node = view.facts.hosts.get(on)?.node;
-    return (node?.is === 'known' && node.value?.kubeconfigServers?.get('admin')) || [];
-  });
-  return servers.length > 0 && servers.every((server) => server === endpointUrl(view));
+  const places = adminPlaces(view);
+  return places.length > 0 && places.every((place) => place === controlPlaneEndpoint(view.desired.config));
 }
 
-/** Returns the API server URL that clients used before the endpoint changed. It may point to a machine that has since left the cluster. */
-export function formerServer(view: View): string | undefined {
-  return clusterOf(view)?.formerServer ?? clusterOf(view)?.joinServer;
+/** Returns the servers in the control planes' admin.conf files, as `host:port`. */
+export function adminPlaces(view: View): readonly string[] {
+  return [...view.desired.controlPlanes.keys()].flatMap((on) => {
+    const node = view.facts.hosts.get(on)?.node;
+    return placeOf(view, (node?.is === 'known' && node.value?.kubeconfigServers?.get('admin')) || '') ?? [];
+  });
+}
+
+/** Returns the endpoints that clients are leaving, as `host:port`. There are several if cluster.yaml has changed again before all clients had moved. */
+export function formerPlaces(view: View): readonly string[] {
+  if (endpointChange(view) === null) return [];
+  const { formerServer = '', joinServer = '' } = clusterOf(view) ?? {};
+  const servers = [...formerServer.split(' '), joinServer, runningEndpoint(view) ?? ''];
+  const places = new Set(servers.flatMap((server) => placeOf(view, server) ?? []));
+  return [...places].filter((place) => place !== controlPlaneEndpoint(view.desired.config));
 }
 
 /** Returns the endpoint in kubeadm's ConfigMap as `host:port`; null if it has none, and undefined if the ConfigMap is unknown. */
@@ -68,7 +87,7 @@ export function isToMove(view: View, server: string | undefined, own?: HostId): 
   if (place === null || place === controlPlaneEndpoint(view.desired.config) || endpointChange(view) === null)
     return false;
   const owner = ownerOf(view, place);
-  return owner === undefined ? place === placeOf(view, formerServer(view) ?? '') : owner !== own;
+  return owner === undefined ? formerPlaces(view).includes(place) : owner !== own;
 }
 
 export function endpointUrl({ desired }: View): string {
@@ -76,7 +95,7 @@ export function endpointUrl({ desired }: View): string {
 }
 
 /** Returns the control plane whose API server listens at this `host:port`. */
-function ownerOf(view: View, place: string): HostId | undefined {
+export function ownerOf(view: View, place: string): HostId | undefined {
   const { nodes, leaving } = view.desired;
   return [...nodes, ...leaving].find(
     ({ host, address, role }) =>
@@ -84,7 +103,7 @@ function ownerOf(view: View, place: string): HostId | undefined {
   )?.host;
 }
 
-function placeOf({ desired }: View, server: string): string | null {
+export function placeOf({ desired }: View, server: string): string | null {
   const parsed = parseEndpoint(server.replace(/^https:\/\/|\/$/g, ''));
   const port = parsed?.port ?? desired.config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
   return parsed === null ? null : `${urlHost(parsed.host)}:${port}`;

@@ -1,3 +1,4 @@
+import { controlPlaneEndpoint } from '../desired/kubeadm-cluster.ts';
 import { isSilence } from '../facts/load-balancer.ts';
 import type { EndpointFact, View } from '../facts/types.ts';
 import { type ErrorCode, errorCodes } from '../model/codes.ts';
@@ -27,9 +28,8 @@ export function endpointWord(fact: EndpointFact): string {
 }
 
 /** Returns the endpoint as `host:port`. */
-export function endpointText({ desired: { endpoint } }: View): string {
-  if (endpoint === null) return '';
-  return endpoint.host.includes(':') ? `[${endpoint.host}]:${endpoint.port}` : `${endpoint.host}:${endpoint.port}`;
+export function endpointText({ desired }: View): string {
+  return controlPlaneEndpoint(desired.config);
 }
 
 /** Returns the error for an endpoint that fails its test from the machine `on`. */

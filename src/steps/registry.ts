@@ -47,6 +47,7 @@ import {
   endpointReached,
   endpointUsed,
 } from './kubernetes/control-plane/endpoint-change.ts';
+import { endpointLeft, endpointResolved } from './kubernetes/control-plane/endpoint-left.ts';
 import { etcdClientCertificate } from './kubernetes/control-plane/etcd-client-certificate.ts';
 import { kubeconfigRenewed } from './kubernetes/control-plane/kubeconfig-renewed.ts';
 import { secretKeys } from './kubernetes/control-plane/secret-keys.ts';
@@ -181,6 +182,8 @@ export const stepKinds: readonly Step[] = [
   endpointReached,
   endpointPublished,
   endpointUsed,
+  endpointResolved,
+  endpointLeft,
   endpointChangeEnded,
   ownProxyRemoved,
   etcdClientCertificate,

@@ -37,6 +37,7 @@ import {
   listenForRouters,
   loadBalancerState,
   probeEndpoint,
+  resolveName,
 } from '../../src/ports/commands/load-balancer/load-balancer.ts';
 import { otherHolders } from '../../src/ports/commands/load-balancer/other-holders.ts';
 import {
@@ -486,6 +487,7 @@ export const contractCases = {
   'probe-endpoint': {
     play: async (s) => (await s.run(probeEndpoint(s.address, 6443, '/etc/kubernetes/pki/ca.crt'))).stdout,
   },
+  'resolve-name': { play: async (s) => (await s.run(resolveName(s.address))).stdout.startsWith(`${s.address} `) },
   'listen-for-routers': { play: async (s) => (await s.run(listenForRouters(s.address, 0.2))).stdout },
   'heard-routers': { play: async (s) => (await s.run(heardRouters(s.address, 0.2))).stdout },
   'disable-servers': {

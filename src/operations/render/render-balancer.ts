@@ -16,7 +16,9 @@ export function renderedBalancer(view: View, on: HostId): (FileSpec & { note?: s
   const asked = 'network interface and prefix length are detected on the machine';
   if (loadBalancer.kind === 'kube-vip') {
     if (!loadBalancer.hosts.includes(on)) return [];
-    return [{ ...kubeVipFile(view, nic, 'admin'), note: `${asked}; while kubeadm init runs it has super-admin.conf` }];
+    return [
+      { ...kubeVipFile(view, on, nic, 'admin'), note: `${asked}; while kubeadm init runs it has super-admin.conf` },
+    ];
   }
   if (!loadBalancer.hosts.some(({ host }) => host === on)) return [];
   const pods = loadBalancer.runs.as === 'static-pod';

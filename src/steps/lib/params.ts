@@ -17,6 +17,13 @@ export function clientParams(params: unknown): ClientParams {
   return 'from' in Object(params) ? { from: wordParam(params, 'from', ['localhost']) } : noParams(params);
 }
 
+/** The params of a step that serves the endpoint. It keeps serving old endpoints too, unless it has `former`. */
+export type FormerParams = { former?: 'drop' };
+
+export function formerParams(params: unknown): FormerParams {
+  return 'former' in Object(params) ? { former: wordParam(params, 'former', ['drop']) } : noParams(params);
+}
+
 /** Parses a param that has to be one of `words`. */
 export function wordParam<W extends string>(params: unknown, key: string, words: readonly W[]): W {
   const value = (params as Record<string, unknown> | null)?.[key];

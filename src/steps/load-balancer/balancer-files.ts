@@ -8,6 +8,7 @@ import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { haproxyConfig } from '../../render/haproxy.ts';
 import { checkApiserverScript, keepalivedConfig } from '../../render/keepalived.ts';
+import { formerPorts, servedAddresses } from '../../state/former-endpoint.ts';
 import { packageManagerOf } from '../../state/lacking-programs.ts';
 import type { Nic } from './balancer-nic.ts';
 
@@ -48,6 +49,17 @@ export function socketOf(view: View, on: HostId): string {
   return isFormer && packageManagerOf(view, on) === 'apt' ? FORMER_SOCKET : paths.haproxySocket;
 }
 
+/** Returns the addresses for keepalived or kube-vip. */
+export function addressesOf(
+  view: View,
+  on: HostId,
+  wanted: string,
+  former?: 'drop',
+): { virtualIp: string; furtherIps: readonly string[] } {
+  const [virtualIp = wanted, ...furtherIps] = former === 'drop' ? [] : servedAddresses(view, on, wanted);
+  return { virtualIp, furtherIps };
+}
+
 /** Returns the files of haproxy or keepalived: the configuration first, then the files that the configuration refers to. */
 export function balancerFiles(
   view: View,
@@ -55,6 +67,7 @@ export function balancerFiles(
   program: Program,
   nic: Nic,
   hosts: readonly BalancerHost[] = balancerOf(view).hosts,
+  former?: 'drop',
 ): FileSpec[] {
   const balancer = balancerOf(view);
   const self = hosts.find(({ host }) => host === on);
@@ -63,6 +76,7 @@ export function balancerFiles(
   if (program === 'haproxy') {
     const content = haproxyConfig({
       port: balancer.port,
+      formerPorts: former === 'drop' ? [] : formerPorts(view, [on]),
       families,
       ...(self.controlPlane ? { apiPortHere: balancer.apiServerPort } : {}),
       servers: balancer.servers,
@@ -83,7 +97,7 @@ export function balancerFiles(
     heardOn: balancer.peers === 'unicast' ? nic.own : nic.interface,
     prefixLength: nic.prefixLength,
     virtualRouterId: balancer.virtualRouterId,
-    virtualIp: balancer.virtualIp,
+    ...addressesOf(view, on, balancer.virtualIp, former),
     advertSeconds: balancer.advertSeconds,
     check: balancer.check,
     peers: balancer.peers,

@@ -2,9 +2,8 @@ import type { LoadBalancer } from '../../desired/load-balancer.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { parseIp } from '../../model/ip.ts';
 import { factOf } from '../../state/fact.ts';
-import { isSameAddress } from '../../state/virtual-ip.ts';
+import { inSubnet, isSameAddress } from '../../state/virtual-ip.ts';
 
 /** The network interface on which a machine carries the virtual IP. */
 export interface Nic {
@@ -54,7 +53,7 @@ function hears(
   return own !== undefined && own.interface !== 'lo';
 }
 
-function takenBy(on: HostId, virtualIp: string, mac: string): Finding {
+export function takenBy(on: HostId, virtualIp: string, mac: string): Finding {
   return {
     code: 'load-balancer.address-taken',
     severity: 'error',
@@ -79,16 +78,4 @@ function list(addresses: readonly { address: string; prefixLength: number }[]): 
   return addresses.length === 0
     ? ', which has no address'
     : `, which has ${addresses.map((a) => `${a.address}/${a.prefixLength}`).join(', ')}`;
-}
-
-function inSubnet(ip: string, of: string, prefixLength: number): boolean {
-  const [a, b] = [parseIp(ip), parseIp(of)];
-  if (a === null || b === null || a.length !== b.length) return false;
-  // Some clouds give a machine a /32 or /128 prefix. Such a prefix does not show which other addresses the machine can reach, so every address is accepted.
-  if (prefixLength >= 8 * b.length) return true;
-  return a.every((byte, index) => {
-    const bits = Math.max(0, Math.min(8, prefixLength - 8 * index));
-    const mask = (0xff << (8 - bits)) & 0xff;
-    return (byte & mask) === ((b[index] ?? 0) & mask);
-  });
 }

@@ -14,34 +14,45 @@ import { isAdopted } from '../../state/adopted.ts';
 import { isMade } from '../../state/cluster-complete.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
 import { hasOutlivedEtcd } from '../../state/control-plane.ts';
+import { endpointChange } from '../../state/endpoint-change.ts';
 import { factOf, isThere } from '../../state/fact.ts';
+import { carriedAddresses } from '../../state/former-endpoint.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
-import { wordParam } from '../lib/params.ts';
+import { type FormerParams, formerParams, wordParam } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
+import { addressesOf } from './balancer-files.ts';
 import { lackingImages } from './balancer-images.ts';
 import { type Nic, nicOf } from './balancer-nic.ts';
 import { foreignPods } from './balancer-owner.ts';
+import { mustBeUnused } from './virtual-ip.ts';
 
 type Kubeconfig = 'admin' | 'super-admin';
+type Params = { config: Kubeconfig } & FormerParams;
 
 /**
  * Runs kube-vip as a static pod. On the first control plane, kube-vip needs `super-admin.conf` during `kubeadm init`, because `admin.conf` gets its permissions
  * only from a running API server. Afterwards kube-vip uses `admin.conf`, as on all control planes that have joined. Source: "Creating Highly Available Clusters
  * with kubeadm"; kube-vip's notes on Kubernetes 1.29.
  */
-export const kubeVip = defineStep<{ config: Kubeconfig }, { config: Kubeconfig }>({
+export const kubeVip = defineStep<Params, Params>({
   kind: 'kube-vip',
   risk: 'safe',
   // There is no retry: the first attempt waits long enough, and a second one would interrupt the virtual IP again.
   attempts: 1,
   settleMs: 0,
-  parse: (params) => ({ config: wordParam(params, 'config', ['admin', 'super-admin']) }),
-  title: ({ config }, on) => `run kube-vip on ${on}, with ${config}.conf`,
+  parse: (params) => ({
+    config: wordParam(params, 'config', ['admin', 'super-admin']),
+    ...('former' in Object(params) && formerParams(params)),
+  }),
+  title: ({ config, former }, on) =>
+    former === 'drop'
+      ? `remove the old endpoint from the load balancer on ${on}`
+      : `run kube-vip on ${on}, with ${config}.conf`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'balancer' }, 'kube'],
-  judge: ({ config }, view, on) => {
+  judge: ({ config, former }, view, on) => {
     // kube-vip needs `super-admin.conf` only in a new cluster, until the first `kubeadm init` has given `admin.conf` its permissions. A cluster is no longer
     // new once it has been fully created. This holds even if one of kubeadm's objects is missing now, or no API server answers.
     const isNew = !isMade(view) && !hasOutlivedEtcd(view, on);
@@ -53,13 +64,14 @@ export const kubeVip = defineStep<{ config: Kubeconfig }, { config: Kubeconfig }
     if ('code' in nic) return { is: 'blocked', finding: nic };
     const files = factOf(view, on, 'files');
     const left = isThere(files, NEXT) ? [{ summary: 'finish the restart that an interrupted run has begun' }] : [];
-    return needed([...fileChanges(files, kubeVipFile(view, nic, config)), ...left]);
+    return needed([...fileChanges(files, kubeVipFile(view, on, nic, config, former)), ...left]);
   },
-  apply: async ({ config }, world, view, on) => {
+  apply: async ({ config, former }, world, view, on) => {
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) throw new KeelsonError(nic.code, nic.message, { host: on });
+    await mustBeUnused(world, view, balancerOf(view).virtualIp);
     await must(world, makeDirectory(paths.manifestDirectory, '700'));
-    const file = kubeVipFile(view, nic, config);
+    const file = kubeVipFile(view, on, nic, config, former);
     const files = factOf(view, on, 'files');
     const runs = clusterOf(view)?.nodes.has(nodeOf(view, on).name) === true && isThere(files, file.path);
     const old = files.text.get(file.path);
@@ -67,7 +79,9 @@ export const kubeVip = defineStep<{ config: Kubeconfig }, { config: Kubeconfig }
       const before = (await podOf(world, view, on))?.uid;
       await placeFiles(world, view, on, [{ ...file, path: NEXT }]);
       await must(world, exchangeComponent('kube-vip', NEXT, file.path));
-      if (await staysUp(world, view, on, before)) return;
+      // If the old virtual IP is in another network, the kubelet may be unable to report its pod, and the old manifest is of no use.
+      const isCutOff = endpointChange(view) !== null && carriedAddresses(view, on).length === 0;
+      if (isCutOff || (await staysUp(world, view, on, before))) return;
       // The old manifest is restored for two reasons: the next plan finds the difference again, and the old pod may be able to carry the virtual IP.
       await placeFiles(world, view, on, [{ ...file, content: old }]);
       throw new KeelsonError('kube.component-down', `kube-vip on ${on} does not come up with its new manifest`, {
@@ -151,9 +165,15 @@ async function podOf(world: World, view: View, on: HostId): Promise<{ uid: strin
   return { uid: got.object.metadata.uid ?? '', ready: staticPodsIn([got.object]).get(name)?.ready === true };
 }
 
-export function kubeVipFile(view: View, nic: Nic, config: Kubeconfig): FileSpec {
+export function kubeVipFile(view: View, on: HostId, nic: Nic, config: Kubeconfig, former?: 'drop'): FileSpec {
   const { image, virtualIp, port } = balancerOf(view);
-  const content = kubeVipPod({ image, virtualIp, port, interface: nic.interface, kubeconfig: `${config}.conf` });
+  const content = kubeVipPod({
+    image,
+    ...addressesOf(view, on, virtualIp, former),
+    port,
+    interface: nic.interface,
+    kubeconfig: `${config}.conf`,
+  });
   return { path: paths.kubeVipManifest, mode: '600', content };
 }
 

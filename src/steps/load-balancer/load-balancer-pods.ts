@@ -17,7 +17,7 @@ import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
 import { factOf } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
-import { noParams } from '../lib/params.ts';
+import { type FormerParams, formerParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
@@ -26,7 +26,7 @@ import { lackingImages } from './balancer-images.ts';
 import { type Nic, nicOf } from './balancer-nic.ts';
 import { foreignPods, servesOthers, strangers } from './balancer-owner.ts';
 import { mustBeAlone } from './foreign-routers.ts';
-import { holdsAddress } from './virtual-ip.ts';
+import { holdsAddress, mustBeUnused } from './virtual-ip.ts';
 
 /** How long to wait until the old pod has stopped. The kubelet stops the old pod before it starts the new one. */
 const OLD_POD_MS = 3_000;
@@ -39,13 +39,16 @@ const PAUSE_MS = 250;
  * pod. The machine cannot validate the configurations first, because both programs exist only in the images. Source: kubeadm's "Options for Software Load
  * Balancing", option 2.
  */
-export const loadBalancerPods = defineStep({
+export const loadBalancerPods = defineStep<FormerParams, FormerParams>({
   kind: 'load-balancer-pods',
   risk: 'safe',
   attempts: 2,
   settleMs: 0,
-  parse: noParams,
-  title: (_params, on) => `run the load balancer on ${on}, by static pods`,
+  parse: formerParams,
+  title: ({ former }, on) =>
+    former === 'drop'
+      ? `remove the old endpoint from the load balancer on ${on}`
+      : `run the load balancer on ${on}, by static pods`,
   reads: (_params, on) => [
     { on, fact: 'files' },
     { on, fact: 'units' },
@@ -55,7 +58,7 @@ export const loadBalancerPods = defineStep({
     // keepalived's password is derived from the cluster's uid, which is stored in the vault.
     'vault',
   ],
-  judge: (_params, view, on) => {
+  judge: ({ former }, view, on) => {
     const stopped = services(view, on).map(({ program }) => program);
     const finding =
       strangers(view, on) ??
@@ -71,12 +74,15 @@ export const loadBalancerPods = defineStep({
         ...(stop ? [{ summary: `stop ${name}` }] : []),
         ...(disable ? [{ summary: `disable ${name}` }] : []),
       ]),
-      ...PROGRAMS.flatMap((program) => podFiles(view, on, program, nic)).flatMap((spec) => fileChanges(files, spec)),
+      ...PROGRAMS.flatMap((program) => podFiles(view, on, program, nic, former)).flatMap((spec) =>
+        fileChanges(files, spec),
+      ),
     ]);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async ({ former }, world, view, on) => {
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) throw new KeelsonError(nic.code, nic.message, { host: on });
+    await mustBeUnused(world, view, balancerOf(view).virtualIp);
     await mustBeAlone(world, view, on, balancerOf(view));
     for (const { name, stop, disable } of services(view, on)) {
       if (stop) await must(world, systemctl('stop', [name]));
@@ -85,7 +91,7 @@ export const loadBalancerPods = defineStep({
     await must(world, makeDirectory(paths.manifestDirectory, '700'));
     for (const program of PROGRAMS) {
       // The pod's manifest is written last, because the kubelet may start the pod at once.
-      for (const file of podFiles(view, on, program, nic)) await placeFiles(world, view, on, [file]);
+      for (const file of podFiles(view, on, program, nic, former)) await placeFiles(world, view, on, [file]);
     }
     if (clusterOf(view)?.nodes.has(nodeOf(view, on).name) === true) await seeThrough(world, view, on);
   },
@@ -106,10 +112,10 @@ function services(view: View, on: HostId): { program: Program; name: string; sto
 }
 
 /** Returns the files of haproxy or keepalived, followed by the manifest of its static pod. */
-export function podFiles(view: View, on: HostId, program: Program, nic: Nic): FileSpec[] {
-  const { port, runs } = balancerOf(view);
+export function podFiles(view: View, on: HostId, program: Program, nic: Nic, former?: 'drop'): FileSpec[] {
+  const { port, runs, hosts } = balancerOf(view);
   if (runs.as !== 'static-pod') throw new Error('the load balancer runs as services');
-  const files = balancerFiles(view, on, program, nic);
+  const files = balancerFiles(view, on, program, nic, hosts, former);
   const configDigest = digestOf(files.map(({ path, mode, content }) => [path, mode, content]));
   const content =
     program === 'haproxy'

@@ -21,7 +21,7 @@ import { isMarked } from '../../state/owner.ts';
 import { hasAddress } from '../../state/virtual-ip.ts';
 import { fileChanges } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
-import { optionalHosts } from '../lib/params.ts';
+import { type FormerParams, formerParams, optionalHosts } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { previousFiles, restartService, serviceOf } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
@@ -31,11 +31,11 @@ import { nicOf } from './balancer-nic.ts';
 import { strangers } from './balancer-owner.ts';
 import { mustBeAlone } from './foreign-routers.ts';
 import { mustStayDown } from './stays-down.ts';
-import { addressIsBack } from './virtual-ip.ts';
+import { addressIsBack, mustBeUnused } from './virtual-ip.ts';
 
 const UNIT = { haproxy: HAPROXY, keepalived: KEEPALIVED } as const;
 
-interface Params {
+interface Params extends FormerParams {
   /** The VRRP group, highest priority first, including machines that will be removed later. Null means the group in cluster.yaml. */
   among: readonly HostId[] | null;
   /**
@@ -50,14 +50,19 @@ interface Params {
  * its configuration, and is never stopped. If haproxy fails, keepalived stays as it is. keelson does not change a configuration that somebody else has
  * written.
  */
-export const loadBalancer = defineStep<Params, { among?: string; dead?: string }>({
+export const loadBalancer = defineStep<Params, { among?: string; dead?: string } & FormerParams>({
   kind: 'load-balancer',
   risk: 'safe',
   attempts: 2,
   settleMs: 30_000,
-  parse: (params) => optionalHosts(params, 'among', 'dead'),
-  title: ({ among }, on) =>
-    `run the load balancer on ${on}${among === null ? '' : ', alongside the machines that will be removed'}`,
+  parse: (params) =>
+    'former' in Object(params)
+      ? { among: null, dead: null, ...formerParams(params) }
+      : optionalHosts(params, 'among', 'dead'),
+  title: ({ among, former }, on) =>
+    former === 'drop'
+      ? `remove the old endpoint from the load balancer on ${on}`
+      : `run the load balancer on ${on}${among === null ? '' : ', alongside the machines that will be removed'}`,
   reads: (_params, on) => [
     { on, fact: 'files' },
     { on, fact: 'units' },
@@ -67,7 +72,7 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
     // The step reads the vault, because keepalived's password is derived from the cluster's uid.
     'vault',
   ],
-  judge: ({ among, dead }, view, on) => {
+  judge: ({ among, dead, former }, view, on) => {
     const finding = strangers(view, on) ?? (view.desired.software.source === 'packages' ? null : uninstalled(view, on));
     if (finding !== null) return { is: 'blocked', finding };
     const nic = nicOf(view, on, balancerOf(view));
@@ -77,7 +82,7 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
     const gone = goneServers(view, on);
     const effects: string[] = [];
     for (const program of PROGRAMS) {
-      const own = balancerFiles(view, on, program, nic, group).flatMap((spec) =>
+      const own = balancerFiles(view, on, program, nic, group, former).flatMap((spec) =>
         fileChanges(factOf(view, on, 'files'), spec),
       );
       const unit = factOf(view, on, 'units').get(UNIT[program]);
@@ -96,18 +101,19 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
     if (beginsAnew(view, on, group)) effects.push(AWAY);
     return { is: 'needed', changes, ...(effects.length === 0 ? {} : { effect: effects.join('; ') }) };
   },
-  apply: async ({ among, dead }, world, view, on) => {
+  apply: async ({ among, dead, former }, world, view, on) => {
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) throw new KeelsonError(nic.code, nic.message, { host: on });
     // An upgrade's plan has no step `packages` on control planes.
     const lacking = uninstalled(view, on);
     if (lacking !== null) throw new KeelsonError(lacking.code, lacking.message, { host: on, action: lacking.action });
     await mustStayDown(world, view, dead ?? []);
+    await mustBeUnused(world, view, balancerOf(view).virtualIp);
     await endPods(world, view, on);
     const group = groupOf(view, among);
     const gone = goneServers(view, on);
     for (const program of PROGRAMS) {
-      const [config, ...others] = balancerFiles(view, on, program, nic, group);
+      const [config, ...others] = balancerFiles(view, on, program, nic, group, former);
       if (config === undefined) continue;
       // The other files are written before the configuration, because keepalived rejects a configuration that names a missing script.
       await placeFiles(world, view, on, others);

@@ -1,11 +1,14 @@
-import { type LoadBalancer, takeoverMs } from '../../desired/load-balancer.ts';
+import { holdersOf, type LoadBalancer, takeoverMs } from '../../desired/load-balancer.ts';
 import { balancerIn } from '../../facts/load-balancer.ts';
 import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import { ask, ifAnswered } from '../../ports/answer.ts';
 import { loadBalancerState } from '../../ports/commands/load-balancer/load-balancer.ts';
 import type { World } from '../../ports/world.ts';
-import { hasAddress } from '../../state/virtual-ip.ts';
+import { carriedAddresses } from '../../state/former-endpoint.ts';
+import { hasAddress, isSameAddress } from '../../state/virtual-ip.ts';
 import { waitUntil } from '../lib/wait.ts';
+import { takenBy } from './balancer-nic.ts';
 
 const GOES_WITHIN_MS = 2_000;
 /** How long keepalived takes to start, and to detect its interface. */
@@ -51,4 +54,14 @@ export async function addressIsGone(world: World, view: View): Promise<void> {
   await waitUntil(world, wait, async () =>
     (await holdsAddress(world, loadBalancer.virtualIp)) === false ? null : 'it is still there',
   );
+}
+
+/** Rejects if the load balancer is about to add a new virtual IP that another machine has. */
+export async function mustBeUnused(world: World, view: View, virtualIp: string): Promise<void> {
+  const carried = holdersOf(view.desired).flatMap((on) => carriedAddresses(view, on));
+  if (carried.length === 0 || carried.some((ip) => isSameAddress(ip, virtualIp))) return;
+  const { taken } = balancerIn(await ask(world.host, loadBalancerState(virtualIp), world.signal));
+  if (taken === null) return;
+  const { code, message, action } = takenBy(world.host.id, virtualIp, taken);
+  throw new KeelsonError(code, message, { host: world.host.id, action });
 }

@@ -138,6 +138,13 @@ export class SimKube {
   /** Whether Services have stopped working on all nodes, as after a kube-proxy has written wrong rules. */
   areServicesBroken = false;
 
+  /** The addresses of DNS names. Any other name is a load balancer that works. */
+  readonly dnsRecords = new Map<string, string>();
+  /** The names and addresses of the user's load balancers that no longer exist. */
+  readonly deadBalancers = new Set<string>();
+  #virtualIps: readonly string[] = [];
+  #givenUp: ReadonlySet<string> = new Set();
+
   constructor(options: SimKubeOptions) {
     this.#options = options;
   }
@@ -336,12 +343,29 @@ export class SimKube {
   #reach(from: SimMachine, endpoint: string, serverOn: (id: HostId) => SimServer | undefined): KubeStore | null {
     const { machines, connected } = this.#options;
     const named = this.#named(from, endpoint);
+    if (named === undefined && this.isDead(addressIn(endpoint))) return null;
     for (const { id } of named === undefined ? machines.values() : [named]) {
       if (id !== from.id && !connected(from.id, id)) continue;
       const server = serverOn(id);
       if (server?.is === 'ready') return server.store;
     }
     return null;
+  }
+
+  /** Whether no load balancer serves a name or address: a test has ended it, or the machines have only other virtual IPs. */
+  isDead(name: string): boolean {
+    const address = this.dnsRecords.get(name) ?? name;
+    if (this.deadBalancers.has(address)) return true;
+    return this.#givenUp.has(address);
+  }
+
+  #settleVirtualIps(): void {
+    const present = [...this.#options.machines.values()].flatMap((machine) => outlineOf(machine).virtualIps);
+    // Without any virtual IP, the user's load balancer may have taken over the address.
+    this.#givenUp = new Set(
+      present.length === 0 ? [] : [...this.#givenUp, ...this.#virtualIps].filter((ip) => !present.includes(ip)),
+    );
+    this.#virtualIps = present;
   }
 
   /** Returns the machine at `endpoint`; undefined for a load balancer. On localhost that is the caller, unless it runs a proxy for the API. */
@@ -480,6 +504,7 @@ export class SimKube {
 
   /** Lets each kubelet bootstrap and register its node. Returns the machines whose kubelet can reach the API server, by node name. */
   #runKubelets(store: KubeStore): ReadonlyMap<string, SimMachine> {
+    this.#settleVirtualIps();
     const servers = new Map([...this.#servers.keys()].map((id) => [id, this.#server(id)]));
     const serverOn = (id: HostId) => servers.get(id);
     const speaking = new Map<string, SimMachine>();

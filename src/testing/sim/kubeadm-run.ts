@@ -90,7 +90,9 @@ function* init(at: Place, config: KubeadmConfig): Work {
   yield after(at, 'authorities', 300);
   yield* leaves(at, cluster, nameOf(at, registration), advertiseAddress);
   yield after(at, 'certificates', 300);
-  kubeconfigs(at, nameOf(at, registration), server, true);
+  const given = cluster.controlPlaneEndpoint ?? server;
+  const endpoint = /:\d+$/.test(given) ? given : `${given}:${bindPort}`;
+  kubeconfigs(at, nameOf(at, registration), server, true, { endpoint });
   yield after(at, 'kubeconfigs', 100);
   if (cluster.etcd?.external === undefined) {
     const patches = patchesFor(at, own.patches, 'etcd');
@@ -113,7 +115,7 @@ function* init(at: Place, config: KubeadmConfig): Work {
       'error: error execution phase wait-control-plane: failed while waiting for the control plane to start',
     );
   yield after(at, 'api-server', 100);
-  for (const object of madeByInit(config, at.m, world.wallMs(), server)) {
+  for (const object of madeByInit(config, at.m, world.wallMs(), endpoint)) {
     yield 150;
     if (object.kind === 'Node') yield* until(() => (registered(store, object.metadata.name) ? true : null));
     // The API server or its etcd may have gone down during the pause.
@@ -210,7 +212,7 @@ function* prepareNode(joining: Joining, token: string): Generator<Pause, Command
     if (lacking.length > 0) return said(1, `error: failure loading certificate: ${lacking.join(', ')}`);
     yield after(at, 'download', 300);
     yield* leaves(at, cluster, name, controlPlane.localAPIEndpoint?.advertiseAddress);
-    kubeconfigs(at, name, endpoint, false);
+    kubeconfigs(at, name, server, false, { endpoint });
     yield after(at, 'certificates', 200);
   }
   const node = store.find({ apiVersion: 'v1', kind: 'Node', name });

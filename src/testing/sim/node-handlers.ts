@@ -134,9 +134,10 @@ export const nodeHandlers = {
   /** Probes the API endpoint. If no machine has the endpoint's address, it counts as a load balancer that forwards to any ready API server. */
   'probe-endpoint': (m, c, world) => {
     const [address = '', , endpoint = ''] = args(c);
-    if (world.away(m, address)) return ok('timed-out\n');
+    if (world.away(m, address) || world.kube.isDead(address)) return ok('timed-out\n');
     return ok(world.kube.reach(m, endpoint) === null ? 'refused\n' : 'answers\n');
   },
+  'resolve-name': (_m, { argv: [, , name = ''] }, world) => ok(`${world.kube.dnsRecords.get(name) ?? name} STREAM\n`),
   traits: (m, c) => ok(traitsOf(m, args(c))),
   survey: (m, _c, world) => ok(surveyOf(m, world)),
   'other-holders': () => ok(),

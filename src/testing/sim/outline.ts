@@ -1,4 +1,7 @@
 import { ETCD_SERVICE } from '../../desired/installers.ts';
+import { paths } from '../../desired/paths.ts';
+import { keepalivedAddresses } from '../../render/keepalived.ts';
+import { kubeVipAddresses } from '../../render/kube-vip.ts';
 import { bootstrapOf, KUBECONFIG, kubeletOf, type SimKubelet, type SimLogin } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
 
@@ -10,6 +13,8 @@ export interface Outline {
   readonly up: boolean;
   /** Whether the machine has no static pod, runs neither etcd nor keepalived, and has no unit that keeps restarting. Most workers are plain. */
   readonly isPlain: boolean;
+  /** The addresses in the configuration of keepalived or kube-vip. */
+  readonly virtualIps: readonly string[];
   readonly kubelet: SimKubelet | null;
   /** The login of a kubelet that has only a bootstrap token. */
   readonly joining: SimLogin | null;
@@ -26,5 +31,16 @@ function outline(machine: SimMachine): Outline {
   const isPlain =
     ![...files.keys()].some((path) => STATIC_POD.test(path)) &&
     ![...units].some(([name, { state }]) => state === 'activating' || (state === 'active' && SERVERS.includes(name)));
-  return { up, isPlain, kubelet: kubeletOf(machine), joining: files.has(KUBECONFIG) ? null : bootstrapOf(machine) };
+  const loaded = units.get('keepalived.service')?.readAtStart.get(paths.keepalivedConfig);
+  const virtualIps = [
+    ...keepalivedAddresses(loaded ?? files.get(paths.keepalivedConfig)?.content ?? ''),
+    ...kubeVipAddresses(files.get(paths.kubeVipManifest)?.content ?? ''),
+  ];
+  return {
+    up,
+    isPlain,
+    virtualIps,
+    kubelet: kubeletOf(machine),
+    joining: files.has(KUBECONFIG) ? null : bootstrapOf(machine),
+  };
 }

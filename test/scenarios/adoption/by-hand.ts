@@ -17,6 +17,7 @@ import type { SimProcess } from '../../../src/testing/sim/process.ts';
 import { control } from '../../../src/testing/sim/systemd.ts';
 import { writtenFlags } from '../../../src/testing/sim/versions.ts';
 import { founded } from '../sim/founded.ts';
+import { storeOf } from '../sim/tuned.ts';
 import type { Shape } from '../sim/world.ts';
 import { issueAsKubeadm, plainClusterConfiguration, plainKubeletConfiguration } from './plain-kubeadm.ts';
 import { removeTraces } from './traces.ts';
@@ -53,15 +54,21 @@ export async function madeByHand(shape: Shape, seed = 1): Promise<SimCluster> {
     const flags = `KUBELET_KUBEADM_ARGS="${writtenFlags(version).join(' ')}"\n`;
     putByHand(sim, machine.id, paths.kubeletFlags, flags, '644');
   }
-  for (const machine of sim.machines.values()) {
-    // The kubelets name the only control plane if there is no endpoint.
-    const { content } = machine.files.get(KUBECONFIG) ?? {};
-    if (content !== undefined && cluster.controlPlaneEndpoint === undefined)
-      putByHand(sim, machine.id, KUBECONFIG, content.replace(/https:.*/, `https://${controlPlanes[0]?.address}:6443`));
-    restartKubelet(sim, machine);
-  }
+  if (cluster.controlPlaneEndpoint === undefined) nameServer(sim, `https://${controlPlanes[0]?.address}:6443`);
+  for (const machine of sim.machines.values()) restartKubelet(sim, machine);
   await restarted(sim);
   return sim;
+}
+
+/** Without an endpoint, all of kubeadm's kubeconfigs name the only control plane. */
+function nameServer(sim: SimCluster, url: string): void {
+  const named = (text: string): string => text.replace(/(?<=server: )https:[^\s\\"]*/, url);
+  for (const { id, files } of sim.machines.values())
+    for (const path of [KUBECONFIG, '/etc/kubernetes/admin.conf'].filter((one) => files.has(one)))
+      putByHand(sim, id, path, named(files.get(path)?.content ?? ''));
+  for (const map of storeOf(sim).all('ConfigMap'))
+    if (['cluster-info', 'kube-proxy'].includes(map.metadata.name))
+      storeOf(sim).put(JSON.parse(named(JSON.stringify(map))), 'kubeadm');
 }
 
 /** Follows "Set up a High Availability etcd Cluster with kubeadm", which leaves the CA's key on the first machine. */

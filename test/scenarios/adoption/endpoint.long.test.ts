@@ -1,13 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { API_SERVER_CERTIFICATE } from '../../../src/desired/node-certificates.ts';
-import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { makePlan } from '../../../src/operations/run/run.ts';
 import { endpointChanges } from '../../../src/plan/refusals/changes/endpoint-change.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { unitOf } from '../../../src/testing/sim/systemd.ts';
 import { apply } from '../sim/apply.ts';
-import { applyFile, clusterFile, fileOn, NEW, OLD, storeOf } from '../sim/tuned.ts';
+import { applyFile, clusterFile, NEW, OLD, serversIn, storeOf } from '../sim/tuned.ts';
 import { newCluster, shapeOf } from '../sim/world.ts';
 import { adopted, applyIn, planIn, subjectIn } from './adopting.ts';
 import { editAsUsual, machineIn, restarted } from './by-hand.ts';
@@ -25,20 +24,6 @@ const byName = setEndpoint({ endpoint: NAME });
 const addTwo = (spec: Edited) =>
   spec.hosts.push(...[1, 2].map((n) => ({ name: `cp-${n}`, address: `10.77.0.2${n}`, roles: ['control-plane'] })));
 const withoutFirst = (spec: Edited) => [spec.hosts.shift(), Object.assign(spec.etcd, { allowEvenMembers: 'a test' })];
-
-/** Returns the servers that the cluster's clients use, and the one with which further control planes join. */
-function serversIn(sim: SimCluster, server = 'cp-0'): ReadonlySet<string | undefined> {
-  const maps = storeOf(sim).all('ConfigMap');
-  const data = (name: string, key: string) => (maps.find((map) => map.metadata.name === name) as Edited).data[key];
-  const texts = [
-    data('cluster-info', 'kubeconfig'),
-    data('kube-proxy', 'kubeconfig.conf'),
-    data('kubeadm-config', 'ClusterConfiguration'),
-    fileOn(sim, 'worker-0', paths.kubeletKubeconfig),
-    fileOn(sim, server, '/etc/kubernetes/admin.conf'),
-  ];
-  return new Set(texts.map((text) => /(?:server: https:\/\/|controlPlaneEndpoint: )(\S+)/.exec(text)?.[1]));
-}
 
 const kubeletPid = (sim: SimCluster) => unitOf(machineIn(sim, 'worker-0'), 'kubelet.service').pid;
 
@@ -151,7 +136,7 @@ describe('an adopted cluster without an endpoint', () => {
     expect(serversIn(sim, 'cp-1')).toEqual(new Set([`${NAME}:6443`]));
   });
 
-  it('gets none during an upgrade, and no second one', async () => {
+  it('gets none during an upgrade, but afterwards, and then a second one', async () => {
     const [sim, file] = await adoptedAlone(OLD);
     editSpec(file, byName);
     const undo = editSpec(file, (spec) => Object.assign(spec, { kubernetesVersion: NEW }));
@@ -161,9 +146,8 @@ describe('an adopted cluster without an endpoint', () => {
     undo();
     expect(await applyIn(sim, file)).toBe('done');
     editSpec(file, setEndpoint({ endpoint: 'other.example.com' }));
-    expect(await refusalsOf(sim, file)).toEqual([
-      `change.endpoint: the endpoint of this cluster is ${NAME}:6443; spec.controlPlane.endpoint says other.example.com:6443`,
-    ]);
+    expect(await applyIn(sim, file)).toBe('done');
+    expect(serversIn(sim)).toEqual(new Set(['other.example.com:6443']));
   });
 
   it('gets it by the same command after keelson was killed at any call', async () => {

@@ -1,6 +1,7 @@
 import { parse, stringify } from 'yaml';
 import { configDigest } from '../../../src/config/digest.ts';
 import type { OperatorFiles } from '../../../src/desired/operator-files.ts';
+import { paths } from '../../../src/desired/paths.ts';
 import type { Fields } from '../../../src/model/fields.ts';
 import type { Finding } from '../../../src/model/finding.ts';
 import { hostId } from '../../../src/model/ids.ts';
@@ -91,4 +92,18 @@ export function editKubelet(sim: SimCluster, on: string, fields: Fields): void {
 export function runningKubelet(sim: SimCluster, on: string): Fields | null {
   const machine = sim.machines.get(hostId(on));
   return parse((machine && unitOf(machine, 'kubelet.service').readAtStart.get(KUBELET_CONFIG)) ?? '');
+}
+
+/** Returns the servers that the cluster's clients use, and the one with which further control planes join. */
+export function serversIn(sim: SimCluster, server = 'cp-0'): ReadonlySet<string | undefined> {
+  const maps = storeOf(sim).all('ConfigMap');
+  const data = (name: string, key: string) => Object(maps.find((map) => map.metadata.name === name)?.data)[key];
+  const texts = [
+    data('cluster-info', 'kubeconfig'),
+    data('kube-proxy', 'kubeconfig.conf'),
+    data('kubeadm-config', 'ClusterConfiguration'),
+    fileOn(sim, 'worker-0', paths.kubeletKubeconfig),
+    fileOn(sim, server, '/etc/kubernetes/admin.conf'),
+  ];
+  return new Set(texts.map((text) => /(?:server: https:\/\/|controlPlaneEndpoint: )(\S+)/.exec(text)?.[1]));
 }

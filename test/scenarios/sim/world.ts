@@ -126,6 +126,12 @@ const configChanges = {
   'the port of the API server': (spec: Spec) => {
     spec.controlPlane.apiServerPort = 6444;
   },
+  'the address of the endpoint': (spec: Spec) => {
+    spec.controlPlane = JSON.parse(JSON.stringify(spec.controlPlane).replaceAll(VIRTUAL, '10.77.0.101'));
+  },
+  'a DNS name as the endpoint': (spec: Spec) => {
+    spec.controlPlane.endpoint = spec.controlPlane.endpoint.replace(/^[^:]+/, 'k8s.example.com');
+  },
   'the pod network': (spec: Spec) => {
     spec.network = { cni: { kind: 'none' } };
   },

@@ -1,9 +1,13 @@
+import { parseEndpoint } from '../../../config/fields/address.ts';
+import { apiAddressIn } from '../../../config/fields/cni-api-address.ts';
+import { chartManifests } from '../../../desired/charts.ts';
 import { controlPlaneEndpoint } from '../../../desired/kubeadm-cluster.ts';
 import { bypassesProxy } from '../../../desired/proxy.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { list } from '../../../model/text.ts';
 import { droppedName, endpointChange, runningEndpoint } from '../../../state/endpoint-change.ts';
+import { formerAddresses, retiredPlaces } from '../../../state/former-endpoint.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { hasAddress, isSameAddress } from '../../../state/virtual-ip.ts';
@@ -12,7 +16,7 @@ import type { PlanRefusal } from '../types.ts';
 const refused = (message: string, action: string): Finding => ({ ...refusal('change.endpoint', message), action });
 
 /**
- * Refuses to change an endpoint that is already a load balancer or a DNS name. While a cluster gets a new endpoint, also refuses conflicting work, such as an
+ * Refuses to change the endpoint before the bootstrap has ended. While a cluster gets a new endpoint, also refuses conflicting work, such as an
  * upgrade, a rotation or the removal of a control plane.
  */
 export const endpointChanges: PlanRefusal = (view) => {
@@ -20,25 +24,28 @@ export const endpointChanges: PlanRefusal = (view) => {
   const [change, running, wanted] = [endpointChange(view), runningEndpoint(view), controlPlaneEndpoint(config)];
   if (change === null)
     return running === undefined || running === null || running === wanted
-      ? []
+      ? [...otherFamily(view), ...ciliumStays(view)]
       : [
           refusal(
             'change.endpoint',
             `the endpoint of this cluster is ${running}; spec.controlPlane.endpoint says ${wanted}`,
           ),
         ];
-  const going = leaving.filter(({ host, role }) => role === 'control-plane' && !isSilent(view, host));
+  const going = leaving.filter(
+    ({ host, role }) => ['control-plane', 'load-balancer'].includes(role) && !isSilent(view, host),
+  );
   if (going.length > 0)
     return [
       refused(
         `nodes may still use the address of ${list(going.map(({ host }) => host))}, because not all have moved to ${wanted}`,
-        'Keep the control planes in cluster.yaml until keelson apply has moved all nodes, and remove them afterwards.',
+        'Keep these machines in cluster.yaml until keelson apply has moved all nodes, and remove them afterwards.',
       ),
     ];
-  if (change === 'published') return proxied(view);
+  if (change === 'published') return [...proxied(view), ...ciliumStays(view)];
   const other = situationOf(view).goal === 'upgrade' ? 'an upgrade' : (rotation ?? keyRotation) && 'a rotation';
-  if (other === undefined) return [...takenAddress(view), ...lostName(view), ...proxied(view)];
-  const action = 'Finish it with the old spec.controlPlane, and add the endpoint afterwards.';
+  if (other === undefined)
+    return [takenAddress, otherFamily, lostName, proxied, ciliumStays].flatMap((refuse) => refuse(view));
+  const action = 'Finish it with the old spec.controlPlane, and set the endpoint afterwards.';
   return [refused(`a cluster cannot get an endpoint during ${other}`, action)];
 };
 
@@ -55,6 +62,25 @@ export const rotationInEndpointChange: PlanRefusal = (view) =>
           'Run keelson apply first, while all machines are up.',
         ),
       ];
+
+/** Refuses a virtual IP of the other IP family, because the load balancer cannot serve both at once. */
+function otherFamily(view: View): readonly Finding[] {
+  const wanted = view.desired.loadBalancer?.virtualIp ?? '';
+  const old = formerAddresses(view).find((ip) => ip.includes(':') !== wanted.includes(':'));
+  if (old === undefined) return [];
+  return [refused(`the virtual IP cannot change from ${old} to ${wanted}`, 'Choose an address of the same IP family.')];
+}
+
+/** Refuses to give up a name or address that cluster.yaml's own Cilium would keep using. */
+function ciliumStays(view: View): readonly Finding[] {
+  const { files, releases, config, endpoint, loadBalancer } = view.desired;
+  const retired = retiredPlaces(view).map((place) => parseEndpoint(place)?.host);
+  if (retired.length === 0) return [];
+  const host = apiAddressIn([...files.manifests, ...chartManifests(releases)]);
+  if (!retired.includes(host) || [endpoint?.host, loadBalancer?.virtualIp].includes(host)) return [];
+  const action = `Set k8sServiceHost and k8sServicePort to ${controlPlaneEndpoint(config)} in Cilium’s values.`;
+  return [refused(`Cilium’s k8sServiceHost is the old endpoint ${host}`, action)];
+}
 
 function lostName(view: View): readonly Finding[] {
   const name = droppedName(view);

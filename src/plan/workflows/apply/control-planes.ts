@@ -7,7 +7,7 @@ import { keeperOfKeys } from '../../../steps/kubernetes/control-plane/secret-key
 import { controlPlaneJoin } from '../../../steps/kubernetes/kubeadm/control-plane-join.ts';
 import type { OpenCluster } from './cluster.ts';
 import { goingMachines } from './leaving.ts';
-import { carryEndpoint, endpointFromOthers } from './load-balancer.ts';
+import { carryEndpoint, earlyCarriers, endpointFromOthers } from './load-balancer.ts';
 import { giveSecretKeys } from './secret-keys.ts';
 import type { JoinSite, Site } from './site.ts';
 import { hardenMembers } from './stacked-etcd.ts';
@@ -94,7 +94,8 @@ export function joinOneByOne(
     ];
     // A control plane releases the virtual IP for a moment when its kube-vip manifest changes. So these steps run one at a time, and another control plane can
     // take over.
-    carried.push(...carryEndpoint(view, [host], [...joined, ...carried.slice(-1)], add));
+    if (!earlyCarriers(view).includes(host))
+      carried.push(...carryEndpoint(view, [host], [...joined, ...carried.slice(-1)], add));
   }
   return { joined, carried };
 }

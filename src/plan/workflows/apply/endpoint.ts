@@ -1,7 +1,9 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
+import { parseIp } from '../../../model/ip.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { endpointChange } from '../../../state/endpoint-change.ts';
+import { balancerShrinks, retiredPlaces } from '../../../state/former-endpoint.ts';
 import {
   isLocalhost,
   kubeletUsesProxy,
@@ -10,40 +12,67 @@ import {
   usesOwnProxies,
 } from '../../../state/own-proxies.ts';
 import { hasToJoinAgain } from '../../../state/upgrade.ts';
+import { apiServerCertificate } from '../../../steps/kubernetes/control-plane/api-server-certificate.ts';
 import {
   endpointChangeEnded,
   endpointPublished,
   endpointReached,
   endpointUsed,
 } from '../../../steps/kubernetes/control-plane/endpoint-change.ts';
+import { endpointLeft, endpointResolved } from '../../../steps/kubernetes/control-plane/endpoint-left.ts';
 import { kubeProxyConfig } from '../../../steps/kubernetes/node/kube-proxy-config.ts';
 import { ownProxyRemoved } from '../../../steps/kubernetes/node/own-proxy-removed.ts';
+import { kubeVip } from '../../../steps/load-balancer/kube-vip.ts';
+import { loadBalancer } from '../../../steps/load-balancer/load-balancer.ts';
+import { loadBalancerPods } from '../../../steps/load-balancer/load-balancer-pods.ts';
 import type { Add } from '../../candidate.ts';
-import { endpointAnswers } from './load-balancer.ts';
+import { carryEndpoint, earlyCarriers, endpointAnswers } from './load-balancer.ts';
 import type { Site } from './site.ts';
 
 /**
- * Lists the steps that add a control plane endpoint to a running cluster. No client is switched to the endpoint until every node has reached the API through
+ * Lists the steps that give a running cluster a new control plane endpoint. No client is switched to the endpoint until every node has reached the API through
  * it. kube-proxy is switched later, when its other settings are applied. Returns the keys of the last steps.
  */
 export function changeEndpoint(site: Site, first: HostId, after: readonly string[]): readonly string[] {
   const { view, add, upkeep, ready } = site;
   const nodes = joinedNodes(view);
-  const answers = endpointAnswers(view, first, upkeep.issue(after), add);
+  const others = earlyCarriers(view).filter((on) => on !== first);
+  const carried = others.reduce((before, on) => carryEndpoint(view, [on], before, add), upkeep.issue(after));
+  const answers = endpointAnswers(view, first, carried, add);
   const reached = nodes.map((on) => add(endpointReached, on, answers, 'a node that cannot reach it would be NotReady'));
   let last = add(endpointPublished, OPERATOR, reached, 'kubeadm joins no further control plane without it');
   for (const on of nodes)
-    last = add(endpointUsed, on, [last, ...ready(on)], 'the node must not depend on one control plane');
+    last = add(endpointUsed, on, [last, ...ready(on)], 'the node must not depend on the old address');
   return [last];
 }
 
 /**
  * Adds the step that ends a change of the control plane endpoint. The step is left out while a worker is down, because that worker still has to switch to the
- * new endpoint.
+ * new endpoint. If the old endpoint has to go, {@link retireEndpoint} ends the change.
  */
 export function endEndpointChange(view: View, after: readonly string[], add: Add): readonly string[] {
-  if (endpointChange(view) === null || view.desired.away.length > 0) return after;
+  if (endpointChange(view) === null || view.desired.away.length > 0 || retiredPlaces(view).length > 0) return after;
   return [add(endpointChangeEnded, OPERATOR, after, 'the first control plane may leave from now on')];
+}
+
+/** Lists the steps that take away an old endpoint's SAN, virtual IP and port. They come last, because their checks may have to wait for a person. */
+export function retireEndpoint(view: View, after: readonly string[], add: Add): void {
+  const { away, rotation, keyRotation, endpoint, nodes, controlPlanes, loadBalancer: balancer } = view.desired;
+  const isRotating = (rotation ?? keyRotation) !== undefined && endpointChange(view) === null;
+  if (clusterOf(view) === null || away.length > 0 || isRotating || retiredPlaces(view).length === 0) return;
+  const [why, drop] = ['all clients use the new endpoint', { former: 'drop' } as const];
+  const shrinks = balancerShrinks(view);
+  const asking = shrinks && parseIp(endpoint?.host ?? '') === null ? nodes : [];
+  const resolved = asking.map(({ host }) => add(endpointResolved, host, after, 'the node would be NotReady'));
+  let last = add(endpointLeft, OPERATOR, [...after, ...resolved], 'its clients would be cut off');
+  for (const on of controlPlanes.keys()) last = add(apiServerCertificate, on, [last], why, drop);
+  if (shrinks && balancer?.kind === 'kube-vip')
+    for (const on of balancer.hosts) last = add(kubeVip, on, [last], why, { config: 'admin', ...drop });
+  // The machine with the highest priority comes first: only the holder can change its adverts without being ignored.
+  if (shrinks && balancer?.kind === 'haproxy-keepalived')
+    for (const { host } of balancer.hosts)
+      last = add(balancer.runs.as === 'service' ? loadBalancer : loadBalancerPods, host, [last], why, drop);
+  add(endpointChangeEnded, OPERATOR, [last], why);
 }
 
 /**

@@ -23,6 +23,7 @@ import { makeBackupKey, scheduleBackups } from './backups.ts';
 import { makeCluster } from './cluster.ts';
 import { convertLayout } from './conversion.ts';
 import { completePass } from './encryption.ts';
+import { retireEndpoint } from './endpoint.ts';
 import { defragment, letWrite, raiseQuota } from './etcd-space.ts';
 import { makeEtcd } from './external-etcd.ts';
 import { signKubelets } from './kubelet-serving.ts';
@@ -99,6 +100,8 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
   if (nodes.length > 0 && !unseen)
     for (const step of isPartial ? [addonsReadable, addonsApplied] : [addonsApplied])
       add(step, OPERATOR, [recorded, ...spaces], 'they need a cluster that works');
+  const addons = found.filter(({ kind }) => kind === addonsApplied.kind).map(({ key }) => key);
+  retireEndpoint(view, [recorded, ...copied, ...addons], add);
   return recorded;
 }
 

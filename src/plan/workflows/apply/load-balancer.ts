@@ -2,6 +2,7 @@ import { endpointWatchers, type HaproxyKeepalived } from '../../../desired/load-
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { isInUse } from '../../../state/cluster-complete.ts';
+import { endpointChange } from '../../../state/endpoint-change.ts';
 import { appliedLast, isKnown } from '../../../state/last-applied.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
@@ -226,4 +227,10 @@ export function carryEndpoint(
   if (loadBalancer?.kind !== 'kube-vip') return [];
   const why = 'the virtual IP can then survive the loss of a machine';
   return hosts.map((on) => add(kubeVip, on, after, why, { config: 'admin' }));
+}
+
+/** Returns the control planes whose kube-vip must know a new endpoint before it is tested. Any of them may hold the Lease. */
+export function earlyCarriers(view: View): readonly HostId[] {
+  if (view.desired.loadBalancer?.kind !== 'kube-vip' || endpointChange(view) === null) return [];
+  return standingControlPlanes(view).map(({ host }) => host);
 }

@@ -60,3 +60,8 @@ export function checkLoadBalancer(program: 'haproxy' | 'keepalived', candidate: 
   const text = shellFile(import.meta.url, './check-load-balancer.sh');
   return writeCommand('check-load-balancer', script(text, [program]), { stdin: candidate });
 }
+
+/** Prints the addresses of a name, each at the start of a line. Fails if the name has none. */
+export function resolveName(name: string): ReadCommand {
+  return readCommand('resolve-name', ['getent', 'ahosts', name]);
+}

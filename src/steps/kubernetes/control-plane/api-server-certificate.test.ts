@@ -27,13 +27,15 @@ interface Seen {
   wanted?: readonly string[];
   before?: readonly string[];
   joined?: boolean;
+  /** The endpoint in kubeadm's ConfigMap. */
+  running?: string;
   /** The API server's client certificates that are gone. */
   gone?: readonly string[];
   /** The certificates of which only the private key is gone. */
   keyless?: readonly string[];
 }
 
-function viewOf({ text, wanted = [], before = [], joined = true, gone = [], keyless = [] }: Seen): View {
+function viewOf({ text, running, wanted = [], before = [], joined = true, gone = [], keyless = [] }: Seen): View {
   const controlPlane = `    loadBalancer: { kind: haproxy-keepalived, virtualIP: 10.77.0.100 }
     apiServer: { certSANs: ${JSON.stringify(wanted)} }
 `;
@@ -55,7 +57,12 @@ function viewOf({ text, wanted = [], before = [], joined = true, gone = [], keyl
   return nodesView(stackedConfig({ source: 'preinstalled', controlPlane }), {
     vault: openVault('handed-over', { inventory: { settings: { certSANs: ['10.77.0.100', ...before] } } }),
     hosts: { 'cp-0': { node, files } },
-    kube: { cluster: { nodes: new Map([['cp-0', kubeNode({ labels })]]) } },
+    kube: {
+      cluster: {
+        ...(running && { kubeadmConfig: `kind: ClusterConfiguration\ncontrolPlaneEndpoint: ${running}\n` }),
+        nodes: new Map([['cp-0', kubeNode({ labels })]]),
+      },
+    },
   });
 }
 
@@ -129,4 +136,17 @@ it('has it made beside the old one, where kubeadm finds the authority and no cer
   expect(given[0]).toMatch(/kubeadm init phase certs .* apiserver front-proxy-client$/s);
   expect(given[1]).toContain('kind: ClusterConfiguration\ncertificatesDir: /run/keelson/issued\n');
   expect(given[1]).toContain('- api.example.com');
+});
+
+it('keeps the name of an old endpoint until the step that drops it', async () => {
+  const given: string[] = [];
+  const run = async ({ stdin }: { stdin?: unknown }) => {
+    given.push(String(stdin));
+    return done();
+  };
+  const view = viewOf({ text: await leaf('old.example.com'), running: 'old.example.com', wanted: ['api.example.com'] });
+  const dropping = apiServerCertificate.bind({ former: 'drop' }, on);
+  expect(dropping.judge(view)).toMatchObject({ changes: [{ summary: `issue ${PATH} anew, without old.example.com` }] });
+  for (const one of [step, dropping]) await one.apply(worldWith({ host: { run } }), view);
+  expect(given.map((text) => text.match(/\w+(?=\.example\.com)/g))).toEqual([['api', 'old'], ['api']]);
 });

@@ -10,16 +10,18 @@ import { tryParseCertificate } from '../../../model/x509.ts';
 import { ISSUED, kubeadmCertificates } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import type { ClusterKeyName } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
+import { withFields } from '../../../render/fields.ts';
 import { readAt } from '../../../state/certificates.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
-import { endpointChange } from '../../../state/endpoint-change.ts';
+import { certifiedNames, endpointChange } from '../../../state/endpoint-change.ts';
 import { factOf } from '../../../state/fact.ts';
+import { formerNames } from '../../../state/former-endpoint.ts';
 import { leafLacks } from '../../../state/key-files.ts';
 import { lastApplied } from '../../../state/last-applied.ts';
 import { endsSoon } from '../../../state/renewal.ts';
 import { needed } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
+import { type FormerParams, formerParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { runPhase } from '../kubeadm/kubeadm.ts';
 
@@ -27,36 +29,66 @@ import { runPhase } from '../kubeadm/kubeadm.ts';
  * Issues the API server's certificate for kubeadm's own names and addresses, and for those in cluster.yaml. Also issues the API server's client certificates
  * that are missing or about to expire. The API server loads new certificates without a restart.
  */
-export const apiServerCertificate = defineStep({
+export const apiServerCertificate = defineStep<FormerParams, FormerParams>({
   kind: 'api-server-certificate',
   risk: 'safe',
   attempts: 2,
   settleMs: 0,
-  parse: noParams,
-  title: (_params, on) => `issue the API server’s certificates on ${on} for the names in cluster.yaml`,
+  parse: formerParams,
+  title: ({ former }, on) =>
+    former === 'drop'
+      ? `remove the old endpoint from the API server’s certificate on ${on}`
+      : `issue the API server’s certificates on ${on} for the names in cluster.yaml`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, 'kube', 'vault'],
-  judge: (_params, view, on) => needed(toIssue(view, on).flatMap(({ changes }) => changes)),
-  apply: (_params, world, view, on) =>
-    issueCertificates(
-      world,
-      view,
-      on,
-      toIssue(view, on).map(({ name }) => name),
-    ),
+  judge: ({ former }, view, on) =>
+    needed(former === 'drop' ? keptNames(view, on).map(without) : toIssue(view, on).flatMap(({ changes }) => changes)),
+  apply: ({ former }, world, view, on) =>
+    former === 'drop'
+      ? issueCertificates(world, view, on, ['apiserver'], [])
+      : issueCertificates(
+          world,
+          view,
+          on,
+          toIssue(view, on).map(({ name }) => name),
+        ),
 });
 
 /** Runs kubeadm to issue certificates. `names` has kubeadm's name for each certificate, such as `apiserver`. */
 export async function issueCertificates(
   world: World,
-  { desired }: View,
+  view: View,
   on: HostId,
   names: readonly string[],
+  kept = keptNames(view, on),
 ): Promise<void> {
-  const config = (desired.controlPlanes.get(on) ?? '').replace(
+  const { desired } = view;
+  const config = withNames(view, desired.controlPlanes.get(on) ?? '', kept).replace(
     'kind: ClusterConfiguration\n',
     `kind: ClusterConfiguration\ncertificatesDir: ${ISSUED}\n`,
   );
   await runPhase(world, 'init phase certs', kubeadmCertificates(names, config, chainOf(desired)));
+}
+
+/** Returns the SANs that the machine's certificate has only for the clients of an old endpoint. */
+function keptNames(view: View, on: HostId): readonly string[] {
+  const lasting = [...kubeadmsOwn(view, on), ...kubeadmClusterOf(view.desired.config).apiServer.certSANs];
+  return formerNames(view).filter((name) => !lasting.includes(name) && certifiedNames(view, on)?.includes(name));
+}
+
+/** Adds SANs to the ClusterConfiguration among kubeadm's documents. */
+function withNames({ desired }: View, config: string, names: readonly string[]): string {
+  if (names.length === 0) return config;
+  const wanted = [...kubeadmClusterOf(desired.config).apiServer.certSANs, ...names];
+  const change = (text: string): string =>
+    /^kind: ClusterConfiguration$/m.test(text) ? withFields(text, [{ path: ['apiServer', 'certSANs'], wanted }]) : text;
+  return config
+    .split(/^---\n/m)
+    .map(change)
+    .join('---\n');
+}
+
+function without(name: string): Change {
+  return { summary: `issue ${API_SERVER_CERTIFICATE} anew, without ${name}` };
 }
 
 /** Returns the certificates to issue, each with its name in kubeadm and the reasons. */
@@ -97,15 +129,13 @@ function nameChanges(view: View, on: HostId, text: string): Change[] {
   const wanted = new Set(kubeadmClusterOf(view.desired.config).apiServer.certSANs);
   const { endpoint } = view.desired;
   if (endpoint !== null && endpointChange(view) !== null) wanted.add(endpoint.host);
-  const own = kubeadmsOwn(view, on);
+  const own = new Set([...kubeadmsOwn(view, on), ...keptNames(view, on)]);
   const former = (lastApplied(view)?.certSANs ?? []).filter((name) => !wanted.has(name) && !own.has(name));
   return [
     ...[...wanted]
       .filter((name) => !names.has(name))
       .map((name) => ({ summary: `issue ${API_SERVER_CERTIFICATE} anew, for ${name} too` })),
-    ...former
-      .filter((name) => names.has(name))
-      .map((name) => ({ summary: `issue ${API_SERVER_CERTIFICATE} anew, without ${name}` })),
+    ...former.filter((name) => names.has(name)).map(without),
   ];
 }
 

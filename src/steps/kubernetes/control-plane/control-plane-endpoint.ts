@@ -1,3 +1,4 @@
+import { parseEndpoint } from '../../../config/fields/address.ts';
 import { takeoverMs } from '../../../desired/load-balancer.ts';
 import { CA_FILE, endpointAnswer } from '../../../facts/load-balancer.ts';
 import type { EndpointFact, View } from '../../../facts/types.ts';
@@ -9,6 +10,7 @@ import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeOf } from '../../../state/cluster-view.ts';
 import { endpointFault, endpointText, endpointWord, mayWake } from '../../../state/endpoint.ts';
 import { factOf } from '../../../state/fact.ts';
+import { apiPortOf } from '../../../state/own-proxies.ts';
 import { wordParam } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
@@ -55,8 +57,8 @@ export const controlPlaneEndpoint = defineStep<Params, Params>({
 
 /** Probes the control plane endpoint from machine `on` until it responds as `state` requires. Rejects with the reason if the wait times out. */
 export async function awaitEndpoint(world: World, view: View, on: HostId, state: Params['state']): Promise<void> {
-  const { endpoint } = view.desired;
-  if (endpoint === null) throw new Error('there is no endpoint');
+  const own = { host: parseEndpoint(endpointText(view))?.host ?? '', port: apiPortOf(view), by: 'user' };
+  const endpoint = view.desired.endpoint ?? own;
   const withinMs = endpoint.by === 'user' ? USERS_WAIT_MS[state] : OWN_WAIT_MS + takeoverMs(view.desired.loadBalancer);
   let fact: EndpointFact | null = null;
   const late = await waitUntil(world, { withinMs, everyMs: PAUSE_MS, mayStop: true, tells: true }, async () => {

@@ -8,8 +8,16 @@ import { setServer } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import { withFields } from '../../../render/fields.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { endpointText } from '../../../state/endpoint.ts';
-import { endpointChange, endpointUrl, formerServer, isToMove } from '../../../state/endpoint-change.ts';
+import {
+  endpointChange,
+  endpointUrl,
+  formerPlaces,
+  isToMove,
+  ownerOf,
+  placeOf,
+} from '../../../state/endpoint-change.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
+import { retiredPlaces } from '../../../state/former-endpoint.ts';
 import { kubeletUsesProxy } from '../../../state/own-proxies.ts';
 import { blockedRestart } from '../../drain/displaced-pods.ts';
 import { needed } from '../../lib/compare.ts';
@@ -68,14 +76,17 @@ export const endpointPublished = defineStep({
         { summary: `set the server in ConfigMap kube-public/cluster-info to ${endpointUrl(view)}` },
         { summary: 'set controlPlaneEndpoint in ConfigMap kube-system/kubeadm-config' },
       ],
-      effect:
-        'The old address keeps working. keelson does not change your own kubeconfigs, a pod network’s settings such as Cilium’s k8sServiceHost, or Nodes that cluster.yaml does not list.',
+      ...(retiredPlaces(view).length === 0 && {
+        effect:
+          'The old address keeps working. keelson does not change your own kubeconfigs, a pod network’s settings such as Cilium’s k8sServiceHost, or Nodes that cluster.yaml does not list.',
+      }),
     };
   },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
-    const metadata = { annotations: { [FORMER_SERVER]: formerServer(view) ?? '' } };
+    const former = formerPlaces(view).map((place) => `https://${place}`);
+    const metadata = { annotations: { [FORMER_SERVER]: former.join(' ') } };
     await mustPatch(world, { on: cluster.through, signal: world.signal }, CLUSTER_INFO, { metadata });
     const wanted = controlPlaneEndpoint(view.desired.config);
     await changeConfigMap(world, cluster.through, { ...KUBEADM_CONFIG, key: 'ClusterConfiguration' }, (text) => ({
@@ -117,8 +128,8 @@ export const endpointUsed = defineStep<ClientParams, ClientParams>({
 });
 
 /**
- * Returns the kubeconfigs to point at the new endpoint, and whether the kubelet must restart. super-admin.conf is left out: it is for emergencies in which the
- * load balancer may be down.
+ * Returns the kubeconfigs to point at the new endpoint, and whether the kubelet must restart. super-admin.conf keeps a control plane's address: it is for
+ * emergencies in which the load balancer may be down.
  */
 function toMove({ from }: ClientParams, view: View, on: HostId): { files: readonly string[]; restart: boolean } {
   const servers = factOf(view, on, 'node')?.kubeconfigServers;
@@ -130,6 +141,9 @@ function toMove({ from }: ClientParams, view: View, on: HostId): { files: readon
     servers?.get('kubelet') === endpointUrl(view) &&
     newerThan(factOf(view, on, 'files'), paths.kubeletKubeconfig, startedAt);
   const files = [...(kubelet ? [paths.kubeletKubeconfig] : []), ...(admin ? [kubeconfigPath('admin')] : [])];
+  const emergency = placeOf(view, servers?.get('super-admin') ?? '') ?? '';
+  if (isToMove(view, servers?.get('super-admin')) && ownerOf(view, emergency) === undefined)
+    files.push(kubeconfigPath('super-admin'));
   return { files, restart: kubelet || isUnread };
 }
 

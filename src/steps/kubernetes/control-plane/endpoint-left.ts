@@ -1,0 +1,88 @@
+import { urlHost } from '../../../desired/members.ts';
+import { readApiUsers } from '../../../facts/kube-localhost.ts';
+import type { View } from '../../../facts/types.ts';
+import { KeelsonError } from '../../../model/errors.ts';
+import { list } from '../../../model/text.ts';
+import { ask } from '../../../ports/answer.ts';
+import { resolveName } from '../../../ports/commands/load-balancer/load-balancer.ts';
+import { clusterOf } from '../../../state/cluster-view.ts';
+import { endpointUrl, placeOf } from '../../../state/endpoint-change.ts';
+import { formerAddresses, retiredPlaces } from '../../../state/former-endpoint.ts';
+import { isSameAddress } from '../../../state/virtual-ip.ts';
+import { noParams } from '../../lib/params.ts';
+import { defineStep } from '../../lib/types.ts';
+import { noApiServer } from './api-server.ts';
+import { kubeconfigPath } from './control-plane-kubeconfigs.ts';
+
+// These checks run before an old endpoint loses its SAN, its virtual IP or its port. If one fails, both endpoints keep working.
+
+/** Checks that a node's DNS lookup of the endpoint returns no old virtual IP. */
+export const endpointResolved = defineStep({
+  kind: 'endpoint-resolved',
+  traits: { leavesNoTrace: true, seenByApi: true },
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 0,
+  parse: noParams,
+  title: (_params, on) => `check on ${on} that the endpoint’s name has left the old virtual IP`,
+  reads: () => ['kube'],
+  judge: (_params, { desired }) => ({ is: 'needed', changes: [{ summary: `look up ${desired.endpoint?.host}` }] }),
+  apply: async (_params, world, view, on) => {
+    const name = view.desired.endpoint?.host ?? '';
+    const words = (await ask(world.host, resolveName(name), world.signal)).stdout.split(/\s+/);
+    const old = formerAddresses(view).find((ip) => words.some((word) => isSameAddress(word, ip)));
+    if (old === undefined) return;
+    throw new KeelsonError('change.endpoint', `${name} still resolves to the old virtual IP ${old} on ${on}`, {
+      host: on,
+      action: `Both addresses work now. Point the name to ${view.desired.loadBalancer?.virtualIp}, wait for its TTL, and run keelson apply again.`,
+    });
+  },
+});
+
+/** Checks that no workload and no component names an old endpoint. */
+export const endpointLeft = defineStep({
+  kind: 'endpoint-left',
+  traits: { leavesNoTrace: true, seenByApi: true },
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 0,
+  parse: noParams,
+  title: () => 'check that the cluster no longer uses the old endpoint',
+  reads: () => ['kube'],
+  judge: (_params, view) => {
+    const { nodes, leaving } = view.desired;
+    const known = new Set<string>([...nodes.map(({ name }) => name), ...leaving.map(({ host }) => host)]);
+    const unlisted = [...(clusterOf(view)?.nodes.keys() ?? [])].filter((name) => !known.has(name));
+    const others = unlisted.length === 0 ? '' : ` keelson does not change the kubelet.conf of ${list(unlisted, 5)}.`;
+    const old = retiredPlaces(view).map((place) => `https://${place}`);
+    return {
+      is: 'needed',
+      changes: [{ summary: 'look for it in DaemonSets, Deployments and the components’ kubeconfigs' }],
+      effect: `Afterwards, kubeconfigs with the server ${old.join(' or ')} stop working. Set their server to ${endpointUrl(view)}, or make new ones with keelson kubeconfig.${others} To keep an old name or virtual IP for now, add it to spec.controlPlane.apiServer.certSANs.`,
+    };
+  },
+  apply: async (_params, world, view) => {
+    const cluster = clusterOf(view);
+    if (cluster === null) return noApiServer(world, view);
+    const old = retiredPlaces(view);
+    const call = { on: cluster.through, signal: world.signal };
+    const isOld = (host: string, port: string): boolean => old.includes(`${urlHost(host)}:${port}`);
+    const workloads = await readApiUsers(world.kube, call, isOld);
+    const users = [...new Set(workloads.map(({ name }) => name)), ...componentsAt(view, old)];
+    if (users.length === 0) return;
+    throw new KeelsonError('change.endpoint', `the old endpoint is still named in ${list(users, 5)}`, {
+      action: `Replace it there with the host and port of ${endpointUrl(view)}, restart those pods, and run keelson apply again. Until then keelson keeps the old endpoint.`,
+    });
+  },
+});
+
+/** kubeadm points these components at their own API server, but an adopted cluster may differ. */
+function componentsAt(view: View, places: readonly string[]): readonly string[] {
+  return [...view.desired.controlPlanes.keys()].flatMap((on) => {
+    const node = view.facts.hosts.get(on)?.node;
+    const servers = node?.is === 'known' ? node.value?.kubeconfigServers : undefined;
+    return (['controller-manager', 'scheduler'] as const)
+      .filter((name) => places.includes(placeOf(view, servers?.get(name) ?? '') ?? ''))
+      .map((name) => `${kubeconfigPath(name)} on ${on}`);
+  });
+}
