@@ -84,6 +84,8 @@ const reading: Readonly<Record<string, readonly string[] | null>> = {
   'backup access': [],
   'backup verify': ['cluster.yaml'],
   'backup open': null,
+  'backup kubectl': null,
+  'backup export': null,
   login: null,
   restore: null,
   certificates: [],

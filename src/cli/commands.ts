@@ -750,6 +750,38 @@ export const commands: readonly CommandSpec[] = [
         examples: [{ says: 'On another computer', line: 'keelson backup open lab-202612211800.backup --to lab' }],
         load: async () => (await import('./commands/backup.ts')).backupOpen,
       },
+      {
+        name: 'kubectl',
+        summary: 'Run kubectl against a backup',
+        details:
+          'A temporary etcd and API server on one control plane serve the backup read-only. They have a memory limit, cannot reach the live cluster, and are removed afterwards. Needs kubectl on this computer, and ends with its exit code.',
+        arguments: [
+          { name: '<BACKUP>', description: 'a file, a name from keelson backup list, or latest', values: 'files' },
+          { name: '<ARGUMENT...>', description: 'kubectl’s arguments, after --' },
+        ],
+        examples: [
+          { says: 'What a namespace had', line: 'keelson backup kubectl latest -- get deployments -n shop' },
+          {
+            says: 'One object, as it was',
+            line: 'keelson backup kubectl lab-202612211800.backup -- get configmap coredns -n kube-system -o yaml',
+          },
+        ],
+        load: async () => (await import('./commands/backup-copy.ts')).backupKubectl,
+      },
+      {
+        name: 'export',
+        summary: 'Print a namespace of a backup as manifests for kubectl apply',
+        details:
+          'Serves the backup as keelson backup kubectl does, and writes nothing to the live cluster. Leaves out server fields, and objects that controllers create again. Claims bind to their retained volumes. The output has the namespace’s Secrets; standard error says what it lacks. Exit code 3 means that some kinds could not be read.',
+        arguments: [
+          { name: '<BACKUP>', description: 'a file, a name from keelson backup list, or latest', values: 'files' },
+        ],
+        options: [{ flags: '-n, --namespace <NAME>', description: 'the namespace to export', parse: collect }],
+        examples: [
+          { says: 'After a namespace was deleted', line: 'keelson backup export latest --namespace shop > shop.yaml' },
+        ],
+        load: async () => (await import('./commands/backup-copy.ts')).backupExport,
+      },
     ],
   },
   {

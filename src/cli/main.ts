@@ -66,7 +66,8 @@ export async function main(
       reason !== null && (told.code === 'interrupted' || told.code === 'internal' || isAbort(error))
         ? because(reason, told)
         : told;
-    await showError(shown, argv, io);
+    // Flags after `--`, such as kubectl's -o, are not keelson's.
+    await showError(shown, argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv, io);
     return shown.exitCode;
   }
 }

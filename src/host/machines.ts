@@ -5,8 +5,9 @@ import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import type { Secret } from '../model/secret.ts';
 import type { Clock } from '../ports/clock.ts';
+import type { WriteCommand } from '../ports/command.ts';
 import { STATE_DIRECTORY } from '../ports/commands/lock/lock.ts';
-import type { ReadHost } from '../ports/host.ts';
+import type { CommandResult, ReadHost } from '../ports/host.ts';
 import { lockHostOver } from '../ports/lock-host.ts';
 import type { Machine } from '../ports/machine.ts';
 import { createConnectGate } from './connect-gate.ts';
@@ -14,7 +15,7 @@ import { type Connection, type ConnectionContext, createConnection, type Traffic
 import { metFullDisk } from './disk-full.ts';
 import { knownHostsForSsh, knownHostsReader } from './known-hosts.ts';
 import { checkProgram } from './master.ts';
-import { CUT_OFF } from './remote-shell.ts';
+import { CUT_OFF, type StreamedInput } from './remote-shell.ts';
 import { configText, type SshSettings } from './ssh-config.ts';
 import { checkTarget, type SshTarget } from './ssh-target.ts';
 import { sudoPasswords } from './sudo-passwords.ts';
@@ -50,6 +51,8 @@ export interface MachinesOptions {
 export interface ConnectedMachine extends Machine {
   /** Opens a stream from the machine to an address and port. If the connection is refused, the stream fails with the same error code as in Node. */
   readonly dial: (address: string, port: number, signal: AbortSignal) => Promise<Duplex>;
+  /** Runs a command without the cluster's lock. It may write only temporary things of its own. A large `input` does not delay other commands. */
+  readonly runUnfenced: (command: WriteCommand, signal: AbortSignal, input?: StreamedInput) => Promise<CommandResult>;
 }
 
 export interface Machines {
@@ -218,5 +221,9 @@ function machineOver(
     ),
     bind: (binding) => createWriteHost(read, connection, binding, STATE_DIRECTORY, clock, patience, transfers),
     dial: connection.dial,
+    runUnfenced: async (command, signal, input) => {
+      const request = { ...command, stdin: input ?? command.stdin };
+      return one(await connection.run(input === undefined ? 'main' : 'bulk', [request], signal));
+    },
   };
 }

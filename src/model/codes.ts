@@ -1971,6 +1971,12 @@ export const errorCodes = {
     action:
       'If only the machines can reach the targets, get the backup on one of them as root: /etc/keelson/backup/job get NAME FILE. Then copy the file to this computer.',
   },
+  'backup.unserved': {
+    exit: 1,
+    when: 'keelson backup kubectl or keelson backup export cannot run a temporary etcd and API server for the backup on a control plane. The live cluster is unchanged.',
+    action:
+      'Give one control plane what the message names, such as memory, disk space or an image. Then run the same command again; -v shows the log of a server that has failed.',
+  },
   'backup.unseen': {
     exit: 5,
     when: 'You asked to restore the latest backup, but keelson cannot list the backups on one of the backup targets. That target may have a newer backup than the others.',

@@ -104,6 +104,7 @@ export type BuilderName =
   | 'restore-member'
   | 'wake-survivor'
   | 'end-survivor'
+  | 'backup-copy'
   | 'remove-pod'
   | 'end-pods'
   | 'remove-pod-network'

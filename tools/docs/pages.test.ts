@@ -122,7 +122,8 @@ function callProblems(words: readonly string[]): string[] {
   const known = new Set(globalOptions.flatMap(flagsOf));
   let among: readonly CommandSpec[] = commands;
   let command: CommandSpec | undefined;
-  const flags = words.filter((word) => /^--?[a-z]/.test(word));
+  // The flags after `--` are those of another program.
+  const flags = words.filter((word, n) => /^--?[a-z]/.test(word) && !words.slice(0, n).includes('--'));
   for (const word of words) {
     const next = among.find(({ name }) => name === word);
     if (next === undefined) break;

@@ -6,6 +6,7 @@ export const documentKinds = [
   'Audit',
   'Backup',
   'BackupAccess',
+  'BackupExport',
   'BackupFiles',
   'BackupList',
   'BundleReport',

@@ -62,6 +62,7 @@ export const nodeHandlers = {
     return ok(hasExited ? `${etcd.corruption.lastLine}\n` : '');
   },
   /** Simulated API servers write no audit log. */
+  'backup-copy': () => ({ exitCode: 75, stdout: '', stderr: 'a simulated machine runs no containers' }),
   'audit-events': () => ok('absent\n'),
   'node-words': (m, _c, world) => {
     const ends = [KUBELET_CONFIG, paths.kubeletConfig].some((path) => REFUSED.test(m.files.get(path)?.content ?? ''));

@@ -1,0 +1,122 @@
+import { stringify } from 'yaml';
+import { list } from '../../model/text.ts';
+import { yaml11 } from '../../model/yaml-words.ts';
+import type { Context } from '../open/context.ts';
+import { applicable, hasFinished, inOrder, isMadeAgain } from './objects.ts';
+import { controlPlanesOf } from './place.ts';
+import { type NamespaceContent, readNamespace } from './read-namespace.ts';
+import { type CopyRequest, withCopy } from './serve.ts';
+import { at, itemsOf, type Stored, typeOf } from './stored.ts';
+import { type LiveVolume, withVolume } from './volumes.ts';
+
+/** `kubectl apply` copies an object into an annotation, and all annotations together may have 256 KiB. */
+const ANNOTATION_BYTES = 200 * 1024;
+
+export interface BackupExport {
+  /** The YAML documents for `kubectl apply`, in order. */
+  manifests: readonly string[];
+  /** What is left out, and what the user must know before applying the rest. */
+  notes: readonly string[];
+  /** The resources whose objects are missing because they could not be read, each with the reason. */
+  unread: readonly string[];
+}
+
+/** Returns the manifests that bring a namespace back from a backup. It reads the claims' volumes from the live cluster, and writes nothing there. */
+export async function exportNamespace(
+  context: Context,
+  request: CopyRequest,
+  namespace: string,
+): Promise<BackupExport> {
+  const content = await withCopy(context, request, (client, signal) => {
+    request.note(`reading the namespace ${namespace}`);
+    return readNamespace((path) => client.get(path, signal), namespace);
+  });
+  const { signal } = request;
+  const answering = new Set(controlPlanesOf(context));
+  return exportOf(content, async (name) => {
+    for (const on of answering) {
+      const ref = { apiVersion: 'v1', kind: 'PersistentVolume', name };
+      const got = await context.ports.kube.get({ on, signal }, ref).catch(() => signal.throwIfAborted());
+      if (got?.is === 'ok') return got.object as unknown as Stored;
+      if (got?.is === 'absent') return 'absent';
+      answering.delete(on);
+    }
+    return 'unknown';
+  });
+}
+
+export async function exportOf(
+  { objects: all, volumes, aggregated, unread }: NamespaceContent,
+  liveVolume: (name: string) => Promise<LiveVolume>,
+): Promise<BackupExport> {
+  const {
+    kept = [],
+    made = [],
+    finished = [],
+  } = Object.groupBy(all, (one) => {
+    if (isMadeAgain(one, all)) return 'made';
+    return hasFinished(one) ? 'finished' : 'kept';
+  });
+  const objects: Stored[] = [];
+  const ofVolumes: string[] = [];
+  for (const one of kept) {
+    const { volumeName } = at(one, 'spec');
+    if (typeOf(one) !== 'PersistentVolumeClaim' || typeof volumeName !== 'string') {
+      objects.push(applicable(one));
+      continue;
+    }
+    const saved = volumes.find(({ metadata }) => metadata.name === volumeName);
+    const bound = withVolume(one, saved, await liveVolume(volumeName));
+    objects.push(...bound.objects);
+    ofVolumes.push(bound.note);
+  }
+  const counts = [...Map.groupBy(made, ({ kind }) => kind)].map(([kind, some]) => `${kind} (${some.length})`);
+  const notes = [
+    ...naming('Controllers create these again, so they are left out', counts),
+    ...naming('These had finished, and are left out so that they do not run again', finished.map(nameOf)),
+    ...naming('Other servers provide these APIs, so their objects are left out', aggregated),
+    ...REMARKS.flatMap(([says, applies]) => naming(says, kept.filter(applies).map(nameOf))),
+    ...ofVolumes,
+    'The export has no data of volumes, and no other cluster-wide objects, such as CustomResourceDefinitions and ClusterRoleBindings.',
+  ];
+  return { manifests: inOrder(objects).map(manifestOf), notes, unread };
+}
+
+const REMARKS: readonly (readonly [string, (object: Stored) => boolean])[] = [
+  ['These were being deleted, so an earlier backup may have more', ({ metadata }) => 'deletionTimestamp' in metadata],
+  ['These lose their owner references', ({ metadata }) => 'ownerReferences' in metadata],
+  ['These get new tokens', ({ type }) => type === 'kubernetes.io/service-account-token'],
+  ['These had not finished, and start again', (one) => typeOf(one) === 'Job.batch'],
+  [
+    'These keep their node ports, which must still be free',
+    (one) => typeOf(one) === 'Service' && itemsOf(at(one, 'spec').ports).some((port) => 'nodePort' in port),
+  ],
+  [
+    'These are large, so use kubectl apply --server-side --force-conflicts',
+    (one) => Buffer.byteLength(yamlOf(applicable(one), 'json')) > ANNOTATION_BYTES,
+  ],
+  ['The file has these Secrets unencrypted', (one) => typeOf(one) === 'Secret' && 'data' in applicable(one)],
+];
+
+function naming(says: string, names: readonly string[]): readonly string[] {
+  return names.length === 0 ? [] : [`${says}: ${list(names, 10)}.`];
+}
+
+function nameOf({ kind, metadata }: Stored): string {
+  return `${kind.toLowerCase()}/${metadata.name}`;
+}
+
+/** kubectl's parser refuses these characters, or takes them for line breaks, unless they are escaped. */
+const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
+
+function manifestOf(object: Stored): string {
+  const text = yamlOf(object, 'plain');
+  // It also refuses a block of text that begins with a tab, and loses the spaces of a blank first line.
+  if (text.search(UNPRINTABLE) < 0 && !/\|\d?[-+]?\n *[\t\n]/.test(text)) return text;
+  return yamlOf(object, 'json').replace(UNPRINTABLE, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
+
+function yamlOf(object: Stored, strings: 'plain' | 'json'): string {
+  const quoting = strings === 'json' ? ({ defaultStringType: 'QUOTE_DOUBLE' } as const) : {};
+  return stringify(object, { ...yaml11.write, ...quoting, doubleQuotedAsJSON: true });
+}

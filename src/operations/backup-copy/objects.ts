@@ -1,0 +1,107 @@
+import { at, bare, drop, itemsOf, type Stored, typeOf } from './stored.ts';
+
+/** Whether a Job or a pod has run to its end. It would run again if it were applied. */
+export function hasFinished(object: Stored): boolean {
+  const { phase, conditions } = at(object, 'status');
+  if (typeOf(object) === 'Pod') return phase === 'Succeeded' || phase === 'Failed';
+  const ends: readonly unknown[] = ['Complete', 'Failed', 'SuccessCriteriaMet', 'FailureTarget'];
+  return (
+    typeOf(object) === 'Job.batch' &&
+    itemsOf(conditions).some((one) => ends.includes(one.type) && one.status === 'True')
+  );
+}
+
+/** Whether a controller creates the object again. `all` are the objects of its namespace. */
+export function isMadeAgain(object: Stored, all: readonly Stored[]): boolean {
+  const { name, ownerReferences: owners = [] } = object.metadata;
+  const type = typeOf(object);
+  if (owners.some(({ kind }) => kind === 'Pod')) return true;
+  // A controller would make a claim with an empty volume, and a Secret with a password that the old data does not know.
+  if (type === 'PersistentVolumeClaim' || type === 'Secret') return false;
+  if (owners.some(({ controller }) => controller === true)) return true;
+  switch (type) {
+    case 'Lease.coordination.k8s.io':
+      return true;
+    case 'ConfigMap':
+      return name === 'kube-root-ca.crt';
+    case 'ServiceAccount': {
+      const { apiVersion: _version, kind: _kind, metadata, ...settings } = bare(object);
+      return name === 'default' && !metadata.labels && !metadata.annotations && Object.keys(settings).length === 0;
+    }
+    case 'Endpoints':
+      return (
+        isOfApiServer(object) ||
+        all.some((one) => one.metadata.name === name && typeOf(one) === 'Service' && 'selector' in at(one, 'spec'))
+      );
+    case 'Service':
+    case 'EndpointSlice.discovery.k8s.io':
+      return isOfApiServer(object);
+    default:
+      return false;
+  }
+}
+
+function isOfApiServer({ metadata }: Stored): boolean {
+  return metadata.namespace === 'default' && metadata.name === 'kubernetes';
+}
+
+const JOB_LABELS = ['controller-uid', 'job-name'].flatMap((name) => [name, `batch.kubernetes.io/${name}`]);
+
+/** Returns the object without what the cluster has assigned to it. */
+export function applicable(stored: Stored): Stored {
+  const object = bare(stored);
+  const spec = at(object, 'spec');
+  switch (typeOf(object)) {
+    case 'Namespace':
+      drop(object, 'spec');
+      break;
+    case 'Service':
+      if (spec.clusterIP !== 'None') drop(spec, 'clusterIP', 'clusterIPs');
+      break;
+    case 'Secret':
+      // The token names the old ServiceAccount's uid. The token controller fills an empty Secret.
+      if (object.type === 'kubernetes.io/service-account-token') drop(object, 'data');
+      break;
+    case 'Job.batch':
+      if (spec.manualSelector === true) break;
+      drop(spec, 'selector');
+      for (const owner of [object, spec.template]) drop(at(owner, 'metadata', 'labels'), ...JOB_LABELS);
+      break;
+    case 'Pod':
+      drop(spec, 'ephemeralContainers', 'priority', 'preemptionPolicy', 'overhead');
+      // A node that the scheduler has chosen belongs to no field manager.
+      if (!itemsOf(stored.metadata.managedFields).some((one) => 'f:nodeName' in at(one, 'fieldsV1', 'f:spec')))
+        drop(spec, 'nodeName');
+      break;
+  }
+  return object;
+}
+
+/**
+ * kubectl applies objects in the order of the file. `built-in` stands for Kubernetes' other kinds, and `custom` for custom resources, whose operators must find
+ * their claims and Secrets. Quotas come last, because a new quota refuses objects until its controller has counted.
+ */
+const ORDER = [
+  'Namespace',
+  'LimitRange',
+  'ServiceAccount',
+  'Role.rbac.authorization.k8s.io',
+  'PersistentVolume',
+  'PersistentVolumeClaim',
+  'built-in',
+  'ReplicationController',
+  ...['ReplicaSet', 'Deployment', 'StatefulSet', 'DaemonSet'].map((kind) => `${kind}.apps`),
+  'Job.batch',
+  'CronJob.batch',
+  'custom',
+  'Pod',
+  'ResourceQuota',
+];
+
+export function inOrder(objects: readonly Stored[]): readonly Stored[] {
+  const rank = (object: Stored): number => {
+    const other = /^[^.]*$|\.k8s\.io\//.test(object.apiVersion) ? 'built-in' : 'custom';
+    return ORDER.indexOf(ORDER.includes(typeOf(object)) ? typeOf(object) : other);
+  };
+  return objects.toSorted((a, b) => rank(a) - rank(b));
+}
