@@ -261,8 +261,12 @@ function labOf(name: string, progress: Progress): Lab {
     name,
     directory: paths.directory,
     bridge: kernelNames(name).bridge,
-    subnet: formatSubnet(first.subnet),
-    gateway: gatewayOf(first.subnet),
+    get subnet() {
+      return formatSubnet((readState(name) ?? first).subnet);
+    },
+    get gateway() {
+      return gatewayOf((readState(name) ?? first).subnet);
+    },
     gateway6: first.ipv6 ? ipv6Twin(gatewayOf(first.subnet)) : undefined,
     machines,
     machine,

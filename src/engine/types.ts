@@ -49,6 +49,8 @@ export interface Ports {
   dns?: AskDns;
   /** Runs the command of `spec.upgrade.beforeBatch`. */
   runLocally?: RunLocally;
+  /** Returns the moved machines whose old address still shows their host key to this computer. */
+  atOldLogins?: (signal: AbortSignal) => Promise<readonly HostId[]>;
 }
 
 /** Reads the facts in `refs` again, and returns a view that contains them. `seen` is the previous view. */

@@ -35,6 +35,14 @@ function resolved(
 const target = (more: Partial<SshTarget> = {}): SshTarget => ({ id: hostId('a'), address: '10.0.0.1', ...more });
 
 describe('what ssh is told', () => {
+  test('a machine that has moved must show the key of its old address, until the new one has a key', () => {
+    const moved = target({ oldAddress: '10.9.0.1', port: 2222 });
+    const aliasWith = (recorded: string) =>
+      resolved([moved], moved.address, { extra: targetOptions(moved, settings, recorded) })('hostkeyalias');
+    expect(aliasWith(`[10.9.0.1]:2222 ssh-ed25519 ${key}\n`)).toEqual(['[10.9.0.1]:2222']);
+    expect(aliasWith(`[10.9.0.1]:2222,[10.0.0.1]:2222 ssh-ed25519 ${key}\n`)).toEqual([]);
+  });
+
   test('unknown keys are refused, the cluster’s file comes first, the user is never asked', () => {
     const is = resolved([target()], '10.0.0.1');
     expect(is('stricthostkeychecking')).toEqual(['true']);

@@ -87,7 +87,8 @@ export function targetOptions(target: SshTarget, settings: SshSettings, recorded
   if (target.hostKey !== undefined || recordedKeys(target, recorded).length > 0) {
     options.push('-o', `UserKnownHostsFile=${value(settings.knownHostsFile)}`, '-o', 'GlobalKnownHostsFile=/dev/null');
   }
-  return options;
+  const alias = keyAlias(target, recorded);
+  return alias === undefined ? options : [...options, '-o', `HostKeyAlias=${alias}`];
 }
 
 /** Parses a known_hosts file and caches the result, because each login needs the keys of the same file. */
@@ -95,5 +96,11 @@ const keysIn = remembered(parseKnownHosts, 4);
 
 /** Returns the machine's keys from the cluster's known_hosts file. */
 export function recordedKeys(target: SshTarget, recorded: string): readonly HostKey[] {
-  return keysIn(recorded).get(knownHostsName(target.address, target.port ?? 22)) ?? [];
+  return keysIn(recorded).get(keyAlias(target, recorded) ?? knownHostsName(target.address, target.port ?? 22)) ?? [];
+}
+
+/** Returns the old name of a machine that has moved, if only that name has a key. */
+function keyAlias({ address, oldAddress = address, port = 22 }: SshTarget, recorded: string): string | undefined {
+  const [keys, old] = [keysIn(recorded), knownHostsName(oldAddress, port)];
+  return keys.has(old) && !keys.has(knownHostsName(address, port)) ? old : undefined;
 }

@@ -7,6 +7,8 @@ export interface SshTarget {
   id: HostId;
   /** An IP address, or a host name from the user's ssh_config. */
   address: string;
+  /** The address before a move. The machine must show the key that is recorded for it, unless the new address has one. */
+  oldAddress?: string;
   user?: string;
   port?: number;
   /** An absolute path, or one that begins with `~/`. */

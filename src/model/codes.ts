@@ -1734,9 +1734,8 @@ export const errorCodes = {
   },
   'change.address': {
     exit: 5,
-    when: 'The address of a machine was changed in cluster.yaml. keelson supports this for workers, and for the machines of an external etcd if at least one of them keeps its address.',
-    action:
-      'Give the machine its old address back, or replace it with a machine of another name. In an external etcd, at least one member must keep its address.',
+    when: 'The address of a machine was changed in cluster.yaml. Either keelson apply has not moved the cluster there yet, or it cannot, for example because the old address still answers.',
+    action: 'If the machine has moved, run keelson apply first. Otherwise correct its address in cluster.yaml.',
   },
   'change.name': {
     exit: 5,

@@ -17,6 +17,7 @@ import { drainsForSettings, nodeReassigned } from '../steps/kubernetes/node/node
 import { oldNetworkRemoved } from '../steps/network/old-objects.ts';
 import { networkChangeBegun, networkChangeEnded } from '../steps/network/replacement.ts';
 import { machineRebooted } from '../steps/reboot/machine-rebooted.ts';
+import { movesRecorded } from '../steps/relocation/moves-recorded.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
 
 type Step = Pick<PlannedStep, 'kind' | 'on' | 'risk'>;
@@ -42,6 +43,8 @@ export const safeguards = {
   auditSpace: (step, view) => is(step, controlPlaneComponent, controlPlaneUpgraded, restoreStop) && auditGrows(view),
   /** The check that nothing on the old pod network is needed to install the new one. */
   outage: (step) => is(step, oldNetworkRemoved),
+  /** The check that the machines at new addresses are no copies. */
+  oldAddresses: (step) => is(step, movesRecorded),
   /** A backup, before a new version stores data that the old one may be unable to read, and before the pod network is replaced. */
   backup: (step, view) =>
     is(step, controlPlaneUpgraded, etcdConverted, networkChangeBegun) ||

@@ -18,6 +18,7 @@ import { isKnown } from '../state/last-applied.ts';
 import { isSilent } from '../state/leaving-machine.ts';
 import { joinsOrLeaves, replacements } from '../state/lost-control-plane.ts';
 import { awaitingQuota } from '../state/raised-quota.ts';
+import { isRelocating } from '../state/relocation.ts';
 import { situationOf } from '../state/situation.ts';
 import { workersBehind } from '../state/workers-behind.ts';
 import { encryptionFilePlaced, encryptionFilesRemoved } from '../steps/encryption/encryption-file.ts';
@@ -83,6 +84,7 @@ const when = (condition: string, hosts: readonly HostId[] = []): Later => ({ whe
 /** All reasons why another plan must follow this one. The first one that applies is shown to the user. */
 const reasons: readonly Reason[] = [
   { left: (view) => situationOf(view).layout === 'installer' && when('the machines have kubeadm’s layout') },
+  { left: (view) => isRelocating(view) && when('the machines use their new addresses') },
   { left: (view) => situationOf(view).etcd === 'needs-certificates' && when('etcd answers again') },
   { left: (view) => awaitingQuota(view).length > 0 && when('etcd runs with the higher quota') },
   { left: (view) => awaitsRestoredData(view) && when('etcd has the data of the backup') },

@@ -117,6 +117,8 @@ export interface InventoryHost {
   ssh?: InventoryLogin;
   /** Set when this machine is permanently gone, and another machine will take over its name and role. */
   replaced?: true;
+  /** The machine's old addresses, the latest first. Set only until a relocation is complete. */
+  movedFrom?: readonly string[];
 }
 
 /**

@@ -77,6 +77,8 @@ export function runsOtherFlags(view: View, on: HostId): boolean {
   return argv.length > 0 && (wanted.some((flag) => !argv.includes(flag)) || (isUnread && wanted.length < argv.length));
 }
 
+export const FLANNEL_ADDRESS = 'flannel.alpha.coreos.com/public-ip';
+
 const NODE_IP = /(?<=--node-ip=)[^\s,"]+/;
 /** With these values of `--node-ip`, the kubelet chooses an address of that family itself. */
 const UNSPECIFIED = ['0.0.0.0', '::'];
@@ -84,7 +86,7 @@ const UNSPECIFIED = ['0.0.0.0', '::'];
 /**
  * Whether a node's address in cluster.yaml has changed. This is so in two cases:
  * - The vault's inventory has a different address. This lasts only until a run records the new one.
- * - The node is a worker, and its kubelet or flannel uses an address that the machine no longer has. Any address that the machine still has is accepted,
+ * - The node's kubelet or flannel uses an address that the machine no longer has. Any address that the machine still has is accepted,
  *   because an administrator may have chosen it.
  */
 export function hasMoved(view: View, on: HostId): boolean {
@@ -92,8 +94,7 @@ export function hasMoved(view: View, on: HostId): boolean {
   const before = inventoryIn(view)?.hosts.find(({ name, replaced }) => name === on && replaced !== true)?.address;
   if (before !== undefined && before !== address) return true;
   const { files, units, node } = view.facts.hosts.get(on) ?? {};
-  if (view.desired.controlPlanes.has(on) || files?.is !== 'known' || units?.is !== 'known' || node?.is !== 'known')
-    return false;
+  if (files?.is !== 'known' || units?.is !== 'known' || node?.is !== 'known') return false;
   const { addresses, kubeconfigs } = node.value ?? {};
   if (addresses?.has(address) !== true || kubeconfigs?.has('kubelet') !== true) return false;
   const flags = [files.value.text.get(paths.kubeletFlags), units.value.get(KUBELET)?.argv.join(' ')];
@@ -108,8 +109,7 @@ export function hasMoved(view: View, on: HostId): boolean {
 export function flannelAddress(view: View, on: HostId): string | undefined {
   if (!view.desired.podNetwork.isFlannel) return undefined;
   const annotations = nodeFactOf(view, nodeOf(view, on).name)?.annotations ?? {};
-  const key = 'flannel.alpha.coreos.com/public-ip';
-  return `${key}-overwrite` in annotations ? undefined : annotations[key];
+  return `${FLANNEL_ADDRESS}-overwrite` in annotations ? undefined : annotations[FLANNEL_ADDRESS];
 }
 
 /** Returns the kubelet's flags file with the node address from cluster.yaml, if the file has another one. The second address of a dual-stack node stays. */

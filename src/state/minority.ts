@@ -63,7 +63,8 @@ function isUnchanging(view: View): boolean {
     leaving.every(({ role, replaced }) => role === 'worker' && !replaced) &&
     machines.every(
       ({ id, role, address }) =>
-        role === 'worker' || recorded.some((one) => one.name === id && one.address === address),
+        role === 'worker' ||
+        recorded.some((one) => one.name === id && one.address === address && one.movedFrom === undefined),
     )
   );
 }

@@ -109,6 +109,10 @@ import { machineRebooted } from './reboot/machine-rebooted.ts';
 import { rebootBegun, rebootEnded } from './reboot/reboot-recorded.ts';
 import { etcdKeysRemoved, releaseRecorded } from './release/cluster-released.ts';
 import { machineReleased } from './release/machine-released.ts';
+import { networkMoved, serverMoved } from './relocation/cluster-moved.ts';
+import { machineMoved } from './relocation/machine-moved.ts';
+import { movesRecorded } from './relocation/moves-recorded.ts';
+import { oldPeers, quorumBack } from './relocation/old-peers.ts';
 import { clusterInfo } from './rotation/cluster-info.ts';
 import { formerKeysCleared } from './rotation/former-keys-cleared.ts';
 import { keysEnded } from './rotation/keys-ended.ts';
@@ -172,6 +176,12 @@ export const stepKinds: readonly Step[] = [
   nodeKubelet,
   nodeName,
   nodeAddress,
+  movesRecorded,
+  machineMoved,
+  oldPeers,
+  quorumBack,
+  serverMoved,
+  networkMoved,
   kubeadmPatches,
   componentFiles,
   componentFilesRemoved,

@@ -116,6 +116,7 @@ const hostSchema = z.strictObject({
   roles: z.array(z.string()),
   ssh: loginSchema.exactOptional(),
   replaced: z.literal(true).exactOptional(),
+  movedFrom: z.array(z.string()).exactOptional(),
 });
 
 const joiningSchema = z.strictObject({ hosts: z.array(hostSchema) });

@@ -41,7 +41,7 @@ import {
 } from './files.ts';
 import { type AgeIdentity, makeIdentity, readIdentity } from './identity.ts';
 import { endKeyRotation, recordKeyRotation } from './key-rotation.ts';
-import { withoutHosts } from './known-hosts.ts';
+import { withMovedKeys, withoutHosts } from './known-hosts.ts';
 import { withFileLock } from './lock.ts';
 import { isPair, type KeyFiles, type OpenVault, openVault, type VaultContent, vaultPaths } from './open.ts';
 import { vaultReadme } from './readme.ts';
@@ -225,6 +225,9 @@ export function createVault(options: VaultOptions): Vault {
           const recipients = wantedRecipients(vault.age, options.recipients);
           await writeAtomic(fs, paths.applied, await seal(new Secret(JSON.stringify(config)), recipients));
         }
+        const keys = (await readOptional(fs, paths.knownHosts)) ?? '';
+        const moved = withMovedKeys(keys, vault.inventory?.hosts ?? [], inventory.hosts);
+        if (moved !== keys) await writeAtomic(fs, paths.knownHosts, moved);
         await writeAtomic(fs, paths.inventory, encodeInventory(inventory));
         // Only a finished apply may clear the record of a restore (`seed` and `restoredOn`). A finished apply is recognised by a new `appliedAt`. Other changes
         // to the inventory, such as marking a machine as replaced, keep the old `appliedAt`.

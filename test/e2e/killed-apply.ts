@@ -1,6 +1,6 @@
 import { type EventLine, parseEvent } from './events.ts';
 import type { TestCluster } from './harness.ts';
-import { KILLED, type Ran, type Running } from './keelson-process.ts';
+import { ended, KILLED, type Ran, type Running } from './keelson-process.ts';
 import { type Strike, strikeWhile } from './kubeadm-strikes.ts';
 
 /** Runs `apply --yes`, and kills it without warning as soon as an event fits. By then the run may already be further. */
@@ -58,4 +58,14 @@ export async function applyInterrupted(
     for (const machine of cluster.machines()) if (machine.condition() === 'off') await machine.boot();
     if (last.exitCode !== KILLED) return { last, kills, after, missed: [...pending] };
   }
+}
+
+/** Runs `apply`, and kills it as soon as a step of this kind has begun. */
+export async function applyKilledIn(cluster: TestCluster, wanted: string): Promise<void> {
+  const kinds = new Map<string, string>();
+  const running = applyKilledAt(cluster, ({ type, step = '', plan }) => {
+    for (const { id, kind } of plan?.steps ?? []) kinds.set(id, kind);
+    return type === 'step.started' && kinds.get(step) === wanted;
+  });
+  ended(await running.done, KILLED);
 }

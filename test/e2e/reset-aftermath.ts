@@ -48,17 +48,29 @@ export async function stillThere(machine: Machine): Promise<string[]> {
 const BY_OTHERS = /^\/(?:etc\/rc\d\.d\/[KS]01(?:haproxy|keepalived)|var\/lib\/haproxy\/dev\/log|usr\/lib\/modules) /;
 
 /** The files and the network of each machine before keelson has touched it. */
-export type Bare = readonly { readonly name: string; readonly tree: Tree; readonly network: readonly string[] }[];
+export type Bare = readonly {
+  readonly name: string;
+  readonly address: string;
+  readonly tree: Tree;
+  readonly network: readonly string[];
+}[];
 
 export function lookAtBare(cluster: TestCluster): Promise<Bare> {
   return Promise.all(
-    cluster.machines().map(async (one) => ({ name: one.name, tree: await lookAt(one), network: await networkOf(one) })),
+    cluster
+      .machines()
+      .map(async (one) => ({
+        name: one.name,
+        address: one.address,
+        tree: await lookAt(one),
+        network: await networkOf(one),
+      })),
   );
 }
 
 /** Expects that a reset has left nothing of a Kubernetes cluster with a virtual IP, on the machines or in the vault. */
 export async function expectBare(cluster: TestCluster, bare: Bare): Promise<void> {
-  for (const { name, tree, network } of bare) {
+  for (const { name, address, tree, network } of bare) {
     const machine = cluster.machine(name);
     const left = FENCE.map((path) => `${path} is left`);
     // Debian's own example configuration does not come back.
@@ -66,7 +78,9 @@ export async function expectBare(cluster: TestCluster, bare: Bare): Promise<void
     const found = differences(tree, await lookAt(machine)).filter((line) => !BY_OTHERS.test(line));
     expect(found, name).toEqual([...gone, ...left].sort());
     expect(await stillThere(machine), name).toEqual([]);
-    expect(await networkOf(machine), name).toEqual(network);
+    expect(await networkOf(machine), name).toEqual(
+      network.map((line) => line.replace(` ${address}/`, ` ${machine.address}/`)),
+    );
   }
   expect(readdirSync(cluster.vault).filter((name) => name.endsWith('.age'))).toEqual([]);
 }

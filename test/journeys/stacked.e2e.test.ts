@@ -5,10 +5,10 @@ import { CONTROL_PLANES, createHaNodes, watchHaCluster } from '../e2e/ha-cluster
 import type { ClusterYaml, TestCluster } from '../e2e/harness.ts';
 import { putToUse } from '../e2e/in-use/index.ts';
 import { expectWorkloads } from '../e2e/in-use/workloads.ts';
-import { ended, KILLED } from '../e2e/keelson-process.ts';
-import { applyKilledAt } from '../e2e/killed-apply.ts';
+import { applyKilledIn } from '../e2e/killed-apply.ts';
 import { kubectl } from '../e2e/nodes.ts';
 import { exchangeAll } from '../e2e/other-times.ts';
+import { expectControlPlaneMoves, expectMoveToAnotherNetwork } from '../e2e/relocation-cases.ts';
 import { type Bare, expectBare, lookAtBare } from '../e2e/reset-aftermath.ts';
 import { expectWorkload } from '../e2e/workload.ts';
 import { journey } from './journey.ts';
@@ -24,16 +24,6 @@ async function create(): Promise<TestCluster> {
   const cluster = await createHaNodes('stacked', { source: 'bundle' });
   bare = await lookAtBare(cluster);
   return cluster;
-}
-
-/** Runs `apply`, and kills it as soon as a step of this kind has begun. */
-async function applyKilledIn(cluster: TestCluster, wanted: string): Promise<void> {
-  const kinds = new Map<string, string>();
-  const running = applyKilledAt(cluster, ({ type, step = '', plan }) => {
-    for (const { id, kind } of plan?.steps ?? []) kinds.set(id, kind);
-    return type === 'step.started' && kinds.get(step) === wanted;
-  });
-  ended(await running.done, KILLED);
 }
 
 /** Returns the machines with a certificate that `apply` renews, and that expires within a month. */
@@ -147,6 +137,8 @@ journey(create, [
       );
     },
   },
+  { name: 'all machines move to another network, and lose no write', further: true, run: expectMoveToAnotherNetwork },
+  { name: 'one control plane gets another address', further: true, run: expectControlPlaneMoves },
   {
     name: 'a reset leaves the machines as they were',
     last: true,

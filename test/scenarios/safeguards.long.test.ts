@@ -134,6 +134,16 @@ const dangers: Record<Safeguard, Danger> = {
     code: 'change.setting',
     stops: ['apply'],
   },
+  oldAddresses: {
+    shape: small,
+    arrange: (sim) => {
+      for (const machine of sim.machines.values()) machine.original = machine.address;
+      return subjectOf({ ...small, changed: ['the address of cp-0'] });
+    },
+    steps: ['machine-moved'],
+    code: 'change.address',
+    stops: ['apply', 'restore'],
+  },
   backup: {
     shape: etcd,
     arrange: () => subjectOf({ ...etcd, etcdTag: 'v3.7.0' }),

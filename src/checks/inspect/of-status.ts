@@ -15,7 +15,7 @@ type Name = keyof typeof statusChecks;
 const LEFT_OUT: Readonly<Record<string, readonly Name[]>> = {
   needVaultOrRecords: ['vault', 'founding', 'clusterId', 'replaceable', 'unopened', 'rotations', 'leftLock', 'notMade'],
   needPlan: ['refusals', 'drift', 'unread'],
-  compareWithClusterFile: ['membership', 'membersToJoin', 'behind', 'administrators', 'serviceAccountKeyKind'],
+  compareWithClusterFile: ['membership', 'membersToJoin', 'moves', 'behind', 'administrators', 'serviceAccountKeyKind'],
   judgeWhatKeelsonSetsUp: [
     'backups',
     'selfUpkeep',

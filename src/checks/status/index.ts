@@ -25,7 +25,7 @@ import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
 import { login } from './login.ts';
 import { objectsLost } from './lost-objects.ts';
-import { clocks, nodeSystems } from './machines.ts';
+import { clocks, moves, nodeSystems } from './machines.ts';
 import { manifestCopies } from './manifest-copies.ts';
 import { learners, membersDown, membership, membersToJoin, quorum, versionSkew } from './members.ts';
 import { metrics } from './metrics.ts';
@@ -79,6 +79,7 @@ export const statusChecks = {
   leftLock,
   room,
   clocks,
+  moves,
   nodeSystems,
   newPods,
   versionSkew,

@@ -1,6 +1,7 @@
 import { podSysctls } from '../../desired/node-system.ts';
 import { finding } from '../../model/finding.ts';
 import { parseIp } from '../../model/ip.ts';
+import { movesIn } from '../../state/relocation.ts';
 import type { Symptom } from '../causes.ts';
 import { list, span } from '../text.ts';
 import { nodeStateOf } from './kubernetes.ts';
@@ -32,6 +33,17 @@ export const clocks: StatusCheck = ({ view }) => {
   });
 };
 
+/** Finds machines whose new address the cluster does not use yet. */
+export const moves: StatusCheck = ({ view, plan }) =>
+  movesIn(view).map(({ host, address, from: [old] }): Symptom => {
+    const message = `${host} has moved to ${address}, but the cluster still uses ${old}`;
+    const action = 'Run keelson apply: it brings the cluster to the new addresses, and keeps all data.';
+    return {
+      ...finding('change.address', 'error', message, { host, action, ...insteadOfApply(plan) }),
+      part: 'machine',
+    };
+  });
+
 /** Finds nodes that have lost their address, or a kernel setting that pods need. */
 export const nodeSystems = ofCluster(({ view, plan }) =>
   view.desired.nodes.flatMap(({ host, address }): Symptom[] => {
@@ -41,7 +53,7 @@ export const nodeSystems = ofCluster(({ view, plan }) =>
     const own = parseIp(address)?.join();
     if (addresses.size > 0 && ![...addresses].some((one) => parseIp(one)?.join() === own)) {
       const message = `${host} no longer has its address ${address}`;
-      const action = `Give ${host} this address again. A worker can get another one in cluster.yaml.`;
+      const action = `Give ${host} this address again. Or write its new one into cluster.yaml, and run keelson apply.`;
       return [{ ...finding('check.address', 'error', message, { host, action }), part: 'machine' }];
     }
     // Other pod networks may have no bridge, or route without the kernel's forwarding.

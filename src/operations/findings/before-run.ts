@@ -5,6 +5,7 @@ import { findAuditSpace } from '../machines/audit-space.ts';
 import type { MadePlan } from '../run/run.ts';
 import { findBeforeDrains } from './drain-findings.ts';
 import { findBeforeOutage } from './network-findings.ts';
+import { findAtOldAddresses } from './old-addresses.ts';
 import { asWarning, type CheckedPlan, checkUpgrade } from './upgrade-findings.ts';
 
 /** Runs the checks that the plan's steps need, for `check`, dry runs and runs alike. The preflight checks follow later, because they take seconds. */
@@ -18,10 +19,14 @@ export async function checkSteps(
   const checked = await checkUpgrade(made, intent, ports, signal, policy);
   const drains = await findBeforeDrains(made, ports, signal);
   const outage = await findBeforeOutage(made, ports, signal);
+  const copies = await findAtOldAddresses(made, ports, signal);
   const space = await findAuditSpace(made, ports, signal);
   // An audit log needs days to fill a disk, so it delays no emergency.
   const isUrgent = made.view.desired.renewal !== undefined || isAfterTheft(intent);
-  return { ...checked, found: [...checked.found, ...drains, ...outage, ...(isUrgent ? space.map(asWarning) : space)] };
+  return {
+    ...checked,
+    found: [...checked.found, ...drains, ...outage, ...copies, ...(isUrgent ? space.map(asWarning) : space)],
+  };
 }
 
 export function isAfterTheft(intent: Intent): boolean {

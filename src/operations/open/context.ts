@@ -26,6 +26,7 @@ import { noting } from './inputs.ts';
 import { deadOwner, systemClock, thisOperator } from './local.ts';
 import { parseWithNames } from './look-up.ts';
 import { namedFiles } from './named-files.ts';
+import { atOldLogins, withOldAddresses } from './old-logins.ts';
 import { filesOf, readNamedFile } from './operator-files.ts';
 import { resolvePath, withHome } from './paths.ts';
 import type { ReachedHost } from './ports.ts';
@@ -239,8 +240,9 @@ export async function openContext(options: OpenOptions): Promise<Context> {
   const former =
     options.former === undefined ? await leavingOf(located, options) : await formerOf(located, options.former);
   const ids = [...config.spec.hosts.map((h) => hostId(h.name)), ...former.map((h) => h.id)];
+  const hosts = await withOldAddresses(hostTargets(located, former), located.vaultFolder);
   const machines = await openMachines({
-    hosts: hostTargets(located, former),
+    hosts,
     knownHostsFile,
     concurrency: { connects: config.spec.concurrency.connects },
     timeouts: { connectMs: goDurationSeconds(config.spec.timeouts.connect) * 1000 },
@@ -265,7 +267,7 @@ export async function openContext(options: OpenOptions): Promise<Context> {
         ...(options.renew === undefined ? {} : { renewal: renewalOf(options.renew, ids) }),
         ...(unread === undefined ? {} : { softwareUnread: unread }),
       },
-      ports,
+      ports: { ...ports, atOldLogins: (signal) => atOldLogins(hosts, knownHostsFile, signal) },
       machines,
       operator: async (command) => ({ owner: await thisOperator(command), isDead: await deadOwner() }),
       reopen: () => openContext({ ...options, text: located.text }),

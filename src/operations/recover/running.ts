@@ -62,7 +62,8 @@ export function movedMachines({ desired, facts }: View, among: readonly HostId[]
     );
     if (used === null || used === address) return [];
     const message = `${id} uses the address ${used}, but cluster.yaml says ${address}`;
-    return [refusal('change.address', message, id)];
+    const action = `Give ${id} the address ${used} until the vault is recovered.`;
+    return [{ ...refusal('change.address', message, id), action }];
   });
 }
 

@@ -12,6 +12,7 @@ import type { Policy } from '../policy.ts';
 import { rotateEncryption } from '../refusals/changes/encryption.ts';
 import { rotationInEndpointChange } from '../refusals/changes/endpoint-change.ts';
 import { networkPending } from '../refusals/changes/network-change.ts';
+import { relocationPending, withRelocation } from '../refusals/changes/relocation.ts';
 import { missedMembers } from '../refusals/etcd/missed-members.ts';
 import { beingAdopted, changedSinceAdopt } from '../refusals/ownership/adoption.ts';
 import { foreignControlPlanes, foreignNodes } from '../refusals/ownership/foreign-nodes.ts';
@@ -63,7 +64,7 @@ interface Workflow<I extends Intent> {
 /** The workflow for each intent. To add an intent, write a file and add a line here. */
 const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
   apply: {
-    refusals: applyRefusals,
+    refusals: withRelocation(applyRefusals),
     stages: (view, intent, { desire }) =>
       intent.restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view), intent),
     warnings: (view, intent) => [
@@ -119,6 +120,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     refusals: [
       unreached,
       (view, intent) => rotationOf(intent).refusal(view, intent),
+      relocationPending,
       rotationInEndpointChange,
       networkPending,
       ...applyRefusals.map(

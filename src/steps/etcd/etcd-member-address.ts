@@ -7,6 +7,7 @@ import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { currentLists } from '../../state/member-lists.ts';
 import { formerPeerUrl } from '../../state/moved-member.ts';
+import { moveOf } from '../../state/relocation.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
@@ -25,7 +26,8 @@ export const etcdMemberAddress = defineStep({
     const { member, entry } = movedIn(view, on);
     // Without a quorum, etcd's member list may be outdated, so the old peer URL is read from the member's manifest. In that case the step only reports the
     // change. A later `keelson apply` updates the list when etcd has a quorum again.
-    const former = entry?.peerUrls.join(', ') ?? (currentLists(view).length === 0 ? formerPeerUrl(view, on) : null);
+    const unseen = formerPeerUrl(view, on) ?? moveOf(view, on)?.from[0] ?? null;
+    const former = entry?.peerUrls.join(', ') ?? (currentLists(view).length === 0 ? unseen : null);
     if (former === null) return { is: 'satisfied' };
     return needed([{ summary: `peer URL of ${on} ${former} -> ${member.peerUrl}` }]);
   },

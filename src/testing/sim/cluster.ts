@@ -190,7 +190,9 @@ export class SimCluster {
     for (const machine of this.machines.values()) learnArtefacts(machine, software);
     for (const { name, address } of config.spec.hosts) {
       const machine = this.machines.get(hostId(name));
-      if (machine !== undefined) machine.address = address;
+      if (machine === undefined || machine.address === address) continue;
+      machine.oldAddresses = [...machine.oldAddresses, machine.address];
+      machine.address = address;
     }
     for (const machine of this.#newMachines())
       if (!this.machines.has(machine.id)) this.machines.set(machine.id, machine);

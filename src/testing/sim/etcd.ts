@@ -3,6 +3,7 @@ import { ETCD_SERVICE } from '../../desired/installers.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { remembered } from '../../model/remembered.ts';
+import { tryParseCertificate } from '../../model/x509.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { beginMember, firstEntries, flagsOf, idOf, membersIn } from './bootstrap.ts';
 import { SimCorruption } from './etcd-corruption.ts';
@@ -360,11 +361,18 @@ export class SimEtcd {
     return true;
   }
 
-  /** Whether the member list of `a` has the address on which `b` listens. */
+  /** Whether the member list of `a` has the address on which `b` listens, or an old one that is forwarded there. */
   #finds(a: HostId, b: HostId): boolean {
     const listed = this.#data.get(a)?.members.find(({ id }) => id === this.#data.get(b)?.memberId);
     const address = this.#processes.get(b)?.address ?? '';
-    return listed === undefined || address === '' || hostIn(listed.peerUrl) === address;
+    if (listed === undefined || address === '' || hostIn(listed.peerUrl) === address) return true;
+    const { forwarding, boots } = this.#options.machines.get(a) ?? {};
+    if (forwarding === undefined || forwarding.boots !== boots || forwarding.untilMs < this.#options.wallMs())
+      return false;
+    const old = hostIn(listed.peerUrl);
+    return (
+      forwarding.pairs.includes(`${old} ${address}`) && tryParseCertificate(this.#peerOf(b))?.ips.includes(old) === true
+    );
   }
 
   #peerOf(id: HostId): string {

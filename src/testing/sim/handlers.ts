@@ -9,6 +9,7 @@ import type { SimMachine } from './machine.ts';
 import { nodeHandlers } from './node-handlers.ts';
 import { packageHandlers } from './package-handlers.ts';
 import { readHandlers } from './read-handlers.ts';
+import { relocationHandlers } from './relocation-handlers.ts';
 import { resetBeginnings, resetHandlers } from './reset-handlers.ts';
 import { restoreHandlers } from './restore-handlers.ts';
 import { settleUnits } from './systemd.ts';
@@ -32,6 +33,7 @@ export const handlers = {
   ...writeHandlers,
   ...resetHandlers,
   ...restoreHandlers,
+  ...relocationHandlers,
   ...lockHandlers,
   ...nodeHandlers,
   ...balancerHandlers,

@@ -15,6 +15,8 @@ export function separateHolders(sim: SimCluster): string[] {
     if (countsAsDead(sim, machine.id) || outlineOf(machine).isPlain) continue;
     const unit = machine.units.get('keepalived.service');
     const config = machine.up && unit?.state === 'active' ? unit.readAtStart.get(KEEPALIVED_CONFIG) : undefined;
+    // keepalived cannot open its socket on an address that the machine no longer has.
+    if ((/unicast_src_ip (\S+)/.exec(config ?? '')?.[1] ?? machine.address) !== machine.address) continue;
     if (config !== undefined) groups.push({ machine, peers: keepalivedPeers(config) });
   }
   return groups.flatMap(({ machine, peers }, n) =>

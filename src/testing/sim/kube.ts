@@ -112,6 +112,7 @@ export class SimKube {
   >();
   /** The machines by address, as of the last call of `settle`. */
   readonly #byAddress = new Map<string, SimMachine>();
+  readonly #oldAddresses = new Set<string>();
   #settledAt = Number.NEGATIVE_INFINITY;
   /** For each node: since when its kubelet has been reporting, and the machine's boot count at that time. */
   readonly #readySince = new Map<string, { boots: number; at: number }>();
@@ -249,6 +250,7 @@ export class SimKube {
     this.#byAddress.clear();
     for (const machine of machines.values()) {
       this.#byAddress.set(machine.address, machine);
+      for (const old of machine.oldAddresses) this.#oldAddresses.add(old);
       if (!outlineOf(machine).isPlain) settleUnits(machine, wallMs());
     }
     etcd.settle();
@@ -344,6 +346,7 @@ export class SimKube {
     const { machines, connected } = this.#options;
     const named = this.#named(from, endpoint);
     if (named === undefined && this.isDead(addressIn(endpoint))) return null;
+    if (named === undefined && this.#oldAddresses.has(addressIn(endpoint))) return null;
     for (const { id } of named === undefined ? machines.values() : [named]) {
       if (id !== from.id && !connected(from.id, id)) continue;
       const server = serverOn(id);

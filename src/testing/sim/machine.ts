@@ -82,6 +82,12 @@ export const bridgeSysctls = [
 export class SimMachine {
   readonly id: HostId;
   address: string;
+  /** The addresses that the machine had before. Nothing answers there, except at `original`. */
+  oldAddresses: readonly string[] = [];
+  /** The address of a running machine of which this one is a copy. */
+  original: string | null = null;
+  /** The forwarded peer addresses, each as `OLD NEW`. A reboot ends the forwarding. */
+  forwarding = { pairs: [] as readonly string[], boots: 0, untilMs: 0 };
   machineId: string;
   /** The host name, if it differs from `id`. */
   hostname: string | null = null;

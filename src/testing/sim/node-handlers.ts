@@ -136,6 +136,9 @@ export const nodeHandlers = {
   'probe-endpoint': (m, c, world) => {
     const [address = '', , endpoint = ''] = args(c);
     if (world.away(m, address) || world.kube.isDead(address)) return ok('timed-out\n');
+    // Nobody has the virtual IP of a new network before the machines have been set up for it.
+    const isNew = m.oldAddresses.length > 0 && !m.files.get('/etc/kubernetes/admin.conf')?.content.includes(address);
+    if (isNew && world.kube.reach(m, endpoint) === null) return ok('timed-out\n');
     return ok(world.kube.reach(m, endpoint) === null ? 'refused\n' : 'answers\n');
   },
   'resolve-name': (_m, { argv: [, , name = ''] }, world) => ok(`${world.kube.dnsRecords.get(name) ?? name} STREAM\n`),

@@ -11,6 +11,7 @@ import type { CallEvent, UnderFire } from '../sim/under-fire.ts';
 import { type ConfigChange, type Shape, shapeOf } from '../sim/world.ts';
 import { takeovers } from './desks.ts';
 import { drawKeysShape, keyFeatures } from './draw-keys.ts';
+import { drawMove } from './draw-move.ts';
 import { drawOutage, outageFeatures } from './draw-outage.ts';
 import { drawUse, useFeatures } from './draw-use.ts';
 import { allListed, listed, membersOf, mistakes } from './edits.ts';
@@ -156,7 +157,9 @@ const IN_USE = 0.25;
 const OF_KEYS = 0.2;
 /** The share of the remaining lives that begin with a machine that is down for weeks. */
 const WITH_OUTAGE = 0.2;
-/** Lower seeds have no outage: `tools/soak.long.test.ts` relies on them to find its faults soon. */
+/** The share of the rest that begin with new addresses. */
+const WITH_MOVE = 0.15;
+/** Lower seeds have no outage and no move: `tools/soak.long.test.ts` relies on them to find its faults soon. */
 const FIRST_OUTAGE = 100;
 
 const commands = ['apply', 'apply under fire', 'apply under fire', 'two operators'] as const;
@@ -239,7 +242,8 @@ export function fateOf(seed: number): Fate {
   const ofOutage = rng(Math.imul(seed, 3_266_489_917) ^ 0x6a09e667);
   const hasOutage = seed >= FIRST_OUTAGE && use === null && !isOfKeys && ofOutage.chance(WITH_OUTAGE);
   const outage = hasOutage ? drawOutage(ofOutage) : null;
-  const start = use ?? outage;
+  const hasMove = seed >= FIRST_OUTAGE && use === null && !isOfKeys && !hasOutage && ofOutage.chance(WITH_MOVE);
+  const start = use ?? outage ?? (hasMove ? drawMove(ofOutage) : null);
   const shape = start?.shape ?? (isOfKeys ? drawKeysShape(ofUse) : empty);
   const names = Object.keys(features) as Feature[];
   // Swarm testing: what is rare among everything comes up often where most other things are absent.

@@ -155,6 +155,15 @@ const configChanges = {
   'the addresses of all members': (spec: Spec) => {
     for (const host of spec.hosts) if (host.name.startsWith('etcd-')) host.address += '9';
   },
+  'the address of cp-0': (spec: Spec) => {
+    for (const host of spec.hosts) if (host.name === 'cp-0') host.address = host.address.replace(/\d+$/, '97');
+  },
+  'the network of all machines': (spec: Spec) => {
+    Object.assign(spec, JSON.parse(JSON.stringify(spec).replaceAll('10.77.0.', '10.77.1.')));
+  },
+  'no endpoint': (spec: Spec) => {
+    spec.controlPlane = {};
+  },
   'people and namespaces': (spec: Spec) => {
     spec.access = { admins: ['oncall'], viewers: ['auditor', 'ci'] };
     spec.namespaces = [

@@ -7,6 +7,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { isStaticPod } from '../../../state/member-health.ts';
+import { isOnlyVaultBehind } from '../../../state/relocation.ts';
 import type { PlanRefusal } from '../types.ts';
 import { versionPath } from '../upgrade/version-path.ts';
 import { machineChanges } from './machine-changes.ts';
@@ -46,7 +47,8 @@ export const changes: PlanRefusal = (view) => {
       ),
     );
   }
-  found.push(...machineChanges(inventory.hosts, [...desired.machines, ...desired.away]));
+  const ofMachines = machineChanges(inventory.hosts, [...desired.machines, ...desired.away]);
+  found.push(...ofMachines.filter(({ code }) => code !== 'change.address' || !isOnlyVaultBehind(view)));
   const ports = (p: { client: number; peer: number; metrics: number }): string =>
     `client ${p.client}, peer ${p.peer}, metrics ${p.metrics}`;
   if (ports(inventory.ports) !== ports(spec.etcd.ports))

@@ -90,7 +90,7 @@ function lostName(view: View): readonly Finding[] {
 }
 
 /** Refuses a virtual IP at which a machine outside the cluster answers. keepalived or kube-vip would take the address from it. */
-function takenAddress({ desired: { loadBalancer, endpoint }, facts }: View): readonly Finding[] {
+export function takenAddress({ desired: { loadBalancer, endpoint }, facts }: View): readonly Finding[] {
   if (loadBalancer === null || !isSameAddress(loadBalancer.virtualIp, endpoint?.host ?? '')) return [];
   const all = [...facts.hosts.values()];
   const isHeld = all.some(

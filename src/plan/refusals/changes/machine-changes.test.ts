@@ -43,7 +43,7 @@ describe('machines of a cluster that is there', () => {
         ['cp-0', 'control-plane', '10.77.0.21'],
         ['worker-0', 'worker', '10.77.0.31'],
       ],
-      'change.address: cp-0 has the address 10.77.0.20; cluster.yaml says 10.77.0.21',
+      'change.address: cp-0 had the address 10.77.0.20; cluster.yaml says 10.77.0.21',
     ],
   ] as const)('may not have %s', (_, after, says) => {
     expect(told([cp, worker], after)).toEqual([says]);

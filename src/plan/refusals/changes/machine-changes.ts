@@ -14,9 +14,9 @@ export function machineChanges(before: readonly InventoryHost[], machines: reado
       const message = `${id} has the role ${old.roles.join(', ')}; cluster.yaml gives it the role ${role}`;
       found.push(refusal('change.hosts', message, id));
     }
-    // A replacement machine may have another address, and so may a worker or a member of an external etcd.
+    // A replacement machine may have another address, and so may a worker or a member of an external etcd. `withRelocation` lifts the rest for `apply`.
     if (old.address !== address && old.replaced !== true && role !== 'etcd' && role !== 'worker') {
-      const message = `${id} has the address ${old.address}; cluster.yaml says ${address}`;
+      const message = `${id} had the address ${old.address}; cluster.yaml says ${address}`;
       found.push(refusal('change.address', message, id));
     }
   }

@@ -3,6 +3,7 @@ import { isBootstrapped } from '../../../ports/vault.ts';
 import { currentLists } from '../../../state/member-lists.ts';
 import { formerPeerUrl } from '../../../state/moved-member.ts';
 import { presentMembers } from '../../../state/new-member.ts';
+import { isRelocating } from '../../../state/relocation.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
@@ -17,5 +18,5 @@ export const allMoved: PlanRefusal = (view) => {
   if (first === undefined || former.includes(null)) return [];
   const message = `all members of etcd have new addresses (${first.host} had ${former[0]}): none of them can find another`;
   const action = `Give one machine its old address again, on the machine and in cluster.yaml, and run keelson apply. The other members can then connect to it. Afterwards, move that machine to its new address too, and run keelson apply again. If the old address cannot be used any more, run keelson restore --from-member.`;
-  return [finding('change.address', 'error', message, { action })];
+  return [finding('change.address', 'error', message, isRelocating(view) ? {} : { action })];
 };

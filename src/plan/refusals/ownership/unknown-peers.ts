@@ -1,6 +1,7 @@
 import { paths } from '../../../desired/paths.ts';
 import { refusal } from '../../../model/finding.ts';
 import { keepalivedPeers } from '../../../render/keepalived.ts';
+import { movesIn } from '../../../state/relocation.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
@@ -8,10 +9,12 @@ import type { PlanRefusal } from '../types.ts';
  * cluster.yaml before an apply recorded it. keelson would remove the peer from the other machines' lists, and two machines would then hold the virtual IP at
  * once.
  */
-export const unknownPeers: PlanRefusal = ({ desired, facts }) => {
+export const unknownPeers: PlanRefusal = (view) => {
+  const { desired, facts } = view;
   const { loadBalancer, machines, leaving } = desired;
   if (loadBalancer?.kind !== 'haproxy-keepalived') return [];
   const known = new Set([...machines, ...leaving].map(({ address }) => address));
+  for (const old of movesIn(view).flatMap(({ from }) => from)) known.add(old);
   const found = loadBalancer.hosts.flatMap(({ host }) => {
     const files = facts.hosts.get(host)?.files;
     const text = files?.is === 'known' ? files.value.text.get(paths.keepalivedConfig) : undefined;

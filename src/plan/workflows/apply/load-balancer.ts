@@ -5,6 +5,7 @@ import { isInUse } from '../../../state/cluster-complete.ts';
 import { endpointChange } from '../../../state/endpoint-change.ts';
 import { appliedLast, isKnown } from '../../../state/last-applied.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
+import { moveOf } from '../../../state/relocation.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { standingControlPlanes } from '../../../state/upgrade.ts';
 import { controlPlaneEndpoint } from '../../../steps/kubernetes/control-plane/control-plane-endpoint.ts';
@@ -86,11 +87,12 @@ export function keepBalancer(
 }
 
 /**
- * Returns the load balancer's machines: running ones first, new ones last. The running machines must list a new machine as a peer before it starts. Otherwise
+ * Returns the load balancer's machines: running ones first, new ones last. The running machines must list a new or moved machine as a peer before it starts. Otherwise
  * the new machine would take the virtual IP while another machine still holds it.
  */
 function knownFirst(view: View, { hosts }: HaproxyKeepalived): readonly HostId[] {
-  const rank = (host: HostId): number => (balances(view, host) ? 0 : isKnown(view, host) ? 1 : 2);
+  const rank = (host: HostId): number =>
+    balances(view, host) && moveOf(view, host) === undefined ? 0 : isKnown(view, host) ? 1 : 2;
   return hosts.map(({ host }) => host).toSorted((a, b) => rank(a) - rank(b));
 }
 

@@ -3,11 +3,15 @@ import { KUBELET } from '../../../desired/units.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { setServer } from '../../../ports/commands/kubeadm/kubeadm.ts';
+import { restartNetworkPods } from '../../../ports/commands/relocation/relocation.ts';
 import { listAll } from '../../../ports/kube-list.ts';
 import { clusterOf, nodeOf } from '../../../state/cluster-view.ts';
+import { endpointChange, endpointUrl, isToMove } from '../../../state/endpoint-change.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { flagsWithAddress, flannelAddress } from '../../../state/kubelet-flags.ts';
 import { fileChanges, needed } from '../../lib/compare.ts';
+import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
@@ -18,7 +22,7 @@ import { restartKubelet } from './restart-kubelet.ts';
 const POD = { apiVersion: 'v1', kind: 'Pod' } as const;
 
 /**
- * Makes a worker use its machine's new address: first the kubelet, then the flannel pod. kube-proxy picks up the new address from the Node object by itself.
+ * Makes a node use its machine's new address: first the kubelet, then the flannel pod. kube-proxy picks up the new address from the Node object by itself.
  */
 export const nodeAddress = defineStep({
   kind: 'node-address',
@@ -43,7 +47,10 @@ export const nodeAddress = defineStep({
     const file = flagsWithAddress(view, on);
     const written = file === null ? [] : [file];
     if (file !== null) await placeFiles(world, view, on, written);
+    if (missedEndpoint(view, on)) await must(world, setServer(endpointUrl(view), [paths.kubeletKubeconfig]));
     if (kubeletChanges(view, on).length > 0) await restartKubelet(world, view, on, runningConfig(view, on), written);
+    if (missedEndpoint(view, on))
+      await must(world, restartNetworkPods(clusterOf(view)?.kubeProxy?.server ?? '', ['kube-proxy']));
     if (!isFlannelBehind(view, on)) return;
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
@@ -66,11 +73,20 @@ function kubeletChanges(view: View, on: HostId): readonly Change[] {
   const files = factOf(view, on, 'files');
   const file = flagsWithAddress(view, on);
   const isStale = newerThan(files, paths.kubeletFlags, factOf(view, on, 'units').get(KUBELET)?.startedAt ?? 0);
-  if (file === null && !isStale) return [];
+  if (file === null && !isStale && !missedEndpoint(view, on)) return [];
   return [
     ...(file === null ? [] : fileChanges(files, file)),
+    ...(missedEndpoint(view, on)
+      ? [{ summary: `set the server in ${paths.kubeletKubeconfig} to ${endpointUrl(view)}, and restart kube-proxy` }]
+      : []),
     { summary: `restart ${KUBELET} (containers keep running)` },
   ];
+}
+
+/** Whether the node was down while the others got a new endpoint. The old one may be dead, and flannel starts only if the node reaches the API. */
+function missedEndpoint(view: View, on: HostId): boolean {
+  const server = factOf(view, on, 'node')?.kubeconfigServers?.get('kubelet');
+  return endpointChange(view) === 'published' && isToMove(view, server, on);
 }
 
 function isFlannelBehind(view: View, on: HostId): boolean {

@@ -1,0 +1,61 @@
+import type { View } from '../../../facts/types.ts';
+import type { ErrorCode } from '../../../model/codes.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
+import { endpointUrl, runningEndpoint } from '../../../state/endpoint-change.ts';
+import { haveAllMoved, isOnlyVaultBehind, isRelocating, movedServer, movesIn } from '../../../state/relocation.ts';
+import { isSameAddress } from '../../../state/virtual-ip.ts';
+import type { Intent } from '../../types.ts';
+import type { PlanRefusal } from '../types.ts';
+import { takenAddress } from './endpoint-change.ts';
+
+/** A relocation removes the causes of these refusals. The plan after it asks them again. */
+const CURED: readonly ErrorCode[] = ['change.address', 'change.endpoint'];
+
+/** Adapts the refusals of `apply`, the only command that relocates a cluster. */
+export function withRelocation<I extends Intent>(refusals: readonly PlanRefusal<I>[]): readonly PlanRefusal<I>[] {
+  const others = refusals.map(
+    (refuses): PlanRefusal<I> =>
+      (view, intent) =>
+        refuses(view, intent).filter(({ code }) => !(CURED.includes(code) && isRelocating(view))),
+  );
+  return [...others, (view) => (isRelocating(view) ? [...unusable(view), ...endpointProblems(view)] : [])];
+}
+
+export const relocationPending: PlanRefusal = (view) =>
+  movesIn(view)
+    .filter(({ hasBegun }) => hasBegun || isOnlyVaultBehind(view))
+    .map(({ host, address }) => refusal('change.address', `the move of ${host} to ${address} is not complete`, host));
+
+function unusable(view: View): readonly Finding[] {
+  return movesIn(view).flatMap(({ host, address, from }) => {
+    const refused = (message: string, action: string) => [{ ...refusal('change.address', message, host), action }];
+    const node = view.facts.hosts.get(host)?.node;
+    const own = [...((node?.is === 'known' && node.value?.addresses) || [])];
+    if (own.length > 0 && !own.some((one) => isSameAddress(one, address)))
+      return refused(
+        `${host} does not have the address ${address}`,
+        'Give it to the machine first, or correct cluster.yaml.',
+      );
+    if (from.some((old) => old.includes(':') !== address.includes(':')))
+      return refused(`${host} would change between IPv4 and IPv6`, 'Choose an address of the old family.');
+    const { machines, endpoint } = view.desired;
+    const heir =
+      machines.find((machine) => from.includes(machine.address))?.id ??
+      (from.includes(endpoint?.host ?? '') && 'the endpoint');
+    if (heir === false) return [];
+    const action =
+      'Use addresses that the cluster has not had, and run keelson apply. The old ones are free afterwards.';
+    return refused(`${heir} has an old address of ${host}`, action);
+  });
+}
+
+/** Refuses a new virtual IP that is in use. Also refuses a new endpoint while the old one still has API servers and clients. */
+function endpointProblems(view: View): readonly Finding[] {
+  if (haveAllMoved(view, 'control-plane'))
+    return movesIn(view).some(({ hasBegun }) => hasBegun) || isOnlyVaultBehind(view) ? [] : takenAddress(view);
+  const running = runningEndpoint(view);
+  if (!running || movedServer(view, `https://${running}`) === endpointUrl(view)) return [];
+  const message = `the endpoint ${running} can change with the machines’ addresses only if all control planes move`;
+  const action = 'Run keelson apply with the old endpoint first, and change the endpoint afterwards.';
+  return [{ ...refusal('change.endpoint', message), action }];
+}

@@ -1,0 +1,115 @@
+import { CLUSTER_INFO, FORMER_SERVER, KUBEADM_CONFIG, SERVER_LINE } from '../../facts/kube-trust.ts';
+import type { View } from '../../facts/types.ts';
+import type { HostId } from '../../model/ids.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import { restartNetworkPods } from '../../ports/commands/relocation/relocation.ts';
+import type { World } from '../../ports/world.ts';
+import { withFields } from '../../render/fields.ts';
+import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
+import { runningEndpoint } from '../../state/endpoint-change.ts';
+import { FLANNEL_ADDRESS, flannelAddress } from '../../state/kubelet-flags.ts';
+import { haveAllMoved, movedServer, moveOf, movesIn } from '../../state/relocation.ts';
+import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { needed } from '../lib/compare.ts';
+import { changeConfigMap } from '../lib/config-map.ts';
+import { must } from '../lib/must.ts';
+import { noParams } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+import { waitUntil } from '../lib/wait.ts';
+
+/** Replaces a dead server in kubeadm's ConfigMaps. cluster-info records the old one, as for any new endpoint, because workers that are down still use it. */
+export const serverMoved = defineStep({
+  kind: 'server-moved',
+  traits: { changesCluster: true },
+  risk: 'safe',
+  attempts: 3,
+  settleMs: 10_000,
+  parse: noParams,
+  title: () => 'update the API’s address in kubeadm’s ConfigMaps',
+  reads: () => ['kube', 'vault'],
+  judge: (_params, view) => {
+    if (clusterOf(view) !== null && Object.values(newServers(view)).every((url) => url === null))
+      return { is: 'satisfied' };
+    const maps = ['kube-public/cluster-info', 'kube-system/kubeadm-config', 'kube-system/kube-proxy'];
+    return {
+      is: 'needed',
+      changes: maps.map((name) => ({ summary: `replace an old address in ConfigMap ${name}` })),
+      effect: 'Your own kubeconfigs no longer work if they name an old address. Renew them with keelson kubeconfig.',
+    };
+  },
+  apply: async (_params, world, view) => {
+    const cluster = clusterOf(view);
+    if (cluster === null) return noApiServer(world, view);
+    const { join, kubeadm, proxy } = newServers(view);
+    if (join !== null)
+      await changeConfigMap(world, cluster.through, { ...CLUSTER_INFO, key: 'kubeconfig' }, (text) => ({
+        text: text.replace(SERVER_LINE, `$1${join}`),
+        annotations: { [FORMER_SERVER]: `${cluster.formerServer ?? ''} ${cluster.joinServer}`.trim() },
+      }));
+    if (kubeadm !== null)
+      await changeConfigMap(world, cluster.through, { ...KUBEADM_CONFIG, key: 'ClusterConfiguration' }, (text) => ({
+        text: withFields(text, [{ path: ['controlPlaneEndpoint'], wanted: kubeadm.replace('https://', '') }]),
+      }));
+    if (proxy !== null)
+      await changeConfigMap(world, cluster.through, { name: 'kube-proxy', key: 'kubeconfig.conf' }, (text) => ({
+        text: text.replace(SERVER_LINE, `$1${proxy}`),
+      }));
+  },
+});
+
+/** Returns the new URL for each ConfigMap; null where it stays. */
+function newServers(view: View) {
+  const [cluster, endpoint] = [clusterOf(view), runningEndpoint(view)];
+  const next = (url = '') => (movedServer(view, url) === url ? null : movedServer(view, url));
+  return {
+    join: next(cluster?.joinServer),
+    kubeadm: endpoint ? next(`https://${endpoint}`) : null,
+    proxy: next(cluster?.kubeProxy?.server),
+  };
+}
+
+/** Restarts a node's kube-proxy and flannel. Their pods stay, because a webhook that must admit new ones may itself wait for the pod network. */
+export const networkMoved = defineStep({
+  kind: 'network-moved',
+  traits: { leavesNoTrace: true },
+  risk: 'safe',
+  attempts: 3,
+  settleMs: 0,
+  parse: noParams,
+  title: (_params, on) => `give the new addresses to the network pods on ${on}`,
+  reads: () => ['kube', 'vault'],
+  judge: (_params, view, on) => {
+    const server = movedServer(view, clusterOf(view)?.kubeProxy?.server ?? '');
+    const isMoved = moveOf(view, on) !== undefined;
+    const hasNewServer =
+      haveAllMoved(view, 'control-plane') || movesIn(view).some(({ address }) => server.includes(address));
+    if (!isMoved) return needed(hasNewServer || clusterOf(view) === null ? [{ summary: 'restart kube-proxy' }] : []);
+    if (view.desired.podNetwork.isFlannel) return needed([{ summary: 'restart kube-proxy and flannel' }]);
+    const effect = 'If your pod network does not follow the Node’s address, restart its pod on this node afterwards.';
+    return { is: 'needed', changes: [{ summary: 'restart kube-proxy' }], effect };
+  },
+  apply: async (_params, world, view, on) => {
+    const cluster = clusterOf(view);
+    if (cluster === null) return noApiServer(world, view);
+    const isOld = (address = '') => moveOf(view, on)?.from.includes(address) === true;
+    // Both programs take the node's address from the Node.
+    await awaitNode(world, view, on, 'the kubelet', ({ status }) =>
+      Object(status).addresses?.some(({ address }: { address: string }) => isOld(address)),
+    );
+    const flannel = isOld(flannelAddress(view, on)) ? ['flanneld'] : [];
+    await must(world, restartNetworkPods(cluster.kubeProxy?.server ?? '', ['kube-proxy', ...flannel]));
+    if (flannel.length > 0)
+      await awaitNode(world, view, on, 'flannel', ({ metadata }) => isOld(metadata.annotations?.[FLANNEL_ADDRESS]));
+  },
+});
+
+/** A timeout is no error, because only the next plan can repair a broken node. That plan also tests the nodes. */
+async function awaitNode(world: World, view: View, on: HostId, who: string, isBehind: (node: KubeObject) => boolean) {
+  const call = { on: clusterOf(view)?.through ?? on, signal: world.signal };
+  const wait = { within: view.desired.config.spec.timeouts.nodeReady, everyMs: 2_000, mayStop: true, tells: true };
+  await waitUntil(world, wait, async () => {
+    const got = await world.kube.get(call, { apiVersion: 'v1', kind: 'Node', name: nodeOf(view, on).name });
+    const isDone = got.is === 'absent' || (got.is === 'ok' && !isBehind(got.object));
+    return isDone ? null : `${who} has not reported the new address yet`;
+  });
+}

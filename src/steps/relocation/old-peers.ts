@@ -1,0 +1,116 @@
+import { goDurationSeconds } from '../../config/fields/duration.ts';
+import { CERTIFICATE_MODE, KEY_MODE } from '../../desired/certificates.ts';
+import { paths } from '../../desired/paths.ts';
+import { readEtcd } from '../../facts/etcd.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import { tryParseCertificate } from '../../model/x509.ts';
+import { forwardPeers } from '../../ports/commands/relocation/relocation.ts';
+import type { World } from '../../ports/world.ts';
+import { hostOf } from '../../state/certificates.ts';
+import { factOf } from '../../state/fact.ts';
+import { currentLists } from '../../state/member-lists.ts';
+import { movedMembers, moveOf, needsOldAddresses } from '../../state/relocation.ts';
+import { needed } from '../lib/compare.ts';
+import { must } from '../lib/must.ts';
+import { noParams, wordParam } from '../lib/params.ts';
+import { placeFiles } from '../lib/place-files.ts';
+import { defineStep } from '../lib/types.ts';
+import { waitUntil } from '../lib/wait.ts';
+
+const PEER = `${paths.etcdPkiDirectory}/peer.crt`;
+
+type Work = { work: 'begin' | 'end' };
+
+/**
+ * Lets moved members reach each other at their old peer URLs, so that they form their own quorum, which can change those URLs. `--force-new-cluster` could lose
+ * acknowledged writes: it drops the log beyond the stored commit index, and etcd does not sync that index.
+ */
+export const oldPeers = defineStep<Work, Work>({
+  kind: 'etcd-old-peers',
+  traits: { leavesNoTrace: true, sparesEtcd: true },
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 0,
+  parse: (params) => ({ work: wordParam(params, 'work', ['begin', 'end']) }),
+  title: ({ work }, on) => `${work === 'begin' ? 'forward' : 'stop forwarding'} etcd’s old peer addresses on ${on}`,
+  reads: (_params, on) => [{ on, fact: 'files' }, 'etcd', 'vault'],
+  judge: ({ work }, view, on) => {
+    const old = onlyOld(view, on);
+    // The certificate gets the old address first, and loses it last. So it shows that an interrupted run may have left the forwarding.
+    const isLeft = tryParseCertificate(factOf(view, on, 'files').text.get(PEER) ?? '')?.ips.some((ip) =>
+      old.includes(ip),
+    );
+    if (!needsOldAddresses(view) && !(work === 'end' && isLeft)) return { is: 'satisfied' };
+    if (work === 'end') return needed([{ summary: `issue ${PEER} without the old address` }]);
+    return needed([
+      { summary: `issue ${PEER} for the old address too` },
+      ...pairsOn(view, on).map(([from, to]) => ({ summary: `forward ${from} to ${to}, for at most 15 minutes` })),
+    ]);
+  },
+  apply: async ({ work }, world, view, on) => {
+    if (work === 'begin') await issuePeer(world, view, on, onlyOld(view, on));
+    await must(
+      world,
+      forwardPeers(view.desired.config.spec.etcd.ports.peer, work === 'begin' ? pairsOn(view, on) : []),
+    );
+    if (work === 'end') await issuePeer(world, view, on, []);
+  },
+});
+
+export const quorumBack = defineStep({
+  kind: 'etcd-quorum-back',
+  traits: { onlyWaits: true },
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 30_000,
+  parse: noParams,
+  title: () => 'wait until etcd has a quorum',
+  reads: () => ['etcd'],
+  judge: (_params, view) => needed(currentLists(view).length > 0 ? [] : [{ summary: 'the members elect a leader' }]),
+  apply: async (_params, world, { desired }) => {
+    const { timeouts, etcd } = desired.config.spec;
+    const late = await waitUntil(world, { within: timeouts.memberHealthy, everyMs: 1_000, mayStop: true }, async () => {
+      const { endpoints } = await readEtcd(desired, world.etcd, world.signal);
+      const failures = [...endpoints].flatMap(([host, { linearizableRead: read }]) =>
+        read.is === 'failed' ? `${host}: ${read.message}` : [],
+      );
+      return failures.length < endpoints.size ? null : failures.join('; ');
+    });
+    if (late === null) return;
+    throw new KeelsonError('etcd.not-healthy', `etcd has no quorum at its new addresses: ${late}`, {
+      action: `Check that the members reach each other on port ${etcd.ports.peer}, and run keelson status for other causes. Then run the same command again.`,
+    });
+  },
+});
+
+function pairsOn(view: View, on: HostId): readonly (readonly [string, string])[] {
+  return movedMembers(view).flatMap(({ host, from, address }) =>
+    host === on ? [] : from.map((old) => [old, address] as const),
+  );
+}
+
+function peerSpec(view: View, on: HostId) {
+  const spec = hostOf(view, on).certificates.find(({ certPath }) => certPath === PEER);
+  if (spec === undefined) throw new Error(`${on} has no peer certificate`);
+  return spec;
+}
+
+/** Returns the member's old addresses, without those that cluster.yaml keeps as SANs. */
+function onlyOld(view: View, on: HostId): readonly string[] {
+  return moveOf(view, on)?.from.filter((old) => !peerSpec(view, on).ips.includes(old)) ?? [];
+}
+
+async function issuePeer(world: World, view: View, on: HostId, further: readonly string[]): Promise<void> {
+  const { commonName, ekus, dns, ips, keyPath } = peerSpec(view, on);
+  const { algorithm, leafValidity } = view.desired.config.spec.pki;
+  const leaf = await world.pki.issue(
+    { commonName, ekus, dns, ips: [...ips, ...further], algorithm, validitySeconds: goDurationSeconds(leafValidity) },
+    await world.vault.etcdCa(),
+  );
+  await placeFiles(world, view, on, [
+    { path: keyPath, content: leaf.key, mode: KEY_MODE },
+    { path: PEER, content: leaf.certificate, mode: CERTIFICATE_MODE },
+  ]);
+}

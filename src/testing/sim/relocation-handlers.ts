@@ -1,0 +1,25 @@
+import type { BuilderName } from '../../ports/command.ts';
+import { args, type Handler, ok, seconds } from './handler.ts';
+
+const LOG = 'member/wal/0.wal';
+
+/** Simulates the commands that move machines to other addresses. */
+export const relocationHandlers = {
+  'probe-old-address': (m, c) => ok(m.original === args(c)[0] ? 'answers\n' : ''),
+  'stop-moved-pods': (m, c, world) => {
+    const [directory, copy] = args(c);
+    world.etcd.endFor(m, world.etcd.actor);
+    world.kube.ends(m);
+    const log = m.files.get(`${directory}/${LOG}`)?.content;
+    // The copy has other content, because the simulation knows a member's live data by the content of its log.
+    if (log !== undefined) m.putFile(`${directory}/${copy}/${LOG}`, `copy of ${log}`, '600', seconds(world));
+    return ok();
+  },
+  'forward-peers': (m, c, world) => {
+    const [, ...all] = args(c);
+    const pairs = all.flatMap((old, n) => (n % 2 === 0 ? `${old} ${all[n + 1]}` : []));
+    m.forwarding = { pairs, boots: m.boots, untilMs: world.wallMs() + 900_000 };
+    return ok();
+  },
+  'restart-network-pods': () => ok(),
+} satisfies Partial<Record<BuilderName, Handler>>;
