@@ -30,11 +30,11 @@ export function standIn(path: string, text: string): void {
 }
 
 /** Makes the directories of a machine below a scratch folder, and the job with its paths there. */
-export function machine(folder: string, settings: Partial<UpkeepSettings> = {}) {
+export function machine(folder: string, settings: Partial<UpkeepSettings> = {}, hasCompanyCa = false) {
   const at = (path: string): string => join(folder, path);
   for (const path of ['etc/next/etcd', 'var/upkeep', 'run', 'kubernetes/pki/etcd', 'kubernetes/manifests'])
     mkdirSync(at(path), { recursive: true });
-  const job = upkeepJob(spaceBounds)
+  const job = upkeepJob(spaceBounds, hasCompanyCa)
     .replaceAll('/etc/keelson/upkeep', at('etc'))
     .replaceAll('/var/lib/keelson', at('var'))
     .replaceAll('/run/keelson', at('run'))

@@ -297,6 +297,24 @@ const Runtime = z
 // A certificate's validity is limited to a century, which is more than anybody needs. A certificate cannot contain a date after the year 9999.
 const validity = duration({ min: '1h', max: '876000h' });
 
+function companyCa(name: string, title: string) {
+  return z
+    .strictObject({
+      certificate: operatorPath.meta({
+        description: 'File with the CA’s certificate and its chain up to the root, in PEM or PKCS #7.',
+        examples: [`./pki/${name}.crt`],
+      }),
+      key: operatorPath.meta({
+        description: 'PEM file of its private key, without a passphrase.',
+        examples: [`./pki/${name}.key`],
+      }),
+    })
+    .optional()
+    .meta({
+      description: `An intermediate CA of your company, to be ${title} and nothing else. By default keelson makes a CA. A running cluster changes to it with \`keelson rotate ${name}\`.`,
+    });
+}
+
 const Pki = z
   .strictObject({
     algorithm: z
@@ -367,6 +385,8 @@ const Pki = z
         description:
           'A CA of your own for etcd; it may be an intermediate one. By default keelson makes one. Another one can take its place until the cluster is bootstrapped.',
       }),
+    kubernetesCa: companyCa('kubernetes-ca', 'the Kubernetes CA'),
+    frontProxyCa: companyCa('front-proxy-ca', 'the front proxy’s CA'),
   })
   .meta({ description: 'Certificates.' });
 

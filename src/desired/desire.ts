@@ -12,6 +12,7 @@ import { addonsOf } from './addons.ts';
 import { authorityOf } from './authority.ts';
 import { type CertificateSpec, certificatesFor } from './certificates.ts';
 import { releasesOf } from './charts.ts';
+import { companyState } from './company-ca.ts';
 import { componentFields, components } from './components.ts';
 import { etcdTagOf } from './etcd-versions.ts';
 import { API_SERVER_PORT, kubeadmClusterOf, kubeadmNodeOf, withExistingEtcd } from './kubeadm-cluster.ts';
@@ -48,7 +49,8 @@ export function desire(
   const drains = drainsServers(config, vault);
   const rotating = vault.is === 'open' && vault.keyRotation !== undefined ? { keyRotation: vault.keyRotation } : {};
   const encrypting = vault.is === 'open' && vault.encryption !== undefined ? { encryption: vault.encryption } : {};
-  const state = { drains, ...rotating, ...encrypting };
+  const company = companyState(config, vault);
+  const state = { drains, ...rotating, ...encrypting, ...company };
   const controlPlanes = new Map(
     nodes
       .filter((node) => node.role === 'control-plane')
@@ -111,6 +113,7 @@ export function desire(
     ...(vault.is === 'open' && vault.rotation !== undefined ? { rotation: vault.rotation } : {}),
     ...rotating,
     ...encrypting,
+    ...company,
     configuredCa,
     machines,
     nodes,
@@ -158,7 +161,11 @@ export function manifestConfigsFor(desired: Desired, on: HostId, kubernetesVersi
   const node = nodes.find(({ host, role }) => host === on && role === 'control-plane');
   const member = members.find(({ host }) => host === on);
   const token = cluster.token ?? TOKEN_PLACEHOLDER;
-  const state = { drains: true, ...(desired.encryption === undefined ? {} : { encryption: desired.encryption }) };
+  const state = {
+    drains: true,
+    ...(desired.anchored && { anchored: desired.anchored }),
+    ...(desired.encryption === undefined ? {} : { encryption: desired.encryption }),
+  };
   const etcd =
     member === undefined
       ? null
@@ -292,7 +299,7 @@ function controlPlaneConfigOf(
   node: Node,
   criSocket: string,
   files: OperatorFiles,
-  state: Pick<Desired, 'drains' | 'keyRotation' | 'encryption'>,
+  state: Pick<Desired, 'drains' | 'anchored' | 'keyRotation' | 'encryption'>,
 ): string {
   const cluster = withExistingEtcd(kubeadmClusterOf(config, { ...state, files }, node.host));
   const text = components.reduce(

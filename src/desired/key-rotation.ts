@@ -20,7 +20,7 @@ export const keyTitles: Readonly<Record<ClusterKeyName, string>> = {
   'service-account': 'the service accounts’ key',
 };
 
-type Rotating = Pick<Desired, 'keyRotation'>;
+type Rotating = Pick<Desired, 'keyRotation' | 'anchored'>;
 
 export function rotates({ keyRotation }: Rotating, name: ClusterKeyName): boolean {
   return keyRotation?.others.has(name) === true;
@@ -62,10 +62,10 @@ export function hasTwoCas(desired: Rotating): boolean {
  * - signing-ca.crt has only the signing CA, because the controller manager refuses to sign with a file of two certificates
  *   (https://github.com/kubernetes/kubeadm/issues/1350).
  * - trusted-cas.crt has both CAs, and the controller manager publishes it for pods to trust. This is a separate file, so that the controller manager's restart
- *   need not wait until ca.crt has both CAs.
+ *   need not wait until ca.crt has both CAs. With a company's CA, this file stays in use, and holds that CA's anchor.
  */
 export function rotationArguments(desired: Rotating): readonly { name: string; value: string }[] {
-  return hasTwoCas(desired) ? TWO_CA_ARGUMENTS : [];
+  return TWO_CA_ARGUMENTS.filter(({ value }) => hasTwoCas(desired) || (desired.anchored && value === paths.trustedCas));
 }
 
 const TWO_CA_ARGUMENTS = [
@@ -79,7 +79,8 @@ const TWO_CA_ARGUMENTS = [
  */
 export function changedByPass(desired: Rotating, manifest: string): readonly string[] {
   return TWO_CA_ARGUMENTS.flatMap(({ name, value }) => {
-    const [from, to] = hasTwoCas(desired) ? [paths.kubernetesCa, value] : [value, paths.kubernetesCa];
+    const isSet = rotationArguments(desired).some((one) => one.name === name);
+    const [from, to] = isSet ? [paths.kubernetesCa, value] : [value, paths.kubernetesCa];
     return manifest.includes(`--${name}=${from}`) ? [`--${name}=${to}`] : [];
   });
 }
@@ -90,13 +91,17 @@ export function chainOf({ keyRotation }: Rotating): string {
 }
 
 /**
- * Returns the time (ISO 8601) at which a rotation created this CA. The time is read from the CA's common name. Returns an empty string if no rotation created
- * the CA, or if the CA is being rotated now.
+ * Returns the time (ISO 8601) at which a rotation created this CA. The time is read from the CA's common name, or for a company's CA from the history.
+ * Returns an empty string if no rotation created the CA, or if the CA is being rotated now.
  */
-export function replacedAt(desired: Pick<Desired, 'clusterKeys' | 'keyRotation'>, name: ClusterKeyName): string {
-  const commonName = rotates(desired, name)
-    ? ''
-    : (tryParseCertificate(signerOf(desired, name))?.subject.commonName ?? '');
+export function replacedAt(
+  desired: Pick<Desired, 'clusterKeys' | 'keyRotation' | 'rotatedAt'>,
+  name: ClusterKeyName,
+): string {
+  if (rotates(desired, name)) return '';
+  const commonName = tryParseCertificate(signerOf(desired, name))?.subject.commonName ?? '';
   const stamp = /^.*-(\d{4})(\d\d)(\d\d)t(\d\d)(\d\d)(\d\d)z$/;
-  return stamp.test(commonName) ? commonName.replace(stamp, '$1-$2-$3T$4:$5:$6.000Z') : '';
+  return stamp.test(commonName)
+    ? commonName.replace(stamp, '$1-$2-$3T$4:$5:$6.000Z')
+    : (desired.rotatedAt?.get(name) ?? '');
 }

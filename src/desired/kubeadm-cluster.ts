@@ -56,7 +56,7 @@ function joined(host: string, port: number): string {
  */
 export function kubeadmClusterOf(
   config: ClusterConfig,
-  state: Partial<Pick<Desired, 'drains' | 'keyRotation' | 'files' | 'encryption'>> = {},
+  state: Partial<Pick<Desired, 'drains' | 'anchored' | 'keyRotation' | 'files' | 'encryption'>> = {},
   host?: string,
 ): KubeadmCluster {
   const { drains = false, files = noFiles } = state;

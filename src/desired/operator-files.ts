@@ -3,6 +3,7 @@ import type { PatchFile } from '../config/fields/kubeadm-patches.ts';
 import type { Path } from '../config/yaml/path.ts';
 import type { Finding } from '../model/finding.ts';
 import type { Secret } from '../model/secret.ts';
+import type { ClusterKeyName } from '../ports/vault.ts';
 import type { Chart } from './charts.ts';
 
 /** A file that a component of the control plane reads. */
@@ -36,6 +37,15 @@ export interface Unusable {
   isMistake?: true;
 }
 
+/** A company's CA for Kubernetes, as read from the files that cluster.yaml names. */
+export interface NamedCa {
+  /** The certificates from the CA up to the root (PEM); empty if there is a `problem`. */
+  chain: string;
+  problem?: string;
+  /** Why the key file is unusable. It is needed only until the vault has the key. */
+  keyProblem?: string;
+}
+
 /** The content of the local files that cluster.yaml refers to. */
 export interface OperatorFiles {
   /** The objects in the files of `network.cni.manifests`, in the order of the files. */
@@ -44,6 +54,7 @@ export interface OperatorFiles {
   patches: Readonly<Record<string, readonly PatchFile[]>>;
   /** The CA certificates of registries and of the OIDC issuer (PEM). Each is listed under its file's path, as written in cluster.yaml. */
   certificates?: Readonly<Record<string, string>>;
+  cas?: Partial<Record<ClusterKeyName, NamedCa>>;
   /** The files of `controlPlane.files` and `audit.policy`. */
   forComponents?: readonly ComponentFile[];
   /** The objects in the files of `spec.addons`. The keys are their paths in cluster.yaml. */

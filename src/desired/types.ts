@@ -6,7 +6,7 @@ import type { HostId } from '../model/ids.ts';
 import type { Encryption } from '../ports/encryption.ts';
 import type { KeyRotation } from '../ports/key-rotation.ts';
 import type { Rotation } from '../ports/rotation.ts';
-import type { ClusterKeyName, EtcdPhase, Seed } from '../ports/vault.ts';
+import type { CaChain, ClusterKeyName, EtcdPhase, Seed } from '../ports/vault.ts';
 import type { Addon } from './addons.ts';
 import type { Bundle } from './bundle.ts';
 import type { CertificateSpec } from './certificates.ts';
@@ -123,6 +123,11 @@ export interface Desired {
   encryption?: Encryption;
   /** The CA that the configuration names, as PEM; null when keelson creates the CA. */
   configuredCa: string | null;
+  chains?: readonly CaChain[];
+  /** Set if a company has signed the Kubernetes CA, so that pods get its anchor instead of ca.crt. */
+  anchored?: true;
+  /** When the rotation to each of the company's CAs began (ISO 8601). */
+  rotatedAt?: ReadonlyMap<ClusterKeyName, string>;
   machines: readonly DesiredMachine[];
   /** The nodes, control planes first. Within each role, nodes that are already in the cluster come first. Empty for an etcd without Kubernetes. */
   nodes: readonly Node[];

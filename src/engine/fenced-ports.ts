@@ -63,6 +63,7 @@ const vaultCalls: Calls<Vault> = {
   unseal: 'reads',
   storeBackupAccess: 'writes',
   finishAdoption: 'writes',
+  storeChains: 'writes',
   recordTheft: 'writes',
   sealedCopy: 'reads',
   restartFounding: 'writes',

@@ -35,7 +35,8 @@ export async function openTls(
 
 /** Connections share their context, because OpenSSL is slow to parse credentials. */
 const contextOf = rememberedByIdentity(({ ca, cert, key }: KubeCredentials) =>
-  createSecureContext({ ca, cert, key: reveal(key), minVersion: 'TLSv1.2' }),
+  // The CA may be a company's intermediate.
+  createSecureContext({ ca, cert, key: reveal(key), minVersion: 'TLSv1.2', allowPartialTrustChain: true }),
 );
 
 function contextFor(host: HostId, credentials: KubeCredentials): SecureContext {

@@ -1,6 +1,7 @@
 import { type DerNode, derChildren, derTag, expectTag, readDer, readOid } from './der.ts';
 import { DIRECTORY_NAME, type NameConstraints, readNameConstraints, refusedNames } from './name-constraints.ts';
-import { readPem, writePem } from './pem.ts';
+import { readPem } from './pem.ts';
+import { certificatesIn } from './trusted.ts';
 import { chainsTo, type ParsedCertificate, tryParseCertificate } from './x509.ts';
 
 // etcd, the API server and kubeadm verify certificates with Go's crypto/x509. If Go refuses a CA, every TLS handshake fails. So keelson checks a CA before it
@@ -20,21 +21,29 @@ export interface LeafNames {
  * certificate that has issued no other certificate in the chain. If `text` is not such a chain, it is returned unchanged.
  */
 export function signingCertificate(text: string): string {
-  const chain = (readPem(text) ?? []).flatMap(({ label, bytes }) =>
-    label === 'CERTIFICATE' ? [writePem(label, bytes)] : [],
-  );
+  const chain = [...new Set(certificatesIn(text))];
   const last = chain.filter((one) => !chain.some((other) => other !== one && chainsTo(other, one)));
   return chain.length > 1 && last.length === 1 ? (last[0] ?? text) : text;
 }
 
-/** Returns the reasons why a CA (PEM) cannot sign these leaves, as text for people. Empty when the CA can sign them. */
-export function authorityProblems(pem: string, leaves: readonly LeafNames[], at: Date): string[] {
+/** Returns the reasons why a CA (PEM) cannot sign these leaves, as text for people. Empty when the CA can sign them. Without `signs`, the CA is only above the one that signs. */
+export function authorityProblems(
+  pem: string,
+  leaves: readonly LeafNames[],
+  at: Date,
+  { of, signs } = { of: 'etcd', signs: true },
+): string[] {
   const ca = tryParseCertificate(pem);
   if (ca === null) return ['it is not a PEM certificate'];
   const count = readPem(pem)?.filter(({ label }) => label === 'CERTIFICATE').length ?? 0;
   // A chain is refused. It does not show which certificate should be trusted, and etcd would trust all of them.
   if (count > 1) return [`the file has ${count} certificates, but may have only the one of the signing CA`];
-  return [...formProblems(pem), ...profileProblems(ca), ...timeProblems(ca, at), ...useProblems(pem, ca, leaves)];
+  return [
+    ...formProblems(pem, of),
+    ...(signs ? profileProblems(ca) : []),
+    ...timeProblems(ca, at),
+    ...useProblems(pem, ca, leaves, of),
+  ];
 }
 
 /** Returns the reasons why the CA cannot sign any certificate, as text for people. */
@@ -64,11 +73,28 @@ export function hasEnded(ca: string, at: Date): boolean {
 
 /** Whether the CA may certify another CA for any names: it has no name constraints, and its path length is not 0. */
 export function mayCertifyCas(pem: string): boolean {
-  const extensions = extensionsOf(fieldsOf(pem));
-  const basic = extensions.find(({ oid }) => oid === BASIC_CONSTRAINTS);
-  if (basic === undefined || extensions.some(({ oid }) => oid === NAME_CONSTRAINTS)) return false;
-  const pathLength = derChildren(readDer(basic.value)).find(({ tag }) => tag === derTag.integer);
-  return pathLength === undefined || pathLength.content.some((byte) => byte !== 0);
+  return pathLengthOf(pem) > 0 && !extensionsOf(fieldsOf(pem)).some(({ oid }) => oid === NAME_CONSTRAINTS);
+}
+
+/** Returns how many CAs may follow this one in a chain. */
+export function pathLengthOf(pem: string): number {
+  const basic = extensionsOf(fieldsOf(pem)).find(({ oid }) => oid === BASIC_CONSTRAINTS);
+  if (basic === undefined) return 0;
+  const limit = derChildren(readDer(basic.value)).find(({ tag }) => tag === derTag.integer);
+  return limit?.content.reduce((sum, byte) => sum * 256 + byte, 0) ?? Number.POSITIVE_INFINITY;
+}
+
+/** Returns the names of these leaves that the CA's name constraints do not allow. */
+export function excludedNames(pem: string, leaves: readonly LeafNames[]): string[] {
+  const constraints = constraintsOf(pem);
+  return constraints === null ? [] : [...new Set(leaves.flatMap((leaf) => refusedNames(constraints, leaf)))];
+}
+
+/** Returns the DER of the CA's subject, and of its extensions except those that describe its issuer. */
+export function ownParts(pem: string): { subject: Uint8Array; extensions: Uint8Array[] } {
+  const fields = fieldsOf(pem);
+  const extensions = extensionsOf(fields).flatMap(({ oid, raw }) => (OF_ISSUER.has(oid) ? [] : [raw]));
+  return { subject: expectTag(fields[5], derTag.sequence).raw, extensions };
 }
 
 export function timeProblems({ notBefore, notAfter }: ParsedCertificate, at: Date): string[] {
@@ -77,17 +103,15 @@ export function timeProblems({ notBefore, notAfter }: ParsedCertificate, at: Dat
   return notBefore > now ? [`it is valid only from ${notBefore} on`] : [];
 }
 
-function useProblems(pem: string, ca: ParsedCertificate, leaves: readonly LeafNames[]): string[] {
+function useProblems(pem: string, ca: ParsedCertificate, leaves: readonly LeafNames[], of: string): string[] {
   const problems: string[] = [];
   const purposes = new Set(leaves.flatMap(({ ekus }) => ekus));
   const missing = [...purposes].filter((purpose) => !ca.ekus.includes(purpose));
   // anyExtendedKeyUsage is not enough. etcd accepts it, but OpenSSL does not, and keelson connects to the members with OpenSSL.
   if (ca.ekus.length > 0 && missing.length > 0)
-    problems.push(`its extended key usage lacks ${missing.join(' and ')}, which etcd’s certificates need`);
-  const constraints = constraintsOf(pem);
-  if (constraints === null) return problems;
-  const refused = new Set(leaves.flatMap((leaf) => refusedNames(constraints, leaf)));
-  if (refused.size > 0) problems.push(`its name constraints do not allow ${[...refused].join(', ')}`);
+    problems.push(`its extended key usage lacks ${missing.join(' and ')}, which ${of}’s certificates need`);
+  const refused = excludedNames(pem, leaves);
+  if (refused.length > 0) problems.push(`its name constraints do not allow ${refused.join(', ')}`);
   return problems;
 }
 
@@ -95,10 +119,13 @@ interface Extension {
   oid: string;
   critical: boolean;
   value: Uint8Array;
+  raw: Uint8Array;
 }
 
 const BASIC_CONSTRAINTS = '2.5.29.19';
 const NAME_CONSTRAINTS = '2.5.29.30';
+/** Issuer alternative name, CRL distribution points, authority key identifier and authority information access. */
+const OF_ISSUER = new Set(['2.5.29.18', '2.5.29.31', '2.5.29.35', '1.3.6.1.5.5.7.1.1']);
 /** The OIDs of the X.509 extensions that Go's certificate library enforces, or at least parses. */
 const KNOWN = new Set(
   [14, 15, 17, 19, 30, 31, 32, 33, 35, 36, 37, 54].map((n) => `2.5.29.${n}`).concat('1.3.6.1.5.5.7.1.1'),
@@ -107,7 +134,7 @@ const KNOWN = new Set(
 const NEVER_CRITICAL = new Set(['2.5.29.14', '2.5.29.35', '1.3.6.1.5.5.7.1.1']);
 
 /** Returns problems with the certificate's encoding, as text for people: parts that Go cannot parse, or critical extensions that Go does not know. */
-function formProblems(pem: string): string[] {
+function formProblems(pem: string, of: string): string[] {
   const fields = fieldsOf(pem);
   const extensions = extensionsOf(fields);
   const problems: string[] = [];
@@ -121,15 +148,15 @@ function formProblems(pem: string): string[] {
   for (const { oid, critical, value } of extensions) {
     if (critical && NEVER_CRITICAL.has(oid))
       problems.push(`its extension ${oid} is marked as critical, and must not be`);
-    if (critical && !KNOWN.has(oid)) problems.push(`etcd does not know its critical extension ${oid}`);
+    if (critical && !KNOWN.has(oid)) problems.push(`${of} does not know its critical extension ${oid}`);
     if (oid !== NAME_CONSTRAINTS) continue;
     const constraints = tryConstraints(value);
     if (constraints === null) problems.push('its name constraints cannot be read');
     else if (critical && [...constraints.permitted.others, ...constraints.excluded.others].length > 0)
-      problems.push('its critical name constraints are of a kind that etcd does not know, such as directory names');
+      problems.push(`its critical name constraints are of a kind that ${of} does not know, such as directory names`);
     // Go ignores constraints on directory names, but OpenSSL enforces them, and keelson connects to the members with OpenSSL.
     else if (constraints.permitted.others.includes(DIRECTORY_NAME))
-      problems.push('its name constraints permit certain directory names, which etcd’s certificates do not have');
+      problems.push(`its name constraints permit certain directory names, which ${of}’s certificates do not have`);
   }
   return problems;
 }
@@ -163,6 +190,7 @@ function extensionsOf(fields: readonly DerNode[]): Extension[] {
     return {
       oid: readOid(expectTag(parts[0], derTag.oid)),
       critical,
+      raw: extension.raw,
       value: parts.at(-1)?.content ?? new Uint8Array(),
     };
   });

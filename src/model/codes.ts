@@ -382,7 +382,7 @@ export const errorCodes = {
   },
   'pki.ca-unusable': {
     exit: 5,
-    when: 'The etcd CA, usually your own CA from spec.pki.ca, cannot issue certificates that etcd accepts. The message gives the reason. For example, the certificate is not a CA certificate, has expired, does not match the private key, or has name constraints that exclude the etcd members.',
+    when: 'A CA, usually one of your own from spec.pki, cannot issue certificates that etcd or Kubernetes accepts. The message gives the reason. For example, the certificate is not a CA certificate, has expired, does not match the private key, has an incomplete chain, has a second purpose, or has name constraints that exclude a SAN.',
     action: 'Set spec.pki.ca to the right certificate and key. Or remove spec.pki.ca: keelson then creates a CA.',
   },
   'pki.request-invalid': {
@@ -1239,6 +1239,11 @@ export const errorCodes = {
     action:
       'Before the CA expires, run keelson rotate etcd-ca: it replaces the CA while the cluster keeps running. To use your own new CA, first set spec.pki.ca to its certificate and key files.',
   },
+  'status.other-ca': {
+    exit: 3,
+    when: 'spec.pki.kubernetesCa or spec.pki.frontProxyCa names a CA that the cluster does not use, or an unusable file. keelson apply never replaces these CAs.',
+    action: 'Run keelson rotate kubernetes-ca, or keelson rotate front-proxy-ca.',
+  },
   'status.service-account-key': {
     exit: 3,
     when: 'The key that signs service account tokens is not of the kind that spec.pki.serviceAccountAlgorithm names. keelson apply never replaces this key.',
@@ -1915,7 +1920,7 @@ export const errorCodes = {
   },
   'rotate.own-ca': {
     exit: 5,
-    when: 'keelson rotate has no new CA to change to: etcd already uses the CA in spec.pki.ca.',
+    when: 'keelson rotate has no new CA to change to: the cluster already uses the CA that spec.pki names.',
     action:
       'Set spec.pki.ca to the certificate file and the key file of the new CA. Or remove spec.pki.ca: keelson then creates a new CA.',
   },
@@ -1934,6 +1939,11 @@ export const errorCodes = {
     exit: 0,
     when: 'Some Secrets hold a service account token that never expires, and that the old key has signed. The last pass of the rotation writes a new token into each Secret, and the old tokens stop working.',
     action: 'Find out who has a copy of these tokens. Give them the new ones right after the last pass.',
+  },
+  'rotate.old-kubeconfigs': {
+    exit: 0,
+    when: 'The next pass of a rotation makes older kubeconfigs useless. This happens twice if the old Kubernetes CA cannot cross-sign the new one, as with a company’s CA.',
+    action: 'Give users new files from keelson kubeconfig, and then go on with the rotation.',
   },
   'rotate.old-clients': {
     exit: 0,

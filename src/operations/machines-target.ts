@@ -42,6 +42,7 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
     machines: ports.machines,
     operator,
     servesOthers: nodesOf(subject.config).length === 0,
+    namesCas: subject.files.cas !== undefined,
     rotation: async () => {
       // If the vault cannot be read, the plan reports the error later.
       const vault = await ports.vault.read().catch(() => null);

@@ -13,7 +13,7 @@ import type { Asks } from './apply.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import type { RunReport } from './reports/run-report.ts';
 import { type Command, type Previewing, previewCommand, refuseLeftOut, runCommand } from './run/command.ts';
-import { planOf } from './run/run.ts';
+import { planOf, refused } from './run/run.ts';
 import type { Tells } from './run/run-and-report.ts';
 import type { Target } from './target.ts';
 
@@ -53,6 +53,7 @@ const FOR_OTHERS: Readonly<Record<Target['kind'], string>> = {
  */
 export async function rotate(target: Target, request: RotateRequest): Promise<RunReport | null> {
   const intents = await intentsOf(target, request);
+  await refuseLaterCas(target, intents, request);
   let report: RunReport | null = null;
   let waiting: readonly Finding[] = [];
   for (const [n, intent] of intents.entries()) {
@@ -71,6 +72,16 @@ export async function rotate(target: Target, request: RotateRequest): Promise<Ru
   }
   refuseLeftOut(waiting);
   return report;
+}
+
+/** Refuses an unusable CA for Kubernetes before etcd's CA changes. After a theft, no rotation waits for another. */
+async function refuseLaterCas(target: Target, [, next]: readonly Rotate[], request: RotateRequest): Promise<void> {
+  if (target.namesCas !== true || next?.keys === undefined || next.stolen === true) return;
+  const { result } = await previewCommand(target, next, request);
+  const found = result.ok
+    ? []
+    : result.refusals.filter(({ code }) => ['pki.ca-unusable', 'rotate.own-ca'].includes(code));
+  if (found.length > 0) throw refused(found);
 }
 
 function nextFollows(intent: Rotate, later: readonly Rotate[]): string {
@@ -95,7 +106,9 @@ function passesOf(target: Target, intent: Rotate, { unasked }: RotateRequest) {
     },
     stopsBefore: ({ report: { result } }) => {
       const behind = result.warnings.filter(({ code }) => code.startsWith('rotate.old-'));
-      if (isCareful && behind.length > 0 && isLast(planOf(result))) state.pause = waitsFor(behind);
+      const last = isLast(planOf(result));
+      const locksOut = last ? behind.length > 0 : behind.some(({ code }) => code === 'rotate.old-kubeconfigs');
+      if (isCareful && locksOut) state.pause = waitsFor(behind, last ? 'last' : 'second');
       return state.pause !== undefined;
     },
     more: (plan) => !isLast(plan) && !pauses,
@@ -216,9 +229,11 @@ function isLast({ intent, steps }: Plan): boolean {
   return steps.some(({ kind }) => [rotationEnded.kind, keysEnded.kind, setRotationEnded.kind].includes(kind));
 }
 
-function waitsFor(behind: readonly Finding[]): string {
+function waitsFor(behind: readonly Finding[], pass: string): string {
   const lines = behind.map(({ message, action }) => `  ${message}. ${action}`);
-  return ['', 'The rotation is paused before its last pass. Run the same command to continue it.', ...lines].join('\n');
+  return ['', `The rotation is paused before its ${pass} pass. Run the same command to continue it.`, ...lines].join(
+    '\n',
+  );
 }
 
 /** Returns the error for a rotation pass that could not be verified as complete. `away` has the findings about unreachable workers. */

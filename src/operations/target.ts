@@ -35,6 +35,8 @@ export interface Target extends AsyncDisposable {
   readonly hostsFile?: string;
   /** Whether etcd serves clients that keelson does not manage. This is true if cluster.yaml has no control plane. */
   readonly servesOthers?: boolean;
+  /** Whether cluster.yaml names a company's CA for Kubernetes. */
+  readonly namesCas?: boolean;
   /** Returns the rotation of the encryption key that is in progress, if any; null when the cluster has no such key. */
   readonly encryption?: () => Promise<Pick<EncryptionState, 'rotation'> | null>;
   /**

@@ -3,6 +3,8 @@ import { refusedInPatches } from '../checks/upgrade/settings.ts';
 import { configDigest } from '../config/digest.ts';
 import { placedProblems } from '../config/parse.ts';
 import { configInvalid } from '../config/yaml/problem.ts';
+import { caFilesOf, companyCaNames } from '../desired/company-ca.ts';
+import { namedCaProblems, unusableCa } from '../desired/company-ca-problems.ts';
 import type { OperatorFiles } from '../desired/operator-files.ts';
 import { mistakeFinding, settingMistakes } from '../desired/setting-mistakes.ts';
 import { KeelsonError } from '../model/errors.ts';
@@ -40,7 +42,7 @@ export async function validateCluster(options: Source): Promise<ValidationReport
   if (etcd !== null) return { file, cluster: etcd.metadata.name, hosts: 0, members: etcd.spec.replicas };
   const read = await readConfig(source);
   const files = await readForPlans(read, file);
-  await readConfiguredCa(read);
+  checkCompanyCas(read, files, await readConfiguredCa(read));
   await checkCaKey(read);
   const { metadata, spec } = read.config;
   const warnings = [
@@ -83,6 +85,21 @@ async function checkSettings(read: Read, files: OperatorFiles, options: Source):
     ...mistakes.map((one) => mistakeFinding(one, 'warning')),
     ...ofPatches.map((one): Finding => ({ ...one, code: 'check.setting', severity: 'warning' })),
   ];
+}
+
+function checkCompanyCas({ config, folder }: Read, files: OperatorFiles, configuredCa: string | null): void {
+  for (const name of companyCaNames) {
+    const named = caFilesOf(config, name);
+    if (named === undefined || files.cas === undefined) continue;
+    const hasKey = existsSync(resolvePath(named.key, folder));
+    const [first] = unusableCa(
+      config,
+      name,
+      namedCaProblems({ config, files, configuredCa }, name, new Date(), hasKey),
+    );
+    if (first !== undefined)
+      throw new KeelsonError(first.code, first.message, { action: first.action, where: named.certificate });
+  }
 }
 
 /**

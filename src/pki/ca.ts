@@ -1,13 +1,11 @@
-import { type KeyObject, X509Certificate } from 'node:crypto';
-import { readTextFile } from '../files/read-text.ts';
-import { authorityProblems, profileProblems, signingCertificate, timeProblems } from '../model/authority.ts';
-import { derChildren, readDer } from '../model/der.ts';
+import type { KeyObject } from 'node:crypto';
+import { authorityProblems, ownParts, profileProblems, signingCertificate, timeProblems } from '../model/authority.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { readPem, writePem } from '../model/pem.ts';
-import { Secret } from '../model/secret.ts';
 import { type ParsedCertificate, parseCertificate } from '../model/x509.ts';
 import type { CaFiles, CertificatePair } from '../ports/issuer.ts';
-import { exportPrivateKey, readPrivateKey, spkiSha256 } from './keys.ts';
+import { readCertificateFile, readKeyFile } from './ca-files.ts';
+import { readPrivateKey, spkiSha256 } from './keys.ts';
 
 /** A CA that can sign certificates: its key was checked to match its certificate. */
 export interface SigningCa {
@@ -28,7 +26,7 @@ export function signingCa(pair: CertificatePair): SigningCa {
   refuse(pairProblems(certificate, spkiSha256(privateKey)));
   return {
     privateKey,
-    subject: subjectDer(pair.certificate),
+    subject: ownParts(pair.certificate).subject,
     subjectKeyId: Buffer.from(certificate.ski ?? '', 'hex'),
     notAfter: new Date(certificate.notAfter),
     mustBeValid: (now) => refuse(timeProblems(certificate, now)),
@@ -50,8 +48,7 @@ export async function loadCa(
   now: Date,
   issue: (ca: CertificatePair) => Promise<readonly CertificatePair[]> = async () => [],
 ): Promise<CertificatePair> {
-  const certificateText = signingCertificate(await readTextFile(files.certificate, 'pki.certificate-unreadable'));
-  const keyText = new Secret(await readTextFile(files.key, 'pki.key-unreadable'));
+  const certificateText = signingCertificate(await readCertificateFile(files.certificate));
   const blocks = (readPem(certificateText) ?? []).filter((block) => block.label === 'CERTIFICATE');
   const [only] = blocks;
   if (only === undefined) {
@@ -67,19 +64,11 @@ export async function loadCa(
       ],
       files.certificate,
     );
-  const pair = { certificate: writePem('CERTIFICATE', only.bytes), key: readKey(files.key, keyText) };
+  const pair = { certificate: writePem('CERTIFICATE', only.bytes), key: await readKeyFile(files.key) };
   refuse(caProblems(pair, now), files.certificate);
   const leaves = (await issue(pair)).map(({ certificate }) => parseCertificate(certificate));
   refuse(authorityProblems(pair.certificate, leaves, now), files.certificate);
   return pair;
-}
-
-function readKey(path: string, text: Secret): Secret {
-  try {
-    return exportPrivateKey(readPrivateKey(text));
-  } catch {
-    throw new KeelsonError('pki.key-unreadable', `${path} holds no unencrypted PEM private key.`, { where: path });
-  }
 }
 
 function pairProblems(certificate: ParsedCertificate, keySpkiSha256: string): string[] {
@@ -97,10 +86,4 @@ function unusable(problems: readonly string[], where?: string): KeelsonError {
     `The CA${where === undefined ? '' : ` in ${where}`} cannot sign certificates for etcd: ${problems.join('; ')}.`,
     where === undefined ? {} : { where },
   );
-}
-
-function subjectDer(pem: string): Uint8Array {
-  const [tbs] = derChildren(readDer(new Uint8Array(new X509Certificate(pem).raw)));
-  const subject = tbs === undefined ? undefined : derChildren(tbs)[5];
-  return subject?.raw ?? new Uint8Array();
 }

@@ -1,4 +1,5 @@
 import { type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
+import { ownParts } from '../model/authority.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { parseIp } from '../model/ip.ts';
 import { writePem } from '../model/pem.ts';
@@ -12,7 +13,7 @@ import type { CaSpec, CertificatePair, Issuer, LeafSpec, SigningPair } from '../
 import { loadCa, type SigningCa, signingCa } from './ca.ts';
 import { bitString, derNull, oid, sequence } from './der.ts';
 import { type KeyPair, makeKeyPair, readPrivateKey } from './keys.ts';
-import { caExtensions, leafExtensions, subjectName, type ToBeSigned, tbsCertificate } from './profile.ts';
+import { authority, caExtensions, leafExtensions, subjectName, type ToBeSigned, tbsCertificate } from './profile.ts';
 import { encryptForUpload } from './upload.ts';
 
 export interface IssuerOptions {
@@ -77,11 +78,11 @@ export function createIssuer(options: IssuerOptions): Issuer {
     },
     crossSign: async (next, former) => {
       const [own, ca] = [parseCertificate(next), openCa(former)];
-      const { commonName } = own.subject;
       const spki = spkiOf(next);
       const times = { notBefore: new Date(own.notBefore), notAfter: new Date(own.notAfter) };
-      const extensions = caExtensions(spki, commonName, ca.subjectKeyId);
-      const subject = subjectName({ commonName, organizations: [] });
+      // The subject and the key identifier must match those in the leaves, and a company's constraints must stay in force.
+      const { subject, extensions } = ownParts(next);
+      extensions.push(...authority(ca.subjectKeyId));
       return signed({ serial: serial(random), issuer: ca.subject, subject, ...times, spki, extensions }, ca.privateKey);
     },
     createKeyPair: async (algorithm) => {

@@ -44,17 +44,12 @@ export function subjectName(name: { commonName: string; organizations: readonly 
   return sequence(setOf(...name.organizations.map((o) => sequence(organization, text(o)))), cn);
 }
 
-/** Returns the extensions of a CA certificate. `authorityKeyId` is the subject key id of the CA that signs it; empty for a self-signed CA. */
-export function caExtensions(
-  spki: Uint8Array,
-  name: string,
-  authorityKeyId: Uint8Array = new Uint8Array(),
-): Uint8Array[] {
+/** Returns the extensions of a self-signed CA certificate. */
+export function caExtensions(spki: Uint8Array, name: string): Uint8Array[] {
   return [
     caKeyUsage,
     extension(oids.basicConstraints, sequence(derTrue), 'critical'),
     extension(oids.subjectKeyId, octetString(subjectKeyId(spki))),
-    ...authority(authorityKeyId),
     subjectAltName([name], []),
   ];
 }
@@ -107,7 +102,7 @@ function extension(id: Uint8Array, value: Uint8Array, critical?: 'critical'): Ui
   return critical === undefined ? sequence(id, octetString(value)) : sequence(id, derTrue, octetString(value));
 }
 
-function authority(keyId: Uint8Array): Uint8Array[] {
+export function authority(keyId: Uint8Array): Uint8Array[] {
   return keyId.length === 0 ? [] : [extension(oids.authorityKeyId, sequence(element(0x80, keyId)))];
 }
 

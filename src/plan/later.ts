@@ -1,4 +1,5 @@
 import { argumentOwners, placedEntries } from '../config/extra-args.ts';
+import { hasNewChain } from '../desired/company-ca.ts';
 import { hasTwoCas } from '../desired/key-rotation.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
@@ -26,6 +27,7 @@ import { encryptionKept } from '../steps/encryption/encryption-kept.ts';
 import { encryptionInUse, encryptionMoved } from '../steps/encryption/encryption-moved.ts';
 import { formerValuesCleared, objectsRewritten } from '../steps/encryption/objects-rewritten.ts';
 import { apiServersBack } from '../steps/kubernetes/control-plane/api-servers-back.ts';
+import { clusterKeys } from '../steps/kubernetes/control-plane/cluster-keys.ts';
 import { controlPlaneJoin } from '../steps/kubernetes/kubeadm/control-plane-join.ts';
 import { kubeadmInit } from '../steps/kubernetes/kubeadm/kubeadm-init.ts';
 import { objectsChecked } from '../steps/kubernetes/kubeadm/objects-put-back.ts';
@@ -93,6 +95,7 @@ const reasons: readonly Reason[] = [
   { after: [networkChangeEnded], left: () => when('the new pod network runs') },
   { left: whenKubeletsAreInstalled },
   { after: UPGRADING, left: whenUpgraded },
+  { after: [clusterKeys], left: ({ desired }) => hasNewChain(desired) && when('the vault has the new chain') },
   // During a CA rotation a join needs a follow-up plan, because kubeadm writes only one of the two CAs into the kubeconfigs of a new control plane.
   {
     after: [controlPlaneJoin],

@@ -8,7 +8,7 @@ export interface NextKeys {
   /**
    * The next Kubernetes CA's certificate, cross-signed by the old CA (PEM). In the `issue` pass of the rotation, API servers get serving certificates from the
    * next CA. They add the cross-signed certificate to their chain, so that clients keep working even if they trust only the old CA. Absent when the old CA's
-   * key may be stolen.
+   * key may be stolen, or when it may not sign CAs.
    */
   cross?: string;
   /**

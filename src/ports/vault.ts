@@ -71,6 +71,8 @@ export interface ClusterIdentity {
   drains?: true;
   /** The history of key rotations and key thefts. Absent until the first one. */
   history?: History;
+  /** One entry for each Kubernetes CA that a company has signed. */
+  chains?: readonly CaChain[];
   /** Set if the cluster is older than its vault, and `keelson adopt` has taken it over. */
   adopted?: Adoption;
   /**
@@ -91,6 +93,16 @@ export interface Adoption {
 /** The keys that the control planes of a Kubernetes cluster share. `kubeadm init` would make them itself if they were missing. */
 export const clusterKeyNames = ['kubernetes-ca', 'front-proxy-ca', 'service-account'] as const;
 export type ClusterKeyName = (typeof clusterKeyNames)[number];
+
+export interface CaChain {
+  /** The certificates from the Kubernetes CA up to the company's root (PEM). */
+  chain: string;
+  /**
+   * A self-signed certificate with the CA's name, key and constraints, for pods and users' kubeconfigs. OpenSSL's clients need a self-signed certificate at
+   * the end of a chain, and with the company's root they would trust all its other CAs too.
+   */
+  anchor: string;
+}
 
 export interface ClusterKey {
   /** PEM: a CA's certificate, or the public key of `service-account`. */
@@ -330,6 +342,7 @@ export interface Vault {
   readonly endKeyRotation: () => Promise<void>;
   /** Records that the adoption is finished. Does nothing if it already is. */
   readonly finishAdoption: () => Promise<void>;
+  readonly storeChains: (chains: readonly CaChain[]) => Promise<void>;
   /** Records that somebody else may have these keys. */
   readonly recordTheft: (theft: Theft) => Promise<void>;
   /** Returns the vault's files as one age file for the vault's recipients. Each backup includes it. With `content`, encrypts that instead. */

@@ -16,17 +16,22 @@ export interface SpaceBounds {
 }
 
 const PROGRAM = wholeShellFile(import.meta.url, './jobs/upkeep-job.sh');
+const FOR_COMPANY_CA = wholeShellFile(import.meta.url, './jobs/upkeep-company-ca.sh');
 
 /**
  * Returns the script for a machine's scheduled maintenance and certificate renewal, which works without the user's computer. The thresholds are written
  * into the script, not into its settings file, because a machine may briefly have a new script with old settings.
  */
-export function upkeepJob({ defaultQuota, largePercent, freePercent, fullPercent }: SpaceBounds): string {
+export function upkeepJob(
+  { defaultQuota, largePercent, freePercent, fullPercent }: SpaceBounds,
+  hasCompanyCa = false,
+): string {
   const head = [
     `default_quota=${defaultQuota}`,
     `large_percent=${largePercent}`,
     `free_percent=${freePercent}`,
     `full_percent=${fullPercent}`,
   ];
-  return PROGRAM.replace(/^(?:#.*\n)+/, (comments) => `${comments}${head.join('\n')}\n`);
+  const program = hasCompanyCa ? PROGRAM.replace(/^case \$duty in$/m, (main) => `${FOR_COMPANY_CA}\n${main}`) : PROGRAM;
+  return program.replace(/^(?:#.*\n)+/, (comments) => `${comments}${head.join('\n')}\n`);
 }

@@ -1,3 +1,4 @@
+import { podTrust } from '../desired/company-ca.ts';
 import { replacedAt, rotates } from '../desired/key-rotation.ts';
 import type { KubeTrustFact } from '../facts/kube-trust.ts';
 import type { View } from '../facts/types.ts';
@@ -27,12 +28,12 @@ const NOTHING: TrustLacks = { pods: false, extensions: null, workloads: [], toke
  */
 export function trustLacks(view: View): TrustLacks | null {
   const { desired } = view;
-  const { keyRotation, clusterKeys } = desired;
+  const { keyRotation } = desired;
   if (keyRotation === undefined) return NOTHING;
   const trust = clusterOf(view)?.trust;
   if (trust === undefined) return null;
   return {
-    pods: rotates(desired, 'kubernetes-ca') && trust.ofPods.some((cas) => cas !== clusterKeys.get('kubernetes-ca')),
+    pods: rotates(desired, 'kubernetes-ca') && trust.ofPods.some((cas) => cas !== podTrust(desired)),
     extensions: extensionsLack(view, trust),
     workloads: trust.workloads
       .filter(({ restartedFor }) => !restartedFor.startsWith(restartMark(view) ?? ''))

@@ -1,4 +1,5 @@
 import { clusterKeyFiles } from '../desired/cluster-keys.ts';
+import { companyChain, podTrust } from '../desired/company-ca.ts';
 import { type Component, components, type KubeconfigName, kubeconfigsOf } from '../desired/components.ts';
 import { chainOf, hasTwoCas, ownHalves, signerOf } from '../desired/key-rotation.ts';
 import { paths } from '../desired/paths.ts';
@@ -37,14 +38,16 @@ export function isRotated(view: View, on: HostId): boolean {
 }
 
 /**
- * Returns the files that a control plane needs only for the current pass of a key rotation. `paths.keyRotation`, which records the pass, comes first: it must
- * exist before any key changes.
+ * Returns the files that a control plane needs only for the current pass of a key rotation, or for a company's CA. `paths.keyRotation`, which records the pass,
+ * comes first: it must exist before any key changes.
  */
 export function rotationFiles(view: View, on: HostId): readonly { path: string; content: string; mode: string }[] {
   const { desired } = view;
   const { keyRotation, clusterKeys } = desired;
   const state = keyRotation ?? missedEnd(view, on);
-  if (state === undefined) return [];
+  const ofPods =
+    hasTwoCas(desired) || desired.anchored ? [{ path: paths.trustedCas, content: podTrust(desired), mode: '644' }] : [];
+  if (state === undefined) return ofPods;
   const { begunAt, pass, back } = state;
   const digests = (name: ClusterKeyName) => publicHalvesIn(clusterKeys.get(name) ?? '').map(publicKeySha256);
   const keys = Object.fromEntries(clusterKeyNames.map((name) => [name, digests(name)]));
@@ -53,12 +56,8 @@ export function rotationFiles(view: View, on: HostId): readonly { path: string; 
     content: `${JSON.stringify({ begunAt, pass, back, stolen: keyRotation?.stolen, keys })}\n`,
     mode: '600',
   };
-  if (!hasTwoCas(desired)) return [mark];
-  return [
-    mark,
-    { path: paths.signingCa, content: signerOf(desired, 'kubernetes-ca'), mode: '644' },
-    { path: paths.trustedCas, content: clusterKeys.get('kubernetes-ca') ?? '', mode: '644' },
-  ];
+  if (!hasTwoCas(desired)) return [mark, ...ofPods];
+  return [mark, { path: paths.signingCa, content: signerOf(desired, 'kubernetes-ca'), mode: '644' }, ...ofPods];
 }
 
 /**
@@ -131,7 +130,7 @@ export function getsOtherKeys(view: View, on: HostId, component: Component): boo
   return hasOldKubeconfig || readersOfChangedKeys(view, on).includes(component);
 }
 
-/** Returns why the rotation requires this certificate to be reissued; null when it does not. */
+/** Returns why a rotation or a company's CA requires this certificate to be reissued; null when neither does. */
 export function leafLacks(
   view: View,
   on: HostId,
@@ -140,6 +139,7 @@ export function leafLacks(
   isServed: boolean,
 ): string | null {
   const { desired } = view;
+  if (isServed && !text.endsWith(companyChain(desired))) return 'it lacks the chain to the company’s root';
   if (!isRotated(view, on) || ownHalves(desired, issuer).length === 0) return null;
   if (!chainsTo(text, signerOf(desired, issuer))) return 'another CA has signed it';
   const cross = desired.keyRotation?.cross;

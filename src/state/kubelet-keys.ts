@@ -56,7 +56,9 @@ export function kubeletLacks(view: View, on: HostId): KubeletLacks {
     certificate: isHeld && !chainsTo(certificate, signerOf(desired, 'kubernetes-ca')),
     restart: isHeld && mark.cas !== wanted.cas,
     tokens,
-    left: hasTwoCas(desired) ? [] : [paths.signingCa, paths.trustedCas].filter((path) => text.has(path)),
+    left: hasTwoCas(desired)
+      ? []
+      : [paths.signingCa, ...(desired.anchored ? [] : [paths.trustedCas])].filter((path) => text.has(path)),
   };
 }
 

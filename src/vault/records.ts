@@ -89,6 +89,7 @@ const identitySchema = z.strictObject({
     .exactOptional(),
   drains: z.literal(true).exactOptional(),
   history: historySchema.exactOptional(),
+  chains: z.array(z.strictObject({ chain: z.string(), anchor: z.string() })).exactOptional(),
   releasedAt: time.exactOptional(),
   adopted: z.strictObject({ at: time, unfinished: z.record(z.string(), z.string()).exactOptional() }).exactOptional(),
 });

@@ -195,6 +195,7 @@ export function createVault(options: VaultOptions): Vault {
         if (identity.adopted?.unfinished !== undefined)
           await writeIdentity(context, age, { ...identity, adopted: { at: identity.adopted.at } });
       }),
+    storeChains: (chains) => change(({ age, identity }) => writeIdentity(context, age, { ...identity, chains })),
     recordTheft: (theft) =>
       change(async (vault) => {
         const history = withTheft(vault.identity.history, theft);

@@ -23,7 +23,7 @@ export const linuxOnly: readonly string[] = [
   'src/etcd/{accepts,connection}.test.ts',
   'src/model/{authority,x509}.test.ts',
   'src/operations/bundle/http.test.ts',
-  'src/operations/open/software.test.ts',
+  'src/operations/open/{company-cas,software}.test.ts',
   'src/pki/{ca,issuer}.test.ts',
   'src/plan/refusals/vault/authority.test.ts',
   'src/vault/vault.test.ts',

@@ -15,7 +15,15 @@ type Name = keyof typeof statusChecks;
 const LEFT_OUT: Readonly<Record<string, readonly Name[]>> = {
   needVaultOrRecords: ['vault', 'founding', 'clusterId', 'replaceable', 'unopened', 'rotations', 'leftLock', 'notMade'],
   needPlan: ['refusals', 'drift', 'unread'],
-  compareWithClusterFile: ['membership', 'membersToJoin', 'moves', 'behind', 'administrators', 'serviceAccountKeyKind'],
+  compareWithClusterFile: [
+    'membership',
+    'membersToJoin',
+    'moves',
+    'behind',
+    'administrators',
+    'serviceAccountKeyKind',
+    'companyCas',
+  ],
   judgeWhatKeelsonSetsUp: [
     'backups',
     'selfUpkeep',

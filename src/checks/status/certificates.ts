@@ -1,6 +1,7 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { certificateFiles, etcdCa } from '../../desired/certificates.ts';
 import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
+import { caFilesOf } from '../../desired/company-ca.ts';
 import { keyTitles, rotates, signerOf } from '../../desired/key-rotation.ts';
 import { KUBELET_SERVING, signsKubelets } from '../../desired/kubelet-serving.ts';
 import { API_SERVER_CERTIFICATE, authorityFiles, KUBELET_CERTIFICATE } from '../../desired/node-certificates.ts';
@@ -12,11 +13,12 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { kindOfKey, type ParsedCertificate, publicKeyAlgorithm, tryParseCertificate } from '../../model/x509.ts';
 import type { Reply } from '../../ports/etcd-admin.ts';
-import { isBootstrapped } from '../../ports/vault.ts';
+import { type ClusterKeyName, isBootstrapped } from '../../ports/vault.ts';
 import { type CertificateFault, certificateFaults, ofMember } from '../../state/certificates.ts';
 import { isService } from '../../state/conversion.ts';
 import { expiryFindings, urgencyOf } from '../common/certificates.ts';
 import { list, said } from '../text.ts';
+import { severityBefore } from './company-cas.ts';
 import { lostData } from './data.ts';
 import { insteadOfApply } from './refused.ts';
 import type { CertificateReport, StatusCheck } from './types.ts';
@@ -135,7 +137,9 @@ export const authorityEndsFirst: StatusCheck = ({ view: { desired }, now }) => {
     if (!endsFirst && end - now > Math.min(AHEAD_DAYS * DAY_MS, (end - begin) / 3)) return [];
     const leaves = `. Certificates that it signs now expire on that day too, earlier than spec.pki.leafValidity (${leafValidity}) says`;
     const message = `${what} expires on ${ca.notAfter.slice(0, 10)}${endsFirst ? leaves : ''}`;
-    return [finding('status.ca-ends-first', 'info', message, name === 'etcd-ca' ? {} : { action: rotateAction(name) })];
+    if (name === 'etcd-ca') return [finding('status.ca-ends-first', 'info', message)];
+    const severity = caFilesOf(desired.config, name) === undefined ? 'info' : severityBefore(ca.notAfter, now);
+    return [finding('status.ca-ends-first', severity, message, { action: rotateAction(desired, name) })];
   });
 };
 
@@ -186,7 +190,7 @@ function renewalOf(
   const isOver = now >= Date.parse(notAfter);
   if (authorityFiles.has(path)) {
     const name = clusterKeyFiles.find((file) => file.public === path)?.name ?? 'etcd-ca';
-    return isOver || now < Date.parse(notBefore) ? undefined : rotateAction(name);
+    return isOver || now < Date.parse(notBefore) ? undefined : rotateAction(desired, name);
   }
   // `apply` reissues a kubelet's certificate only after it has expired.
   if (path === KUBELET_CERTIFICATE) return isOver ? undefined : BY_KUBELET;
@@ -196,7 +200,10 @@ function renewalOf(
   return ca?.notAfter === notAfter && certificateFiles.some((file) => file.certPath === path) ? WITH_CA : undefined;
 }
 
-function rotateAction(name: string): string {
+function rotateAction({ config }: View['desired'], name: ClusterKeyName | 'etcd-ca'): string {
+  const own = name === 'etcd-ca' ? undefined : caFilesOf(config, name);
+  if (own !== undefined)
+    return `Have your company sign a CA with a new key, put it into ${own.certificate} and ${own.key}, and run keelson rotate ${name}.`;
   return `Run keelson rotate ${name}, which replaces it while the cluster works.`;
 }
 

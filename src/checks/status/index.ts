@@ -17,6 +17,7 @@ import {
   serviceAccountKeys,
 } from './certificates.ts';
 import { foreignCniFiles } from './cni-files.ts';
+import { companyCas } from './company-cas.ts';
 import { databaseSize, uncompacted } from './database.ts';
 import { room } from './disk-space.ts';
 import { dnsService } from './dns-service.ts';
@@ -107,6 +108,7 @@ export const statusChecks = {
   certificateAges,
   authorityEndsFirst,
   serviceAccountKeyKind,
+  companyCas,
   serviceAccountKeys,
   certificatesDamaged,
   controlPlaneCertificates,

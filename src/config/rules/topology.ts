@@ -24,16 +24,20 @@ export const topology: ConfigRule = (draft) => {
     'belongs to a control plane, but no machine has that role',
     'add machines with roles: [control-plane]',
   );
+  const given = [
+    ...ofControlPlanes.flatMap((name) => (draft.spec?.[name] === undefined ? [] : [[name]])),
+    ...(['kubernetesCa', 'frontProxyCa'] as const).flatMap((name) =>
+      draft.spec?.pki?.[name] === undefined ? [] : [['pki', name]],
+    ),
+  ];
   const idle =
     controlPlanes.length === 0 && !stacked
-      ? ofControlPlanes
-          .filter((name) => draft.spec?.[name] !== undefined)
-          .map((name) => ({
-            code: 'config.topology' as const,
-            path: ['spec', name],
-            message: `is given, but no machine has the role ${quote('control-plane')}`,
-            action: 'add machines with roles: [control-plane], or remove the section',
-          }))
+      ? given.map((path) => ({
+          code: 'config.topology' as const,
+          path: ['spec', ...path],
+          message: `is given, but no machine has the role ${quote('control-plane')}`,
+          action: 'add machines with roles: [control-plane], or remove the section',
+        }))
       : [];
   return [...etcd, ...unled, ...idle];
 };

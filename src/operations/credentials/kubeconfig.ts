@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClusterConfig } from '../../config/schema.ts';
+import { withAnchors } from '../../desired/company-ca.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import { endpointRefuses } from '../../kube/endpoint-refuses.ts';
@@ -65,7 +66,7 @@ export interface KubeconfigReport {
 
 export interface KubeconfigSources {
   config: ClusterConfig;
-  vault: Pick<Vault, 'clusterKey'>;
+  vault: Pick<Vault, 'clusterKey'> & Partial<Pick<Vault, 'read'>>;
   issuer: Pick<Issuer, 'issue'>;
   clock: Clock;
 }
@@ -117,7 +118,9 @@ export async function makeKubeconfig(
   const { superAdmin, to } = request;
   const ca = await vault.clusterKey('kubernetes-ca');
   const cluster = config.metadata.name;
-  const place = { cluster, server: `https://${controlPlaneEndpoint(config)}`, ca: ca.public };
+  const state = await vault.read?.();
+  const trusted = withAnchors(ca.public, state?.is === 'open' ? state.identity.chains : []);
+  const place = { cluster, server: `https://${controlPlaneEndpoint(config)}`, ca: trusted };
   if (request.login === true) {
     const entry = { ...place, context: cluster, user: { is: 'login' as const, login: loginOf(config, request) } };
     const expiresAt = parseCertificate(ca.public).notAfter;

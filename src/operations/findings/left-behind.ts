@@ -50,6 +50,13 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
         `the last pass of the rotation will invalidate the old service account tokens, and write new ones into ${plural(secrets.length, 'Secret')}: ${list(secrets, MOST_NAMED)}`,
       ),
     );
+  if (breaksPods && keyRotation.cross === undefined && keyRotation.stolen !== true) {
+    const message =
+      keyRotation.pass === 'trust'
+        ? 'the old CA cannot cross-sign the new one, so kubeconfigs from before the rotation stop working in pass 2'
+        : 'kubeconfigs with a client certificate from before pass 2 stop working in the last pass';
+    found.push(finding('rotate.old-kubeconfigs', 'warning', message));
+  }
   const unlisted = [...cluster.nodes.keys()].filter((name) => !desired.nodes.some((node) => node.name === name));
   const extensions = keyRotation.pass === 'issue' ? await failingExtensions(kube, call) : [];
   return [

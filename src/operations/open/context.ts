@@ -307,6 +307,7 @@ function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | '
     placeOf: _placeOf,
     unusable: _unusable,
     charts = {},
+    cas,
     ...files
   } = named.files;
   const some = files.manifests.length > 0 || Object.keys(files.patches).length > 0 || files.certificates !== undefined;
@@ -318,6 +319,7 @@ function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | '
     ...(software.source === 'packages' ? { software: software.repository } : {}),
     ...(software.source === 'packages' && software.runtime !== undefined ? { runtime: software.runtime.manifest } : {}),
     ...(configuredCa === null ? {} : { configuredCa }),
+    ...(cas === undefined ? {} : { cas: Object.values(cas).map(({ chain }) => chain) }),
     // For a Helm chart, only the digest of its files and values is included. Its rendered objects are left out, because each rendering may generate new keys.
     ...(Object.keys(charts).length === 0 ? {} : { charts: Object.values(charts).map(({ digest }) => digest) }),
   };

@@ -8,7 +8,7 @@ import type { NamedFiles } from '../../desired/operator-files.ts';
 import { Secret } from '../../model/secret.ts';
 import { resolvePath } from './paths.ts';
 
-/** Returns the files and directories that a backup carries. It lacks software and SSH keys. The vault has the key of `pki.ca`, and cluster.yaml gets the hosts. */
+/** Returns the files and directories that a backup carries. It lacks software and SSH keys. The vault has the CAs' keys, and cluster.yaml gets the hosts. */
 export function namedPaths(config: ClusterConfig): Record<'plain' | 'secret', readonly string[]> {
   const { spec } = config;
   const given = (paths: readonly (string | undefined)[]) => [...new Set(paths.flatMap((path) => path ?? []))];
@@ -23,6 +23,8 @@ export function namedPaths(config: ClusterConfig): Record<'plain' | 'secret', re
       spec.software.source === 'packages' ? spec.software.repository.signingKey : undefined,
     ]),
     secret: given([
+      // These files may be binary, or hold the key too.
+      ...[spec.pki.kubernetesCa, spec.pki.frontProxyCa].map((ca) => ca?.certificate),
       ...Object.values(spec.controlPlane?.files ?? {}),
       ...addonEntries(spec.addons).filter((entry) => !isAddonName(entry)),
       ...releasesOf(config).flatMap(({ entry }) =>

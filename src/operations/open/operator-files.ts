@@ -21,6 +21,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
 import type { Finding } from '../../model/finding.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
+import { readCompanyCas } from './company-cas.ts';
 import { readComponentFiles } from './component-files.ts';
 import { type Attempt, findingOf, noting, strictly } from './inputs.ts';
 import { checkCharts, twice, withoutProxyProblems } from './manifest-checks.ts';
@@ -126,6 +127,7 @@ export async function readOperatorFiles(
     patches,
     ...(Object.keys(containerd).length === 0 ? {} : { containerd }),
     ...trusted,
+    ...(await readCompanyCas(config, folder)),
     ...(forComponents.length === 0 ? {} : { forComponents }),
     ...(Object.keys(addons).length === 0 ? {} : { addons }),
   };

@@ -22,6 +22,7 @@ import { clustersAside } from '../../state/set-aside-data.ts';
 import { settingsOf } from '../../steps/vault/inventory.ts';
 import { recordOf } from '../../steps/vault/record-of.ts';
 import type { VaultRemains } from '../../vault/recover.ts';
+import { chainsOn } from './chains.ts';
 import type { FoundRotation } from './key-rotation.ts';
 import { type FoundKey, keysOf } from './keys.ts';
 import { movedMachines, type Running, runningSettings } from './running.ts';
@@ -82,7 +83,11 @@ export function judgeRecovery(view: View, remains: VaultRemains, asked: Asked): 
   if ('code' in etcd || ca === undefined || problems.length > 0)
     return refuse([...problems, ...('code' in etcd ? [etcd] : [])]);
   const at = recorded.flatMap((host) => records.get(host)?.adoptedAt ?? [])[0];
-  const identity = { ...identityOf(uid, etcd, running, remains, asked), ...(at !== undefined && { adopted: { at } }) };
+  const identity = {
+    ...identityOf(uid, etcd, running, remains, asked),
+    ...chainsOn(view, own),
+    ...(at !== undefined && { adopted: { at } }),
+  };
   const inventory = inventoryOf(view, { own, running, ca: ca.public, uid }, remains, asked);
   const recovery = { identity, inventory, keys, rotation };
   const foreign = notOurs(view, recovery);

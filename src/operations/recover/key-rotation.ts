@@ -1,4 +1,5 @@
 import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
+import { crossSigns } from '../../desired/company-ca.ts';
 import { commandOf, keyTitles } from '../../desired/key-rotation.ts';
 import { API_SERVER_CERTIFICATE } from '../../desired/node-certificates.ts';
 import type { Ports } from '../../engine/types.ts';
@@ -87,7 +88,7 @@ export function rotationOf(view: View, among: readonly HostId[]): FoundRotation 
 function crossOf({ signs, other }: BothKeys, isBack: boolean, served: readonly string[]): FoundRotation['cross'] {
   const next = isBack ? other : signs;
   const issued = served.find((text) => chainsTo(text, next.public));
-  if (issued === undefined) return isBack || other.on === null ? null : other;
+  if (issued === undefined) return isBack || other.on === null || !crossSigns(other.public) ? null : other;
   const isCross = (one: string) => one !== next.public && publicKeySha256(one) === publicKeySha256(next.public);
   return certificatesIn(issued).find(isCross) ?? null;
 }

@@ -1,3 +1,4 @@
+import { unusedCas } from '../../desired/company-ca-problems.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { heldRuntime } from '../../state/held-runtime.ts';
@@ -72,6 +73,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       ...heldWarnings(view, intent),
       ...settingWarnings(view.desired.config, view.desired.files.patches),
       ...mistakeWarnings(view),
+      ...unusedCas(view.desired, 'warning'),
       ...leftToOthers(view),
       ...heldRuntime(view, 'warning'),
       ...releasesOfOthers(view),

@@ -1,3 +1,4 @@
+import { crossSigns } from '../../desired/company-ca.ts';
 import { signerOf } from '../../desired/key-rotation.ts';
 import type { View } from '../../facts/types.ts';
 import { OPERATOR } from '../../model/ids.ts';
@@ -65,6 +66,9 @@ function viewAt({ desired, facts }: View, to: RotationState, names: readonly Clu
     clusterKeys.set(name, trustedIn(to, first, second));
     others.set(name, second);
   }
-  const begun = present ?? { begunAt: 'now', ...(stolen ? {} : { cross: NOT_MADE }) };
+  const begun = present ?? {
+    begunAt: 'now',
+    ...(stolen || !crossSigns(signerOf(desired, 'kubernetes-ca')) ? {} : { cross: NOT_MADE }),
+  };
   return { facts, desired: { ...desired, clusterKeys, keyRotation: { ...begun, ...to, others } } };
 }

@@ -125,6 +125,32 @@ esac`,
     expect(read('calls')).toBe('certs renew apiserver\ncerts renew controller-manager.conf\nended one\n');
   });
 
+  it('keep the chain to a company’s root, and expire with its CA', () => {
+    const { run, read, at } = machine(scratch(), {}, true);
+    const block = (text: string) => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`;
+    const listed = (days: Record<string, number>) =>
+      Object.entries(days).map(([name, left]) => ({
+        name,
+        residualTime: left * DAY,
+        externallyManaged: false,
+        missing: false,
+      }));
+    const certificates = listed({ apiserver: 3, 'front-proxy-client': 20 });
+    const certificateAuthorities = listed({ ca: 100, 'front-proxy-ca': 20 });
+    writeFileSync(at('told'), JSON.stringify({ certificates, certificateAuthorities }, null, 4));
+    writeFileSync(at('etc/kubeadm.yaml'), 'kind: ClusterConfiguration\ncertificateValidityPeriod: 31536000s\n');
+    writeFileSync(at('kubernetes/pki/apiserver.crt'), ['old', 'ca', 'root'].map(block).join(''));
+    standIn(
+      at('bin/kubeadm'),
+      `[ "$2" = renew ] || exec cat ${at('told')}
+cd "$(sed -n 's/^certificatesDir: //p' "$5")/" && [ -e apiserver.crt ] && echo key >apiserver.key &&
+  printf %s "${block('$(grep Validity "$5")')}" >apiserver.crt`,
+    );
+    expect(run('renewal')).toMatchObject({ status: 0, stdout: 'renewed: apiserver\n', stderr: '' });
+    const leaf = `certificateValidityPeriod: ${100 * DAY - 600}s`;
+    expect(read('kubernetes/pki/apiserver.crt')).toBe([leaf, 'ca', 'root'].map(block).join(''));
+  });
+
   it('stay as they are while none ends soon', () => {
     const { run, read } = controlPlane({ 'admin.conf': 90 * DAY });
     expect(run('renewal').stdout).toBe('renewed: nothing ends soon\n');

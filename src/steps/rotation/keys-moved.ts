@@ -1,6 +1,7 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
-import { keyTitles, rotates, serviceAccountAlgorithm } from '../../desired/key-rotation.ts';
+import { crossSigns } from '../../desired/company-ca.ts';
+import { keyTitles, rotates, serviceAccountAlgorithm, signerOf } from '../../desired/key-rotation.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { list } from '../../model/text.ts';
@@ -9,6 +10,7 @@ import { type ClusterKey, type ClusterKeyName, clusterKeyNames } from '../../por
 import type { World } from '../../ports/world.ts';
 import { readAt } from '../../state/certificates.ts';
 import { factOf } from '../../state/fact.ts';
+import { takeCa, takingOf } from '../kubernetes/control-plane/company-ca.ts';
 import { textParams, wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { keysMustBeProved } from './key-proof.ts';
@@ -41,10 +43,14 @@ const dropped: Texts = {
   'service-account': 'tokens of the dropped key stop working, also those in Secrets and their copies',
 };
 
+const RESTART_PODS = 'pods of your own that use the API need a restart before the last pass';
+const NOT_CROSS_SIGNED =
+  'the old CA cannot cross-sign the new one: from pass 2 on, kubeconfigs and pods from before pass 1 no longer trust the API servers';
+
 /** The effect of each pass of a key rotation on clients that keelson does not manage. */
 const effects: Readonly<Record<Word, Texts>> = {
   trust: {
-    'kubernetes-ca': 'create a Kubernetes CA; pods of your own that use the API need a restart before the last pass',
+    'kubernetes-ca': `create a Kubernetes CA; ${RESTART_PODS}`,
     'front-proxy-ca': 'create a CA for the front proxy',
     'service-account': 'create a key for service accounts; others who check their tokens must fetch the keys again',
   },
@@ -73,11 +79,12 @@ export const keysMoved = defineStep<Params, { to: Word; names: string; stolen: '
   },
   title: ({ to, names }) => titles[to](list(names.map((name) => keyTitles[name]))),
   reads: () => ['vault', 'kube'],
-  judge: ({ to, names, stolen }, { desired: { keyRotation } }) => {
+  judge: ({ to, names, stolen }, { desired }) => {
+    const { keyRotation } = desired;
     if (keyRotation !== undefined && (to === 'trust' || wordOf(keyRotation) === to)) return { is: 'satisfied' };
     const summaries = [
       ...(stolen && to === 'trust' ? [STOLEN] : []),
-      ...names.map((name) => effects[to][name]),
+      ...names.flatMap((name) => effectsOf(desired, to, name)),
       ...(to === 'drop' ? ['this pass cannot be undone'] : []),
     ];
     return { is: 'needed', changes: summaries.map((summary) => ({ summary })) };
@@ -91,17 +98,27 @@ export const keysMoved = defineStep<Params, { to: Word; names: string; stolen: '
   },
 });
 
+function effectsOf(desired: View['desired'], to: Word, name: ClusterKeyName): readonly string[] {
+  const taking = to === 'trust' ? takingOf(desired, name) : null;
+  if (name !== 'kubernetes-ca') return [taking ?? effects[to][name]];
+  if ((to === 'trust' || to === 'issue') && !crossSigns(signerOf(desired, name)))
+    return [...(to === 'trust' ? [taking ?? 'create a Kubernetes CA'] : []), NOT_CROSS_SIGNED];
+  return taking === null ? [effects[to][name]] : [taking, RESTART_PODS];
+}
+
 async function nextKeys(
-  { pki, vault, clock }: World,
+  world: World,
   { desired }: View,
   names: readonly ClusterKeyName[],
   stolen: boolean,
 ): Promise<NextKeys> {
+  const { pki, vault, clock } = world;
   const { algorithm, caValidity } = desired.config.spec.pki;
   const keys = new Map<ClusterKeyName, ClusterKey>();
   for (const { name, commonName } of clusterKeyFiles.filter((file) => names.includes(file.name))) {
-    if (commonName === null) {
-      keys.set(name, await pki.createKeyPair(serviceAccountAlgorithm(desired)));
+    const own = await takeCa(world, desired, name);
+    if (own !== null || commonName === null) {
+      keys.set(name, own ?? (await pki.createKeyPair(serviceAccountAlgorithm(desired))));
       continue;
     }
     // The new CA's name gets a timestamp to differ from the old CA's name, because clients choose a CA by its name.
@@ -111,7 +128,7 @@ async function nextKeys(
   }
   const next = keys.get('kubernetes-ca');
   if (stolen) return { keys, stolen };
-  if (next === undefined) return { keys };
+  if (next === undefined || !crossSigns(signerOf(desired, 'kubernetes-ca'))) return { keys };
   const former = await vault.clusterKey('kubernetes-ca');
   return { keys, cross: await pki.crossSign(next.public, { certificate: former.public, key: former.key }) };
 }

@@ -1,4 +1,5 @@
 import { isAddonName } from '../../config/fields/addons.ts';
+import { podTrust } from '../../desired/company-ca.ts';
 import { rotates } from '../../desired/key-rotation.ts';
 import { CLUSTER_INFO, EXTENSION_TRUST, readPodTrust, TRUSTED_SINCE } from '../../facts/kube-trust.ts';
 import type { View } from '../../facts/types.ts';
@@ -74,7 +75,7 @@ export async function awaitNamespaces(world: World, { desired }: View, call: Kub
   world.note('waiting for the controller manager');
   const late = await waitUntil(world, PUBLISHED, async () => {
     const texts = await readPodTrust(world.kube, call);
-    const isDone = texts?.every((cas) => cas === desired.clusterKeys.get('kubernetes-ca')) === true;
+    const isDone = texts?.every((cas) => cas === podTrust(desired)) === true;
     return isDone ? null : 'ConfigMap kube-root-ca.crt has other CAs in some namespaces';
   });
   if (late !== null)

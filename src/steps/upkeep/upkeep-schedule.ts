@@ -176,12 +176,14 @@ function upkeepFiles(view: View, on: HostId): readonly FileSpec[] {
     }),
   });
   const kubeadm = duties.includes('renewal') ? controlPlanes.get(on) : undefined;
+  const { kubernetesCa, frontProxyCa } = config.spec.pki;
+  const hasCompanyCa = kubeadm !== undefined && (kubernetesCa ?? frontProxyCa ?? desired.chains) !== undefined;
   const schedules: Record<(typeof duties)[number], Schedule | null> = {
     maintenance: parseSchedule(maintenance?.schedule ?? ''),
     renewal: renewalTimes(view, on),
   };
   return [
-    { path: paths.upkeepJob, mode: '700', content: upkeepJob(spaceBounds) },
+    { path: paths.upkeepJob, mode: '700', content: upkeepJob(spaceBounds, hasCompanyCa) },
     { path: paths.upkeepSettings, mode: '600', content: settings },
     ...(kubeadm === undefined ? [] : [{ path: paths.upkeepKubeadm, mode: '600', content: kubeadm }]),
     ...duties.flatMap((name): FileSpec[] => {

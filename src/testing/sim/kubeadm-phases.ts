@@ -1,6 +1,10 @@
 import { createDecipheriv } from 'node:crypto';
 import { stringify } from 'yaml';
+import { parseEndpoint } from '../../config/fields/address.ts';
+import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { certificatesFor } from '../../desired/certificates.ts';
+import { isIntermediate } from '../../model/ca-chain.ts';
+import { parseIp } from '../../model/ip.ts';
 import { Secret } from '../../model/secret.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { type HandlerWorld, seconds } from './handler.ts';
@@ -49,19 +53,55 @@ export const LEAVES = [
 ] as const;
 const YEAR_S = 365 * 86_400;
 
+/** Writes one of `LEAVES`. A self-signed CA stands for its own leaves. Only an intermediate needs a real one, for which a promise is returned. */
+export function issueLeaf(
+  at: Place,
+  cluster: ClusterDocument | undefined,
+  base: string,
+  ca: string,
+  chain = '',
+): Promise<void> | null {
+  const [certificate = '', key = ''] = ['crt', 'key'].map((half) => at.m.files.get(`${PKI}/${ca}.${half}`)?.content);
+  if (!isIntermediate(certificate)) {
+    at.world.kube.issue(at.m, `${PKI}/${base}`, certificate, seconds(at.world), chain);
+    return null;
+  }
+  const { apiServer, controlPlaneEndpoint = '', certificateValidityPeriod = '8760h' } = Object(cluster);
+  const names = [
+    at.m.id,
+    at.m.address,
+    parseEndpoint(controlPlaneEndpoint)?.host ?? [],
+    apiServer?.certSANs ?? [],
+  ].flat();
+  const ips = names.filter((name) => parseIp(name) !== null);
+  const leaf = {
+    commonName: base,
+    ekus: [base === 'apiserver' ? 'serverAuth' : 'clientAuth'],
+    dns: names.filter((name) => !ips.includes(name)),
+    ips,
+    algorithm: 'ecdsa-p256',
+    validitySeconds: goDurationSeconds(certificateValidityPeriod),
+  } as const;
+  return at.world.issue(leaf, { certificate, key: new Secret(key) }).then((pair) => {
+    put(at, `${PKI}/${base}.key`, Secret.valueOf(pair.key));
+    put(at, `${PKI}/${base}.crt`, `${pair.certificate}${chain}`, '644');
+  });
+}
+
 /** Creates the missing leaf certificates. The certificates for etcd are real X.509, because keelson parses them; the others are fakes. */
 export function* leaves(
   at: Place,
-  { etcd }: ClusterDocument,
+  cluster: ClusterDocument,
   name: string,
   address = at.m.address,
 ): Generator<Promise<void>, void> {
   const { files } = at.m;
   for (const [base, ca] of LEAVES) {
     if (files.has(`${PKI}/${base}.crt`) && files.has(`${PKI}/${base}.key`)) continue;
-    const authority = files.get(`${PKI}/${ca}.crt`)?.content ?? '';
-    at.world.kube.issue(at.m, `${PKI}/${base}`, authority, seconds(at.world));
+    const issued = issueLeaf(at, cluster, base, ca);
+    if (issued !== null) yield issued;
   }
+  const { etcd } = cluster;
   if (etcd?.external !== undefined) return;
   const { serverCertSANs: server = [], peerCertSANs: peer = [] } = etcd?.local ?? {};
   const [certificate, key] = ['crt', 'key'].map((half) => files.get(`${PKI}/etcd/ca.${half}`)?.content ?? '');

@@ -7,7 +7,7 @@ import { args, base64, fail, type Handler, ok, seconds, stdin, text } from './ha
 import { readKubeadmConfig } from './kubeadm-config.ts';
 import { besideInit } from './kubeadm-inert.ts';
 import { madeByInit } from './kubeadm-objects.ts';
-import { kubeconfigs, LEAVES, nameOf, PKI } from './kubeadm-phases.ts';
+import { issueLeaf, kubeconfigs, LEAVES, nameOf, PKI } from './kubeadm-phases.ts';
 import { authorityIn, KUBELET_CERTIFICATE, KUBELET_CONFIG } from './kubelet.ts';
 import { bridgeSysctls, type SimMachine } from './machine.ts';
 import { ofFiles } from './read-handlers.ts';
@@ -209,15 +209,10 @@ export const nodeHandlers = {
     const authorities = ['ca', 'front-proxy-ca'].map((name) => `${PKI}/${name}.key`);
     if (!authorities.every((path) => m.files.has(path))) return fail(1, 'cp: cannot stat');
     if (readKubeadmConfig(stdin(c)).config === null) return fail(1, 'error: no kind of that name is registered');
-    for (const [base, ca] of LEAVES)
-      if (args(c).includes(base))
-        world.kube.issue(
-          m,
-          `${PKI}/${base}`,
-          m.files.get(`${PKI}/${ca}.crt`)?.content ?? '',
-          seconds(world),
-          base === 'apiserver' ? atob(args(c)[0] ?? '') : '',
-        );
+    const cluster = readKubeadmConfig(stdin(c)).config?.of('ClusterConfiguration');
+    // The simulated clock waits for a real signature, so the next command finds the files.
+    for (const [base, ca] of LEAVES.filter(([name]) => args(c).includes(name)))
+      void issueLeaf({ m, world }, cluster, base, ca, base === 'apiserver' ? atob(args(c)[0] ?? '') : '');
     return ok();
   },
   'use-kubelet-certificate': (m, c, world) => {

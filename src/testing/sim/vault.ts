@@ -244,6 +244,7 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
         const { adopted } = identity();
         return adopted === undefined ? {} : { identity: { ...identity(), adopted: { at: adopted.at } } };
       }),
+    storeChains: (chains) => store('store chains', () => ({ identity: { ...identity(), chains } })),
     recordTheft: (theft) =>
       store('record theft', () => ({ identity: { ...identity(), history: withTheft(identity().history, theft) } })),
     sealedCopy: () => call('copy', () => 'a sealed copy of the vault\n'),

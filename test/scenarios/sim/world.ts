@@ -54,6 +54,8 @@ export interface Shape {
   hardened?: true;
   /** `spec.pki.serviceAccountAlgorithm`. */
   tokenKey?: KeyAlgorithm;
+  /** The company's CAs for Kubernetes: the fields of `spec.pki`, and what their files hold. */
+  company?: { pki: object; files: Pick<Subject['files'], 'cas'> };
   /** The changes to the cluster.yaml that such a cluster is made with. */
   changed?: readonly ConfigChange[];
 }
@@ -312,6 +314,7 @@ export function configOf(shape: Shape): ClusterConfig {
       extraArgs: [{ name: 'kubelet-certificate-authority', value: '/etc/kubernetes/pki/ca.crt' }],
     };
   if (shape.tokenKey !== undefined) spec.pki = { ...spec.pki, serviceAccountAlgorithm: shape.tokenKey };
+  if (shape.company !== undefined) spec.pki = { ...spec.pki, ...shape.company.pki };
   if (shape.hardened) spec.hardening = 'cis';
   if (shape.encryption !== undefined) spec.encryption = { resources: [...shape.encryption] };
   if (shape.etcdTag !== undefined) spec.etcd = { ...spec.etcd, imageTag: shape.etcdTag };
@@ -363,6 +366,7 @@ export function subjectOf(shape: Shape): Subject {
     shape.version,
     shape.etcdTag,
     shape.tokenKey,
+    JSON.stringify(shape.company),
     shape.containerd,
     shape.sandbox,
     shape.patched,
@@ -380,7 +384,7 @@ export function subjectOf(shape: Shape): Subject {
     configDigest: configDigest(config),
     software: softwareOf(shape),
     configuredCa: null,
-    files: filesOf(shape, config),
+    files: { ...filesOf(shape, config), ...shape.company?.files },
   };
   subjects.set(key, made);
   return made;

@@ -10,6 +10,7 @@ import { keysLacking } from '../../../state/key-rotation.ts';
 import { versionChangeOf } from '../../../state/upgrade.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
+import { unusableSuccessors } from '../vault/company-ca.ts';
 import { another, notNow, unready } from './rotate-now.ts';
 
 /** Refuses to begin, continue or undo a rotation of Kubernetes' keys when the state of the cluster or of the rotation does not allow that. */
@@ -21,7 +22,8 @@ export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, keys =
   if (keyRotation === undefined && undo === true)
     return [refusal('rotate.direction', `no rotation of ${what} is in progress, so nothing can be undone`)];
   if (keyRotation !== undefined && keys.join() !== [...keyRotation.others.keys()].join()) return [another(keyRotation)];
-  const wrong = keyRotation === undefined ? [] : wrongDirection(view, keyRotation, undo === true);
+  const wrong =
+    keyRotation === undefined ? unusableSuccessors(view, keys) : wrongDirection(view, keyRotation, undo === true);
   if (wrong.length > 0) return wrong;
   const pending = [...unready(view, what), ...(keyRotation === undefined ? unprovable(view, keys) : [])];
   if (pending.length > 0) return pending;

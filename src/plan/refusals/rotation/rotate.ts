@@ -1,4 +1,5 @@
 import { isSameCertificate } from '../../../desired/authority.ts';
+import { sharedWithEtcd } from '../../../desired/company-ca-problems.ts';
 import { hasEnded } from '../../../model/authority.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { formerSigns, type Rotation } from '../../../ports/rotation.ts';
@@ -16,6 +17,8 @@ export const rotate: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
   const isHeld = configuredCa !== null && caCertificate !== null && isSameCertificate(configuredCa, caCertificate);
   if (isHeld && rotation === undefined)
     return [refusal('rotate.own-ca', `etcd has the CA in ${config.spec.pki.ca?.certificate} already`)];
+  const shared = rotation === undefined ? sharedWithEtcd(view.desired) : [];
+  if (shared.length > 0) return shared;
   const wrong = wrongDirection(
     { rotation, caCertificate },
     undo === true,

@@ -1,3 +1,4 @@
+import { hasCompanyCa } from '../../../desired/company-ca.ts';
 import { components } from '../../../desired/components.ts';
 import type { Node } from '../../../desired/nodes.ts';
 import type { HostId } from '../../../model/ids.ts';
@@ -74,8 +75,12 @@ export function joinOneByOne(
   const { spec } = view.desired.config;
   // `manual` means that keelson itself copies the certificates and keys to a joining control plane, instead of using the Secret kubeadm-certs. An external etcd
   // needs this, because the Secret would give all control planes the same client key for etcd. A rotation of Kubernetes' keys needs it too, because the Secret
-  // lacks some files of the rotation.
-  const manual = spec.controlPlane?.certificates === 'manual' || !stacked || view.desired.keyRotation !== undefined;
+  // lacks some files of the rotation. With a company's CA, keelson needs the keys there to issue certificates before kubeadm does.
+  const manual =
+    spec.controlPlane?.certificates === 'manual' ||
+    !stacked ||
+    view.desired.keyRotation !== undefined ||
+    hasCompanyCa(view.desired);
   const waits = { within: spec.timeouts.nodeReady };
   const carried: string[] = [];
   let joined = after;

@@ -34,6 +34,7 @@ import { unreached } from '../../refusals/unreached.ts';
 import { etcdVersion } from '../../refusals/upgrade/etcd-version.ts';
 import { upgradeMembers } from '../../refusals/upgrade/upgrade-members.ts';
 import { authority } from '../../refusals/vault/authority.ts';
+import { companyCas } from '../../refusals/vault/company-ca.ts';
 import { oldVault } from '../../refusals/vault/old-vault.ts';
 import type { IntentOf } from '../../types.ts';
 
@@ -47,6 +48,7 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   replaced,
   foreignNodes,
   authority,
+  companyCas,
   founding,
   initialMembers,
   expiredRemains,

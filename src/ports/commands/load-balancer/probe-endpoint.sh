@@ -51,7 +51,7 @@ fi
 # `-quiet` makes openssl wait for the answer after its input has ended.
 answer=$(
   printf 'GET /readyz HTTP/1.0\r\n\r\n' |
-    timeout 3 openssl s_client -connect "$3" -quiet -CAfile "$4" -verify_return_error 2>/dev/null |
+    timeout 3 openssl s_client -connect "$3" -quiet -CAfile "$4" -partial_chain -verify_return_error 2>/dev/null |
     head -n 1
 ) || exit 74
 case $answer in

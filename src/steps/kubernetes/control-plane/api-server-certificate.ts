@@ -1,6 +1,6 @@
 import { parseEndpoint } from '../../../config/fields/address.ts';
 import { controlPlaneCertificateFiles } from '../../../desired/cluster-keys.ts';
-import { chainOf } from '../../../desired/key-rotation.ts';
+import { servedChain } from '../../../desired/company-ca.ts';
 import { controlPlaneEndpoint, kubeadmClusterOf } from '../../../desired/kubeadm-cluster.ts';
 import { API_SERVER_CERTIFICATE } from '../../../desired/node-certificates.ts';
 import { serviceAddresses } from '../../../desired/service-addresses.ts';
@@ -24,6 +24,7 @@ import { needed } from '../../lib/compare.ts';
 import { type FormerParams, formerParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { runPhase } from '../kubeadm/kubeadm.ts';
+import { issuingConfig } from './company-ca.ts';
 
 /**
  * Issues the API server's certificate for kubeadm's own names and addresses, and for those in cluster.yaml. Also issues the API server's client certificates
@@ -62,11 +63,16 @@ export async function issueCertificates(
   kept = keptNames(view, on),
 ): Promise<void> {
   const { desired } = view;
-  const config = withNames(view, desired.controlPlanes.get(on) ?? '', kept).replace(
-    'kind: ClusterConfiguration\n',
-    `kind: ClusterConfiguration\ncertificatesDir: ${ISSUED}\n`,
+  const byConfig = Map.groupBy(names, (name) =>
+    issuingConfig(world, desired, on, name === 'front-proxy-client' ? 'front-proxy-ca' : 'kubernetes-ca'),
   );
-  await runPhase(world, 'init phase certs', kubeadmCertificates(names, config, chainOf(desired)));
+  for (const [text, some] of byConfig) {
+    const config = withNames(view, text, kept).replace(
+      'kind: ClusterConfiguration\n',
+      `$&certificatesDir: ${ISSUED}\n`,
+    );
+    await runPhase(world, 'init phase certs', kubeadmCertificates(some, config, servedChain(desired)));
+  }
 }
 
 /** Returns the SANs that the machine's certificate has only for the clients of an old endpoint. */

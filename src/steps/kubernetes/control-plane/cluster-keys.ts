@@ -1,6 +1,7 @@
 import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { CERTIFICATE_MODE, etcdCa, KEY_MODE } from '../../../desired/certificates.ts';
 import { type ClusterKeyFile, clusterKeyFiles } from '../../../desired/cluster-keys.ts';
+import { hasNewChain } from '../../../desired/company-ca.ts';
 import { serviceAccountAlgorithm, signerOf } from '../../../desired/key-rotation.ts';
 import type { FilesFact, View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
@@ -12,6 +13,7 @@ import { attributeChanges, fileChanges, needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
+import { storeChain, takeCa, takingOf } from './company-ca.ts';
 import { prepareRestart } from './control-plane-component.ts';
 
 /** Creates the keys that all control planes share. kubeadm uses existing keys, so a repeated init keeps the same CA. */
@@ -25,6 +27,7 @@ export const clusterKeys = defineStep({
   reads: () => ['vault'],
   judge: (_params, { desired }) => {
     const { algorithm, caValidity } = desired.config.spec.pki;
+    const chain = hasNewChain(desired) ? [{ summary: 'store the Kubernetes CA’s chain to the company’s root' }] : [];
     return needed(
       clusterKeyFiles
         .filter(({ name }) => !desired.clusterKeys.has(name))
@@ -32,16 +35,24 @@ export const clusterKeys = defineStep({
           summary:
             commonName === null
               ? `create the key pair ${name} (${serviceAccountAlgorithm(desired)}), its private half sealed`
-              : `create CA ${commonName} (${algorithm}, valid for ${caValidity}), its key sealed`,
-        })),
+              : (takingOf(desired, name) ??
+                `create CA ${commonName} (${algorithm}, valid for ${caValidity}), its key sealed`),
+        }))
+        .concat(chain),
     );
   },
   apply: async (_params, world, { desired }) => {
     const { algorithm, caValidity } = desired.config.spec.pki;
+    if (hasNewChain(desired)) await storeChain(world, desired, (await world.vault.clusterKey('kubernetes-ca')).key);
     for (const { name, commonName } of clusterKeyFiles) {
       if (desired.clusterKeys.has(name)) continue;
       if (commonName === null) {
         await world.vault.storeClusterKey(name, await world.pki.createKeyPair(serviceAccountAlgorithm(desired)));
+        continue;
+      }
+      const own = await takeCa(world, desired, name);
+      if (own !== null) {
+        await world.vault.storeClusterKey(name, own);
         continue;
       }
       const ca = await world.pki.createCa({ commonName, algorithm, validitySeconds: goDurationSeconds(caValidity) });

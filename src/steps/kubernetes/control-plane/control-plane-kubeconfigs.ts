@@ -13,6 +13,7 @@ import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { isRestartLeft, kubeVipConfig, withKubeVipRestart } from '../../load-balancer/kube-vip.ts';
 import { runPhase } from '../kubeadm/kubeadm.ts';
+import { issuingConfig } from './company-ca.ts';
 import { prepareRestart } from './control-plane-component.ts';
 
 /**
@@ -54,10 +55,11 @@ export async function makeKubeconfigs(
   on: HostId,
   names: { missing: readonly string[]; replaced: readonly string[] },
 ): Promise<void> {
-  const { controlPlanes, clusterKeys } = view.desired;
+  const { clusterKeys } = view.desired;
   for (const user of names.replaced.map(userOf)) if (user !== null) await prepareRestart(world, view, on, user);
   const trusted = isRotated(view, on) ? clusterKeys.get('kubernetes-ca') : undefined;
-  const command = kubeadmKubeconfigs([...names.missing, ...names.replaced], controlPlanes.get(on) ?? '', trusted);
+  const config = issuingConfig(world, view.desired, on, 'kubernetes-ca');
+  const command = kubeadmKubeconfigs([...names.missing, ...names.replaced], config, trusted);
   const make = async (): Promise<void> => {
     if (names.replaced.length > 0) await must(world, removePaths(names.replaced.map(kubeconfigPath)));
     await runPhase(world, 'init phase kubeconfig', command);

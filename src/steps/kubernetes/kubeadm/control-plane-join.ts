@@ -1,6 +1,5 @@
 import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { components } from '../../../desired/components.ts';
-import { chainOf } from '../../../desired/key-rotation.ts';
 import { API_SERVER_PORT, controlPlaneEndpoint, registrationOf } from '../../../desired/kubeadm-cluster.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
@@ -24,12 +23,12 @@ import { waitParam } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
-import { issueCertificates } from '../control-plane/api-server-certificate.ts';
 import { makeComponents, manifestFile } from '../control-plane/control-plane-component.ts';
 import { mark } from '../control-plane/mark-control-plane.ts';
 import { placeOwnSettings } from '../kubelet/own-settings.ts';
 import { withBootstrapToken } from './bootstrap-token.ts';
 import { awaitFormerKubelet } from './former-kubelet.ts';
+import { issueAhead } from './issue-ahead.ts';
 import { joinRemains, removeJoinRemains } from './join-remains.ts';
 import { runJoinControlPlane } from './kubeadm.ts';
 import { leftByBootstrap, leftByInit, leftByJoin, ownDataDirectory } from './left-by-kubeadm.ts';
@@ -86,9 +85,7 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     const uploads = controlPlane?.certificates !== 'manual' && stacked;
     await awaitFormerKubelet(world, view, on);
     await placeOwnSettings(world, view, on);
-    // While the old CA cross-signs the new one, keelson issues the API server's certificate, and kubeadm keeps it. A certificate from kubeadm would lack the
-    // cross-signed chain.
-    if (chainOf(view.desired) !== '') await issueCertificates(world, view, on, ['apiserver']);
+    await issueAhead(world, view, on, 'join');
     await withBootstrapToken(world, cluster.through, `keelson joins ${on}`, async (token) => {
       const certificateKey = uploads ? await uploadKeys(world, cluster.through, token) : undefined;
       world.note('kubeadm join: preparing the machine and starting its kubelet');

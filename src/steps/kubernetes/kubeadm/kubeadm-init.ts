@@ -30,6 +30,7 @@ import { waitUntil } from '../../lib/wait.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { apiServerBack } from '../control-plane/api-server.ts';
 import { placeOwnSettings } from '../kubelet/own-settings.ts';
+import { issueAhead } from './issue-ahead.ts';
 import { runKubeadm, wordsOf } from './kubeadm.ts';
 import { leftByBootstrap, leftByInit } from './left-by-kubeadm.ts';
 
@@ -106,6 +107,7 @@ export const kubeadmInit = defineStep({
       await must(world, endComponent('kube-apiserver', paths.apiServerManifest));
     await recordLastApplied(world, view);
     await placeOwnSettings(world, view, on);
+    await issueAhead(world, view, on, 'init');
     world.note('kubeadm init');
     await runKubeadm(
       world,

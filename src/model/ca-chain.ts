@@ -1,0 +1,54 @@
+import { authorityProblems, type LeafNames, pathLengthOf, signingCertificate } from './authority.ts';
+import { certificatesIn } from './trusted.ts';
+import { chainsTo, publicKeySha256, tryParseCertificate } from './x509.ts';
+
+/** Whether another CA has signed this CA. */
+export function isIntermediate(ca: string): boolean {
+  return tryParseCertificate(ca) !== null && !chainsTo(ca, ca);
+}
+
+/** Sorts a file's certificates from the signing CA up to the root. `problem` says why they are not one complete chain. */
+export function orderedChain(text: string): { chain: string; problem?: string } {
+  const all = [...new Set(certificatesIn(text))];
+  const broken = (problem: string) => ({ chain: '', problem });
+  if (all.length === 0) return broken('the file holds no certificate in PEM, DER or PKCS #7');
+  if (all.some((one) => tryParseCertificate(one) === null))
+    return broken('one of its certificates is damaged, or is not of X.509 version 3');
+  const [own = '', ...others] = certificatesIn(signingCertificate(all.join('')));
+  if (others.length > 0) {
+    const loose = all.find((one) => !all.some((issuer) => chainsTo(one, issuer)));
+    return broken(loose === undefined ? 'the file holds several chains' : lacking(loose));
+  }
+  if (!isIntermediate(own))
+    return broken('it is a root CA, so everything below it could log in; use an intermediate CA');
+  const chain = [own];
+  for (let last = own; isIntermediate(last); chain.push(last)) {
+    const issuer = all.find((one) => !chain.includes(one) && chainsTo(last, one));
+    if (issuer === undefined) return broken(lacking(last));
+    last = issuer;
+  }
+  return { chain: chain.join('') };
+}
+
+function lacking(certificate: string): string {
+  return `its chain is incomplete: the file lacks the CA ${tryParseCertificate(certificate)?.issuer.text}`;
+}
+
+/** Returns why the first CA of a chain cannot sign these leaves, or why a client that trusts only the root would refuse a server. */
+export function chainProblems(chain: string, leaves: readonly LeafNames[], at: Date): string[] {
+  const [own = '', ...above] = certificatesIn(chain);
+  // Client certificates are verified only up to the cluster's own CA.
+  const served = leaves.filter(({ ekus }) => ekus.includes('serverAuth'));
+  const ofIssuers = above.flatMap((ca, between) =>
+    [
+      ...authorityProblems(ca, served, at, { of: 'the API server', signs: false }),
+      ...(pathLengthOf(ca) <= between ? ['its path length does not allow so many CAs below it'] : []),
+    ].map((problem) => `${tryParseCertificate(ca)?.subject.text} in its chain: ${problem}`),
+  );
+  return [...authorityProblems(own, leaves, at, { of: 'the API server', signs: true }), ...ofIssuers];
+}
+
+/** Whether a server that trusts the first CA of `upper` would accept clients of the first CA of `lower`. */
+export function covers(upper: string, lower: string): boolean {
+  return certificatesIn(lower).some((one) => publicKeySha256(one) === publicKeySha256(upper) || chainsTo(one, upper));
+}

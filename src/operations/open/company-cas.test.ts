@@ -1,0 +1,101 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { fieldOf, LAST_CA, sign } from '../../../test/company.ts';
+import { ClusterConfig } from '../../config/schema.ts';
+import { namedCaProblems } from '../../desired/company-ca-problems.ts';
+import { noFiles } from '../../desired/operator-files.ts';
+import { createIssuer } from '../../pki/issuer.ts';
+import type { CaFiles } from '../../ports/issuer.ts';
+import { readCompanyCas } from './company-cas.ts';
+import { systemClock } from './local.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'keelson-company-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const root = sign(folder, 'Root');
+const policy = sign(folder, 'Policy', { by: root });
+const own = sign(folder, 'Own', { by: policy, extensions: [LAST_CA] });
+const chain = own.pem + policy.pem + root.pem;
+const issuer = createIssuer({ clock: systemClock });
+
+function file(name: string, content: string | Buffer): string {
+  writeFileSync(join(folder, name), content);
+  return join(folder, name);
+}
+
+async function read(ca: CaFiles, proxy?: CaFiles, configuredCa: string | null = null) {
+  const pki = { kubernetesCa: fieldOf(ca), ...(proxy && { frontProxyCa: fieldOf(proxy) }) };
+  const hosts = [{ name: 'cp-0', address: '10.77.0.20', roles: ['control-plane'] }];
+  const spec = { kubernetesVersion: 'v1.36.3', etcd: { topology: 'stacked' }, pki, hosts };
+  const config = ClusterConfig.parse({
+    apiVersion: 'keelson.dev/v1alpha1',
+    kind: 'Cluster',
+    metadata: { name: 'lab' },
+    spec,
+  });
+  const files = { ...noFiles, ...(await readCompanyCas(config, folder)) };
+  const problems = namedCaProblems({ config, files, configuredCa }, 'kubernetes-ca', new Date(), true).join('; ');
+  return { chain: files.cas?.['kubernetes-ca']?.chain, problems };
+}
+
+const windows = (text: string) => `\ufeff${text.replaceAll('\n', '\r\n')}`;
+const pkcs7 = (form: string) =>
+  execFileSync('openssl', ['crl2pkcs7', '-nocrl', '-certfile', own.certificate, '-outform', form]);
+
+it.each([
+  ['PEM in another order, with one certificate twice', root.pem + own.pem + policy.pem + own.pem],
+  ['files of Windows that were joined', [own, policy, root].map(({ pem }) => windows(pem.trim())).join('')],
+  ['UTF-16', Buffer.from(windows(chain), 'utf16le')],
+  ['PKCS #7', pkcs7('DER')],
+  ['PKCS #7 with the label of a certificate', pkcs7('PEM').toString().replaceAll('PKCS7', 'CERTIFICATE')],
+])('a chain is read from %s', async (_form, content) => {
+  const key = file('saved.key', Buffer.from(windows(readFileSync(own.key, 'utf8')), 'utf16le'));
+  const files = { certificate: file('saved.crt', content), key };
+  expect(await read(files)).toEqual({ chain, problems: '' });
+  expect((await issuer.loadCa(files)).certificate).toBe(own.pem);
+});
+
+const holding = (text: string) => read({ ...own, certificate: file('part.crt', text) });
+const having = (extension: string) => sign(folder, 'Odd', { by: root, extensions: [extension] });
+const below = (by: typeof root) => sign(folder, 'Below', { by });
+
+it.each([
+  ['is the key of another certificate', () => read({ ...own, key: root.key })],
+  ['holds no unencrypted PEM private key', () => read({ ...own, key: own.certificate })],
+  ['holds no certificate', () => holding('nothing')],
+  ['lacks the CA O=Example Corp, CN=Root', () => holding(own.pem + policy.pem)],
+  ['lacks the CA O=Example Corp, CN=Policy', () => holding(own.pem + root.pem)],
+  ['it is a root CA', () => read(root)],
+  ['do not allow 10.96.0.1', () => read(having('nameConstraints = permitted;IP:10.77.0.0/255.255.0.0'))],
+  [
+    'Odd in its chain: its name constraints do not allow cp-0',
+    () => read(below(having('nameConstraints = excluded;DNS:cp-0'))),
+  ],
+  ['lacks clientAuth', () => read(having('extendedKeyUsage = serverAuth'))],
+  ['Own in its chain: its path length', () => read(below(own))],
+  ['Old in its chain: it expired', () => read(below(sign(folder, 'Old', { until: new Date('2025-06-01') })))],
+  ['has the same key as the front proxy’s CA', () => read(own, own)],
+  ['is above the front proxy’s CA', () => read(policy, own)],
+  ['is below etcd’s CA', () => read(own, undefined, root.pem)],
+])('a CA is refused: %s', async (problem, reading) => {
+  expect((await reading()).problems).toContain(problem);
+});
+
+it('OpenSSL accepts the CA’s servers by its anchor, and no sibling’s', async () => {
+  const pair = await issuer.loadCa(own);
+  const anchor = file('anchor.crt', await issuer.crossSign(own.pem, pair));
+  const accepts = (by: typeof root): boolean => {
+    const { certificate } = sign(folder, 'Server', {
+      by,
+      extensions: ['basicConstraints = CA:FALSE', 'keyUsage = digitalSignature'],
+    });
+    return (
+      spawnSync('openssl', ['verify', '-x509_strict', '-CAfile', anchor, '-untrusted', certificate, certificate])
+        .status === 0
+    );
+  };
+  expect([own, below(policy), root].map(accepts)).toEqual([true, false, false]);
+});

@@ -1,0 +1,78 @@
+import {
+  type CompanyCaName,
+  caFilesOf,
+  companyCaFields,
+  companyCaNames,
+  companyChain,
+  hasNewChain,
+  namedCa,
+} from '../../../desired/company-ca.ts';
+import { namedCaProblems, servedNames, sharedWithEtcd, unusableCa } from '../../../desired/company-ca-problems.ts';
+import { keyTitles, signerOf } from '../../../desired/key-rotation.ts';
+import type { View } from '../../../facts/types.ts';
+import { excludedNames } from '../../../model/authority.ts';
+import { covers } from '../../../model/ca-chain.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
+import { certificatesIn } from '../../../model/trusted.ts';
+import { tryParseCertificate } from '../../../model/x509.ts';
+import { isStolen, keyIds } from '../../../ports/history.ts';
+import type { ClusterKeyName } from '../../../ports/vault.ts';
+import { historyOf } from '../../../state/history.ts';
+import type { PlanRefusal } from '../types.ts';
+
+/** Refuses a company's CA that this plan would store but that Kubernetes cannot use, and SANs that the Kubernetes CA may not sign. */
+export const companyCas: PlanRefusal = ({ desired, facts: { vault } }) => {
+  if (vault.is === 'unknown' || vault.value.is === 'sealed' || desired.nodes.length === 0) return [];
+  const found = companyCaNames.flatMap((name) => {
+    const isNew = !desired.clusterKeys.has(name);
+    return isNew || (name === 'kubernetes-ca' && hasNewChain(desired))
+      ? unusableCa(desired.config, name, namedCaProblems(desired, name, new Date(vault.at), isNew))
+      : [];
+  });
+  // Until the bootstrap has ended, `apply` may change etcd's CA.
+  if (found.length === 0 && vault.value.is === 'open' && vault.value.caCertificate !== desired.caCertificate)
+    found.push(...sharedWithEtcd(desired));
+  if (found.length > 0 || hasNewChain(desired)) return found;
+  // Either CA of a rotation may sign next.
+  const other = desired.keyRotation?.pass === 'drop' ? undefined : desired.keyRotation?.others;
+  const chains = [desired.clusterKeys, other ?? new Map()].map((clusterKeys) =>
+    companyChain({ ...desired, clusterKeys }),
+  );
+  const names = new Set(
+    chains.flatMap(certificatesIn).flatMap((ca) => excludedNames(ca, [servedNames(desired.config)])),
+  );
+  if (names.size === 0) return [];
+  const message = `the name constraints of the Kubernetes CA’s chain do not allow ${[...names].join(', ')}`;
+  const action =
+    'Remove these names from cluster.yaml. To use them later, first change to a CA that allows them, with keelson rotate kubernetes-ca.';
+  return [{ ...refusal('pki.ca-unusable', message), action }];
+};
+
+/** Refuses to begin a rotation to a company's CA that cannot replace the current one. */
+export function unusableSuccessors(view: View, keys: readonly ClusterKeyName[]): Finding[] {
+  const { desired, facts } = view;
+  const now = new Date(facts.vault.is === 'known' ? facts.vault.at : 0);
+  return companyCaNames.flatMap((name) => {
+    const files = caFilesOf(desired.config, name);
+    if (files === undefined || !keys.includes(name)) return [];
+    if (namedCa(desired, name) !== signerOf(desired, name))
+      return unusableCa(desired.config, name, [...namedCaProblems(desired, name, now, true), ...likeness(view, name)]);
+    const action = `Set spec.pki.${companyCaFields[name]} to the files of the new CA. Or remove the field: keelson then creates a new CA.`;
+    return [{ ...refusal('rotate.own-ca', `${keyTitles[name]} is the one in ${files.certificate} already`), action }];
+  });
+}
+
+/** Returns why the new CA is too close to an earlier one. */
+function likeness(view: View, name: CompanyCaName): readonly string[] {
+  const [chain, current] = [view.desired.files.cas?.[name]?.chain ?? '', signerOf(view.desired, name)];
+  const [next, former] = [tryParseCertificate(chain), tryParseCertificate(current)];
+  if (next === null || former === null) return [];
+  if (next.publicKeySpkiSha256 === former.publicKeySpkiSha256)
+    return ['it has the key of the current CA, and a rotation needs a new key'];
+  if (keyIds(name, chain).some((id) => isStolen(historyOf(view), id))) return ['its key is recorded as stolen'];
+  if (covers(chain, current) || covers(chain, name === 'kubernetes-ca' ? companyChain(view.desired) : ''))
+    return ['it is above the current CA, whose clients would still be accepted'];
+  return next.subject.text === former.subject.text && (next.ski === null || former.ski === null)
+    ? ['it has the name of the current CA, and clients cannot tell the two apart without subject key identifiers']
+    : [];
+}
