@@ -49,7 +49,7 @@ export function droppedName(view: View): string | undefined {
  * Whether the control planes' admin.conf files already use the endpoint from cluster.yaml. If so, a different endpoint in kubeadm's ConfigMaps is just out of
  * date, for example after an older backup was restored.
  */
-function isOnMachines(view: View): boolean {
+export function isOnMachines(view: View): boolean {
   const places = adminPlaces(view);
   return places.length > 0 && places.every((place) => place === controlPlaneEndpoint(view.desired.config));
 }

@@ -10,6 +10,7 @@ import { backupFiles } from '../sim/restoring.ts';
 import type { CallEvent, UnderFire } from '../sim/under-fire.ts';
 import { type ConfigChange, type Shape, shapeOf } from '../sim/world.ts';
 import { takeovers } from './desks.ts';
+import { endpointEdits } from './draw-endpoint.ts';
 import { drawKeysShape, keyFeatures } from './draw-keys.ts';
 import { drawMove } from './draw-move.ts';
 import { drawOutage, outageFeatures } from './draw-outage.ts';
@@ -270,7 +271,10 @@ export function fateOf(seed: number): Fate {
   };
   /** The events that the last feature has drawn, and that have not happened yet. */
   const coming: LifeEvent[] = [...(start?.first ?? [])];
+  const drawEndpoint = endpointEdits(seed);
   const draw = (life: Life): LifeEvent => {
+    const edit = coming.length === 0 ? drawEndpoint(life) : null;
+    if (edit !== null && fits(life, edit)) return edit;
     let feature = last;
     for (let tries = 0; tries < 20; tries += 1) {
       if (coming.length === 0) {

@@ -4,9 +4,10 @@ import { hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { outlineOf } from '../../../src/testing/sim/outline.ts';
 import { editObject } from '../adoption/owner.ts';
+import { liveAgain } from '../life/play.ts';
 import { apply } from '../sim/apply.ts';
 import { applyFile, type ClusterFile, clusterFile, fileOn, NEW, serversIn } from '../sim/tuned.ts';
-import { newCluster } from '../sim/world.ts';
+import { newCluster, shapeOf } from '../sim/world.ts';
 
 const [FIRST, SECOND, THIRD] = ['10.77.0.100', '10.77.0.101', '10.77.0.102'];
 const NAME = 'k8s.example.com';
@@ -114,7 +115,7 @@ it('a killed change is continued, or taken back', async () => {
   let [from, to] = [fileWith(SMALL), fileWith(SMALL, at(SECOND))];
   const sim = await running(from);
   let killed = 0;
-  for (let call = 30; ; call += Number(process.env.STRIDE ?? 37)) {
+  for (let call = 30; ; call += 37) {
     const cut = sim.process({ cuts: [{ at: call, form: 'reply-lost' }] });
     if ((await sim.clock.drive(apply(cut, to.shape, { subject: to.subject }))).is !== 'died') break;
     killed += 1;
@@ -122,4 +123,15 @@ it('a killed change is continued, or taken back', async () => {
     await arrives(sim, from);
   }
   expect(killed).toBeGreaterThan(5);
+});
+
+it('a backup from before the change is restored, in the middle of a rotation', async () => {
+  const calm = { cuts: [], events: [] };
+  const { events, violations } = await liveAgain({ seed: 1, shape: shapeOf(SMALL, 'preinstalled') }, [
+    { is: 'edit', edit: { changes: 'the address of the endpoint' } },
+    { is: 'apply', ...calm },
+    { is: 'run', intent: { kind: 'rotate', keys: ['kubernetes-ca'] }, ...calm },
+    { is: 'restore', ...calm },
+  ]);
+  expect([events.length, violations]).toEqual([4, []]);
 });

@@ -6,7 +6,7 @@ import { bypassesProxy } from '../../../desired/proxy.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { list } from '../../../model/text.ts';
-import { droppedName, endpointChange, runningEndpoint } from '../../../state/endpoint-change.ts';
+import { droppedName, endpointChange, isOnMachines, runningEndpoint } from '../../../state/endpoint-change.ts';
 import { formerAddresses, retiredPlaces } from '../../../state/former-endpoint.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
@@ -41,7 +41,9 @@ export const endpointChanges: PlanRefusal = (view) => {
         'Keep these machines in cluster.yaml until keelson apply has moved all nodes, and remove them afterwards.',
       ),
     ];
-  if (change === 'published') return [...proxied(view), ...ciliumStays(view)];
+  // A restore may bring back an old endpoint at any time, also during a rotation.
+  if (change === 'published' || (isOnMachines(view) && situationOf(view).goal !== 'upgrade'))
+    return [...proxied(view), ...ciliumStays(view)];
   const other = situationOf(view).goal === 'upgrade' ? 'an upgrade' : (rotation ?? keyRotation) && 'a rotation';
   if (other === undefined)
     return [takenAddress, otherFamily, lostName, proxied, ciliumStays].flatMap((refuse) => refuse(view));

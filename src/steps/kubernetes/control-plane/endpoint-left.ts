@@ -12,7 +12,6 @@ import { isSameAddress } from '../../../state/virtual-ip.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { noApiServer } from './api-server.ts';
-import { kubeconfigPath } from './control-plane-kubeconfigs.ts';
 
 // These checks run before an old endpoint loses its SAN, its virtual IP or its port. If one fails, both endpoints keep working.
 
@@ -71,18 +70,18 @@ export const endpointLeft = defineStep({
     const users = [...new Set(workloads.map(({ name }) => name)), ...componentsAt(view, old)];
     if (users.length === 0) return;
     throw new KeelsonError('change.endpoint', `the old endpoint is still named in ${list(users, 5)}`, {
-      action: `Replace it there with the host and port of ${endpointUrl(view)}, restart those pods, and run keelson apply again. Until then keelson keeps the old endpoint.`,
+      action: `Replace it there with the host and port of ${endpointUrl(view)}, restart what reads it, and run keelson apply again. Until then keelson keeps the old endpoint.`,
     });
   },
 });
 
-/** kubeadm points these components at their own API server, but an adopted cluster may differ. */
+/** Finds kubeconfigs that somebody has pointed at an old address, and that no step has moved. */
 function componentsAt(view: View, places: readonly string[]): readonly string[] {
-  return [...view.desired.controlPlanes.keys()].flatMap((on) => {
+  return view.desired.nodes.flatMap(({ host: on }) => {
     const node = view.facts.hosts.get(on)?.node;
     const servers = node?.is === 'known' ? node.value?.kubeconfigServers : undefined;
-    return (['controller-manager', 'scheduler'] as const)
+    return ['kubelet', 'controller-manager', 'scheduler']
       .filter((name) => places.includes(placeOf(view, servers?.get(name) ?? '') ?? ''))
-      .map((name) => `${kubeconfigPath(name)} on ${on}`);
+      .map((name) => `/etc/kubernetes/${name}.conf on ${on}`);
   });
 }
