@@ -91,3 +91,14 @@ export function retiredPlaces(view: View): readonly string[] {
   ];
   return [...new Set([...named, ...balanced])];
 }
+
+/** Returns the Nodes whose kubelets keelson cannot move, because cluster.yaml does not list them. */
+export function unmanagedNodes(view: View): readonly string[] {
+  const { nodes, leaving, away } = view.desired;
+  const known = new Set<string>([
+    ...nodes.map(({ name }) => name),
+    ...leaving.map(({ host }) => host),
+    ...away.map(({ id }) => id),
+  ]);
+  return [...(clusterOf(view)?.nodes.keys() ?? [])].filter((name) => !known.has(name));
+}

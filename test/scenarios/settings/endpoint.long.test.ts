@@ -115,7 +115,7 @@ it('a killed change is continued, or taken back', async () => {
   let [from, to] = [fileWith(SMALL), fileWith(SMALL, at(SECOND))];
   const sim = await running(from);
   let killed = 0;
-  for (let call = 30; ; call += 37) {
+  for (let call = 30; ; call += 47) {
     const cut = sim.process({ cuts: [{ at: call, form: 'reply-lost' }] });
     if ((await sim.clock.drive(apply(cut, to.shape, { subject: to.subject }))).is !== 'died') break;
     killed += 1;

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { kubeadmClusterOf } from '../../../desired/kubeadm-cluster.ts';
 import { hostId } from '../../../model/ids.ts';
 import { kubeadmInitConfig } from '../../../render/kubeadm-cluster.ts';
-import { goodServer } from '../../../testing/views/nodes.ts';
+import { goodServer, kubeNode } from '../../../testing/views/nodes.ts';
+import { openVault } from '../../../testing/views/scene.ts';
 import { nodesView, stackedConfig } from '../../../testing/views/stacked.ts';
 import { clusterChanges } from './cluster-changes.ts';
 import { endpointChanges } from './endpoint-change.ts';
@@ -62,4 +63,17 @@ describe('what the whole cluster was told', () => {
       expect(told(text)).toEqual([]);
     },
   );
+});
+
+it('an endpoint stays for a Ready Node that cluster.yaml does not list', () => {
+  const kubeadmConfig = kept?.replace('Endpoint: 10.77.0.100', 'Endpoint: 10.77.0.101') ?? null;
+  const refusals = (ready: boolean) => {
+    const cluster = { kubeadmConfig, nodes: new Map([['scaled-0', kubeNode({ ready })]]) };
+    const view = nodesView(config, { vault: openVault('handed-over'), kube: { cluster } });
+    return endpointChanges(view, { kind: 'apply' }).map(({ message }) => message);
+  };
+  expect(refusals(true)).toEqual([
+    'scaled-0, which cluster.yaml does not list, would lose the old endpoint 10.77.0.101',
+  ]);
+  expect(refusals(false)).toEqual([]);
 });

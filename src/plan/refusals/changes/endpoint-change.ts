@@ -6,8 +6,9 @@ import { bypassesProxy } from '../../../desired/proxy.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { list } from '../../../model/text.ts';
+import { nodeFactOf } from '../../../state/cluster-view.ts';
 import { droppedName, endpointChange, isOnMachines, runningEndpoint } from '../../../state/endpoint-change.ts';
-import { formerAddresses, retiredPlaces } from '../../../state/former-endpoint.ts';
+import { formerAddresses, retiredPlaces, unmanagedNodes } from '../../../state/former-endpoint.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { hasAddress, isSameAddress } from '../../../state/virtual-ip.ts';
@@ -46,7 +47,7 @@ export const endpointChanges: PlanRefusal = (view) => {
     return [...proxied(view), ...ciliumStays(view)];
   const other = situationOf(view).goal === 'upgrade' ? 'an upgrade' : (rotation ?? keyRotation) && 'a rotation';
   if (other === undefined)
-    return [takenAddress, otherFamily, lostName, proxied, ciliumStays].flatMap((refuse) => refuse(view));
+    return [takenAddress, otherFamily, lostName, proxied, ciliumStays, nodesStay].flatMap((refuse) => refuse(view));
   const action = 'Finish it with the old spec.controlPlane, and set the endpoint afterwards.';
   return [refused(`a cluster cannot get an endpoint during ${other}`, action)];
 };
@@ -82,6 +83,17 @@ function ciliumStays(view: View): readonly Finding[] {
   if (!retired.includes(host) || [endpoint?.host, loadBalancer?.virtualIp].includes(host)) return [];
   const action = `Set k8sServiceHost and k8sServicePort to ${controlPlaneEndpoint(config)} in Cilium’s values.`;
   return [refused(`Cilium’s k8sServiceHost is the old endpoint ${host}`, action)];
+}
+
+/** Refuses to give up the old name or address in one go, if that would cut off Nodes that keelson cannot move. */
+function nodesStay(view: View): readonly Finding[] {
+  const { endpoint, loadBalancer } = view.desired;
+  const hosts = retiredPlaces(view).map((place) => parseEndpoint(place)?.host);
+  const old = hosts.find((host) => host !== endpoint?.host && host !== loadBalancer?.virtualIp);
+  const nodes = unmanagedNodes(view).filter((name) => nodeFactOf(view, name)?.ready === true);
+  if (old === undefined || nodes.length === 0) return [];
+  const action = `Add ${old} to spec.controlPlane.apiServer.certSANs, and run keelson apply. Remove it again when the kubelet.conf of these Nodes has the new endpoint.`;
+  return [refused(`${list(nodes, 5)}, which cluster.yaml does not list, would lose the old endpoint ${old}`, action)];
 }
 
 function lostName(view: View): readonly Finding[] {

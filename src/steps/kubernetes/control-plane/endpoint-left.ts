@@ -7,7 +7,7 @@ import { ask } from '../../../ports/answer.ts';
 import { resolveName } from '../../../ports/commands/load-balancer/load-balancer.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { endpointUrl, placeOf } from '../../../state/endpoint-change.ts';
-import { formerAddresses, retiredPlaces } from '../../../state/former-endpoint.ts';
+import { formerAddresses, retiredPlaces, unmanagedNodes } from '../../../state/former-endpoint.ts';
 import { isSameAddress } from '../../../state/virtual-ip.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
@@ -49,9 +49,7 @@ export const endpointLeft = defineStep({
   title: () => 'check that the cluster no longer uses the old endpoint',
   reads: () => ['kube'],
   judge: (_params, view) => {
-    const { nodes, leaving } = view.desired;
-    const known = new Set<string>([...nodes.map(({ name }) => name), ...leaving.map(({ host }) => host)]);
-    const unlisted = [...(clusterOf(view)?.nodes.keys() ?? [])].filter((name) => !known.has(name));
+    const unlisted = unmanagedNodes(view);
     const others = unlisted.length === 0 ? '' : ` keelson does not change the kubelet.conf of ${list(unlisted, 5)}.`;
     const old = retiredPlaces(view).map((place) => `https://${place}`);
     return {
