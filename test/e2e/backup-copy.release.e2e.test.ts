@@ -1,5 +1,10 @@
-import { afterAll, beforeAll, describe, it } from 'vitest';
-import { deletedNamespaceComesBack, killedCopyLeavesNothing, powerCutLeavesNoCopy } from './deleted-namespace.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  deadCopyIsReported,
+  deletedNamespaceComesBack,
+  killedCopyLeavesNothing,
+  powerCutLeavesNoCopy,
+} from './deleted-namespace.ts';
 import type { TestCluster } from './harness.ts';
 import { createNodes } from './nodes.ts';
 
@@ -19,6 +24,11 @@ describe('a backup with encrypted Secrets, on a control plane without etcd’s i
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
   it('brings a deleted namespace back', () => deletedNamespaceComesBack(cluster));
+  it('says why its API server has ended', () => deadCopyIsReported(cluster));
+  it('advises no restore when there is no latest backup', async () => {
+    const { stderr } = await cluster.keelsonEnds(1, ['backup', 'export', 'latest', '-n', 'ledger']);
+    expect(stderr).toContain('Name a backup’s file');
+  });
   it('leaves nothing after a kill', () => killedCopyLeavesNothing(cluster));
   it('leaves nothing after a power cut', () => powerCutLeavesNoCopy(cluster));
 });

@@ -97,6 +97,13 @@ export async function killedCopyLeavesNothing(cluster: TestCluster): Promise<voi
   await expect.poll(() => traces(machine), PATIENT).toEqual(before);
 }
 
+/** Kills the copy's API server, as the kernel does at the memory limit. */
+export async function deadCopyIsReported(cluster: TestCluster): Promise<void> {
+  const running = await watchBackup(cluster);
+  await cluster.machine('cp-0').exec(['sh', '-c', 'kill -KILL "$(cat /var/lib/keelson/copy-*/server.pid)"']);
+  expect(await running.done).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('API server was killed') });
+}
+
 /** Cuts the power of cp-0 while it serves a copy. */
 export async function powerCutLeavesNoCopy(cluster: TestCluster): Promise<void> {
   const machine = cluster.machine('cp-0');

@@ -49,6 +49,10 @@ async function withBackup<T>(
   const open = { ...(await openOptions(session)), lenient: true };
   const signal = session.interruption.cancel;
   const run = async (context: Context): Promise<T> => {
+    if (named === 'latest' && context.config.spec.backup === undefined)
+      throw new KeelsonError('usage', 'latest is the newest scheduled backup, but cluster.yaml has no spec.backup', {
+        action: 'Name a backup’s file instead of latest.',
+      });
     const fetching = backupToRestore(open, named, signal, tellDoubt(session));
     const file = await session.during(() => ['the targets of backups'], fetching);
     if (file !== named) session.tell(`reads ${file}`);
