@@ -77,11 +77,18 @@ export async function survives<T>(
 }
 
 /** Runs a restore on new machines, and returns its result. Expects that all workloads work afterwards, on the same nodes as before. */
-export async function survivesTotalLoss<T>(cluster: TestCluster, restore: () => Promise<T>): Promise<T> {
-  const result = await restore();
-  const first = cluster.machine('cp-0');
-  await refillRacks(first, (await nodesOf(cluster)).slice(-2));
-  await expectWorkloads(first);
+export function survivesTotalLoss<T>(cluster: TestCluster, restore: () => Promise<T>): Promise<T> {
+  return survivesOutage(cluster, async () => {
+    const result = await restore();
+    await refillRacks(cluster.machine('cp-0'), (await nodesOf(cluster)).slice(-2));
+    return result;
+  });
+}
+
+/** Runs an operation during which the cluster is down, and returns its result. Expects that all workloads work afterwards, with their data. */
+export async function survivesOutage<T>(cluster: TestCluster, operation: () => Promise<T>): Promise<T> {
+  const result = await operation();
+  await expectWorkloads(cluster.machine('cp-0'));
   await servedLogs(cluster);
   return result;
 }
