@@ -107,6 +107,7 @@ export type BuilderName =
   | 'end-survivor'
   | 'backup-copy'
   | 'stop-moved-pods'
+  | 'forward-endpoint'
   | 'forward-peers'
   | 'restart-network-pods'
   | 'remove-pod'

@@ -639,6 +639,7 @@ export const contractCases = {
   'end-survivor': { heldBy: 'test/e2e/wiped-members.release.e2e.test.ts' },
   'probe-old-address': { heldBy: 'test/e2e/relocation-cases.ts' },
   'stop-moved-pods': { heldBy: 'test/e2e/relocation-cases.ts' },
+  'forward-endpoint': { heldBy: 'test/e2e/relocation-cases.ts' },
   'forward-peers': { heldBy: 'test/e2e/relocation-cases.ts' },
   'restart-network-pods': { heldBy: 'test/e2e/relocation-cases.ts' },
   'restore-member': { heldBy: 'test/e2e/wiped-members.release.e2e.test.ts' },

@@ -1,12 +1,15 @@
+import { parseEndpoint } from '../../config/fields/address.ts';
+import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import { CLUSTER_INFO, FORMER_SERVER, KUBEADM_CONFIG, SERVER_LINE } from '../../facts/kube-trust.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
+import { parseIp } from '../../model/ip.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { restartNetworkPods } from '../../ports/commands/relocation/relocation.ts';
+import { forwardEndpoint, restartNetworkPods } from '../../ports/commands/relocation/relocation.ts';
 import type { World } from '../../ports/world.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
-import { runningEndpoint } from '../../state/endpoint-change.ts';
+import { formerPlaces, runningEndpoint } from '../../state/endpoint-change.ts';
 import { FLANNEL_ADDRESS, flannelAddress } from '../../state/kubelet-flags.ts';
 import { haveAllMoved, movedServer, moveOf, movesIn } from '../../state/relocation.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
@@ -83,15 +86,20 @@ export const networkMoved = defineStep({
     const isMoved = moveOf(view, on) !== undefined;
     const hasNewServer =
       haveAllMoved(view, 'control-plane') || movesIn(view).some(({ address }) => server.includes(address));
-    if (!isMoved) return needed(hasNewServer || clusterOf(view) === null ? [{ summary: 'restart kube-proxy' }] : []);
-    if (view.desired.podNetwork.isFlannel) return needed([{ summary: 'restart kube-proxy and flannel' }]);
+    if (!isMoved && !hasNewServer && clusterOf(view) !== null) return { is: 'satisfied' };
+    const restart = { summary: 'restart kube-proxy' };
+    const forward = { summary: 'if flannel’s endpoint is gone, forward it to the new one until the pod is replaced' };
+    if (view.desired.podNetwork.isFlannel)
+      return needed([forward, isMoved ? { summary: 'restart kube-proxy and flannel' } : restart]);
+    if (!isMoved) return needed([restart]);
     const effect = 'If your pod network does not follow the Node’s address, restart its pod on this node afterwards.';
-    return { is: 'needed', changes: [{ summary: 'restart kube-proxy' }], effect };
+    return { is: 'needed', changes: [restart], effect };
   },
   apply: async (_params, world, view, on) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
     const isOld = (address = '') => moveOf(view, on)?.from.includes(address) === true;
+    await forwardForFlannel(world, view);
     // Both programs take the node's address from the Node.
     await awaitNode(world, view, on, 'the kubelet', ({ status }) =>
       Object(status).addresses?.some(({ address }: { address: string }) => isOld(address)),
@@ -102,6 +110,16 @@ export const networkMoved = defineStep({
       await awaitNode(world, view, on, 'flannel', ({ metadata }) => isOld(metadata.annotations?.[FLANNEL_ADDRESS]));
   },
 });
+
+/** A flannel pod has the endpoint in its spec. It must work once more, so that webhooks can admit the pod that replaces it in the next plan. */
+async function forwardForFlannel(world: World, view: View): Promise<void> {
+  const now = parseEndpoint(controlPlaneEndpoint(view.desired.config));
+  const old = formerPlaces(view)
+    .flatMap((place) => parseEndpoint(place) ?? [])
+    .findLast(({ host }) => parseIp(host) !== null && host !== now?.host);
+  if (view.desired.podNetwork.isFlannel && old !== undefined && now !== null)
+    await must(world, forwardEndpoint(old, now));
+}
 
 /** A timeout is no error, because only the next plan can repair a broken node. That plan also tests the nodes. */
 async function awaitNode(world: World, view: View, on: HostId, who: string, isBehind: (node: KubeObject) => boolean) {

@@ -21,5 +21,6 @@ export const relocationHandlers = {
     m.forwarding = { pairs, boots: m.boots, untilMs: world.wallMs() + 900_000 };
     return ok();
   },
+  'forward-endpoint': () => ok(),
   'restart-network-pods': () => ok(),
 } satisfies Partial<Record<BuilderName, Handler>>;

@@ -26,6 +26,15 @@ export function forwardPeers(port: number, pairs: readonly (readonly [old: strin
   return writeCommand('forward-peers', script(text, [String(port), ...pairs.flat()]), { timeoutMs: 60_000 });
 }
 
+type HostPort = { host: string; port: number | null };
+
+/** Forwards this machine's connections from a dead endpoint to the new one, until its flannel pod is replaced. */
+export function forwardEndpoint(old: HostPort, now: HostPort): WriteCommand {
+  const text = shellFile(import.meta.url, './forward-endpoint.sh');
+  const words = [old, now].flatMap(({ host, port }) => [host, String(port ?? 443)]);
+  return writeCommand('forward-endpoint', script(text, words), { timeoutMs: 60_000 });
+}
+
 /** Restarts the containers of these programs, once kube-proxy's volume names `server`. No pod is created, so no admission webhook can prevent it. */
 export function restartNetworkPods(server: string, programs: readonly string[]): WriteCommand {
   const text = shellFile(import.meta.url, './restart-network-pods.sh');
