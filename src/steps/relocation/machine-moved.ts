@@ -6,6 +6,7 @@ import type { HostId } from '../../model/ids.ts';
 import { setServer } from '../../ports/commands/kubeadm/kubeadm.ts';
 import { BEFORE_MOVE, stopMovedPods } from '../../ports/commands/relocation/relocation.ts';
 import { systemctl } from '../../ports/commands/services.ts';
+import { certifiedNames } from '../../state/endpoint-change.ts';
 import { factOf } from '../../state/fact.ts';
 import { currentLists } from '../../state/member-lists.ts';
 import { holdsData } from '../../state/new-member.ts';
@@ -58,7 +59,10 @@ export const machineMoved = defineStep({
   apply: async (_params, world, view, on) => {
     const { files, servers, edits, restartsPods, saved } = workOn(view, on);
     if (restartsPods && view.desired.hosts.has(on)) await etcdCertificates.bind({}, on).apply(world, view);
-    if (restartsPods && view.desired.controlPlanes.has(on)) await issueCertificates(world, view, on, ['apiserver']);
+    // The other SANs stay, because the next plan may refuse the change of cluster.yaml that drops one, such as another Service network.
+    const kept = certifiedNames(view, on)?.map((name) => withNewAddresses(view, name));
+    if (restartsPods && view.desired.controlPlanes.has(on))
+      await issueCertificates(world, view, on, ['apiserver'], kept);
     if (edits) await must(world, systemctl('stop', [KUBELET]));
     if (restartsPods) await must(world, stopMovedPods(saved));
     for (const { path, url } of servers) await must(world, setServer(url, [path]));

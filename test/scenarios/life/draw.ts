@@ -283,6 +283,8 @@ export function fateOf(seed: number): Fate {
       }
       const event = coming.shift();
       if (event === undefined || !fits(life, event)) continue;
+      // Simulated machines follow cluster.yaml, so an old checkout would move them back.
+      if (hasMove && event.is === 'colleague' && event.takes === 'nothing') continue;
       last = feature;
       return event;
     }
