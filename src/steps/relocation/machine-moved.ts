@@ -1,3 +1,4 @@
+import { parseEndpoint } from '../../config/fields/address.ts';
 import { componentManifests } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import { KUBELET } from '../../desired/units.ts';
@@ -6,7 +7,7 @@ import type { HostId } from '../../model/ids.ts';
 import { setServer } from '../../ports/commands/kubeadm/kubeadm.ts';
 import { BEFORE_MOVE, stopMovedPods } from '../../ports/commands/relocation/relocation.ts';
 import { systemctl } from '../../ports/commands/services.ts';
-import { certifiedNames } from '../../state/endpoint-change.ts';
+import { adminPlaces, certifiedNames } from '../../state/endpoint-change.ts';
 import { factOf } from '../../state/fact.ts';
 import { currentLists } from '../../state/member-lists.ts';
 import { holdsData } from '../../state/new-member.ts';
@@ -59,10 +60,8 @@ export const machineMoved = defineStep({
   apply: async (_params, world, view, on) => {
     const { files, servers, edits, restartsPods, saved } = workOn(view, on);
     if (restartsPods && view.desired.hosts.has(on)) await etcdCertificates.bind({}, on).apply(world, view);
-    // The other SANs stay, because the next plan may refuse the change of cluster.yaml that drops one, such as another Service network.
-    const kept = certifiedNames(view, on)?.map((name) => withNewAddresses(view, name));
     if (restartsPods && view.desired.controlPlanes.has(on))
-      await issueCertificates(world, view, on, ['apiserver'], kept);
+      await issueCertificates(world, view, on, ['apiserver'], keptNames(view, on));
     if (edits) await must(world, systemctl('stop', [KUBELET]));
     if (restartsPods) await must(world, stopMovedPods(saved));
     for (const { path, url } of servers) await must(world, setServer(url, [path]));
@@ -91,4 +90,16 @@ function workOn(view: View, on: HostId) {
   const saves = restartsPods && holdsData(view, on) && currentLists(view).length === 0;
   const starts = isSetUp && ['inactive', 'failed'].includes(factOf(view, on, 'units').get(KUBELET)?.active ?? '');
   return { files, servers, edits, restartsPods, starts, saved: saves ? config.spec.etcd.dataDir : '' };
+}
+
+/**
+ * Returns the present SANs with the new addresses. They stay, because the next plan may refuse the change of cluster.yaml that drops one, such as another
+ * Service network. An old address stays too if it was the endpoint, which flannel uses until the next plan.
+ */
+function keptNames(view: View, on: HostId): readonly string[] | undefined {
+  const endpoints = adminPlaces(view).map((place) => parseEndpoint(place)?.host);
+  return certifiedNames(view, on)?.flatMap((name) => {
+    const moved = withNewAddresses(view, name);
+    return moved !== name && endpoints.some((host) => host === name || host === moved) ? [moved, name] : moved;
+  });
 }
