@@ -110,7 +110,7 @@ let copy: CopyClient;
 let saved = '';
 const contentOf = (namespace: string) => readNamespace((path) => copy.get(path, signal), namespace);
 const exported = async (): Promise<BackupExport> =>
-  exportOf(await contentOf('shop'), async (name) => JSON.parse(await kubectl('get', 'pv', name, '-o', 'json')));
+  exportOf(await contentOf('shop'), JSON.parse(await kubectl('get', 'pv', '-o', 'json')).items);
 
 beforeAll(async () => {
   await plane.create(definition('Cart', 'v1', ['v1']), definition('Order', 'v1', ['v1']));
@@ -150,14 +150,14 @@ it.each([['--server-side=false'], ['--server-side', '--force-conflicts']])(
   async (...flags) => {
     await kubectl('delete', 'namespace', 'shop');
     await reaches('pv/disk', 'Released');
-    const { manifests } = await exported();
+    const { manifests, notes } = await exported();
     expect(
       manifests
         .map((text) => parse(text))
         .map(({ kind, metadata }) => `${kind}/${metadata.name}`)
         .join(' '),
     ).toBe(
-      'Namespace/shop ServiceAccount/robot PersistentVolume/disk PersistentVolume/disk PersistentVolumeClaim/data-db-0 ' +
+      'Namespace/shop ServiceAccount/robot PersistentVolume/disk PersistentVolumeClaim/data-db-0 ' +
         'ConfigMap/controls ConfigMap/tab ConfigMap/words Secret/robot Secret/sh.helm.release.v1.shop.v1 Service/db Service/web ' +
         'Deployment/web StatefulSet/db Job/pending Cart/one Pod/alone',
     );
@@ -176,7 +176,22 @@ it.each([['--server-side=false'], ['--server-side', '--force-conflicts']])(
     await expect(kubectl('apply', ...flags, '-f', file)).rejects.toThrow(
       'persistentvolumes "disk": the object has been modified',
     );
+    // Nor must the user's own manifest, after the command in the note.
+    await kubectl(...(/run: kubectl (.*)/.exec(notes.join('\n'))?.[1] ?? '').split(' '));
+    const own = parse(manifests[2] ?? '');
+    own.metadata = { name: 'disk' };
+    own.spec.claimRef = { namespace: 'shop', name: 'data-db-0' };
+    await kubectl('apply', '-f', written('own.json', JSON.stringify(own)));
     const uid = await kubectl('get', 'pvc/data-db-0', '-o', 'jsonpath={.metadata.uid}');
     expect(await kubectl('get', 'pv/disk', '-o', 'jsonpath={.spec.claimRef.uid}')).toBe(uid);
   },
 );
+
+it('an old export leaves a volume to the claim that has it now', async () => {
+  await plane.patch(
+    { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'disk' } },
+    { spec: { claimRef: { name: 'rescue', uid: null } } },
+  );
+  await expect(kubectl('apply', '-f', join(processes.dir, 'shop.yaml'))).rejects.toThrow('has been modified');
+  expect(await kubectl('get', 'pv/disk', '-o', 'jsonpath={.spec.claimRef.name}')).toBe('rescue');
+});

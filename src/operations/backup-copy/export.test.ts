@@ -2,45 +2,55 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { exportOf } from './export.ts';
 import type { Stored } from './stored.ts';
-import type { LiveVolume } from './volumes.ts';
+
+type LiveVolume = Stored | 'absent' | 'unknown';
 
 function object(kind: string, name: string, fields: object = {}, metadata: object = {}): Stored {
   return { apiVersion: 'v1', kind, metadata: { name, namespace: 'shop', ...metadata }, ...fields };
 }
 
 function volume(policy: string, phase: string, claimRef: object = { namespace: 'shop', name: 'data', uid: 'old' }) {
-  return object('PersistentVolume', 'disk', {
-    spec: { persistentVolumeReclaimPolicy: policy, claimRef },
-    status: { phase },
-  });
+  return object(
+    'PersistentVolume',
+    'disk',
+    {
+      spec: { persistentVolumeReclaimPolicy: policy, claimRef },
+      status: { phase },
+    },
+    { resourceVersion: '7' },
+  );
 }
 
-async function exported(objects: readonly Stored[], volumes: readonly Stored[] = [], live: LiveVolume = 'absent') {
-  const { manifests, notes } = await exportOf({ objects, volumes, aggregated: [], unread: [] }, async () => live);
+function exported(objects: readonly Stored[], volumes: readonly Stored[] = [], live: LiveVolume = 'absent') {
+  const { manifests, notes } = exportOf(
+    { objects, volumes, aggregated: [], unread: [] },
+    live === 'unknown' ? live : live === 'absent' ? [] : [live],
+  );
   return { objects: manifests.map((text) => parse(text)), notes: notes.join('\n') };
 }
+
+const claim = object('PersistentVolumeClaim', 'data', { spec: { volumeName: 'disk' } });
 
 it.each<[string, string, LiveVolume, number, string | undefined]>([
   ['is created again', 'Retain', 'absent', 1, 'disk'],
   ['was not retained', 'Delete', 'absent', 0, undefined],
-  ['binds again', 'Delete', volume('Retain', 'Released'), 2, 'disk'],
+  ['binds again', 'Delete', volume('Retain', 'Released'), 1, 'disk'],
   ['binds again', 'Retain', volume('Retain', 'Available', {}), 1, 'disk'],
   ['has the reclaim policy Delete', 'Delete', volume('Delete', 'Released'), 0, 'disk'],
   ['is still bound', 'Retain', volume('Retain', 'Bound'), 0, 'disk'],
   ['now belongs to blog/data', 'Retain', volume('Retain', 'Released', { namespace: 'blog', name: 'data' }), 0, 'disk'],
   ['is left out, because no live API server answers', 'Retain', 'unknown', 0, 'disk'],
-])('a volume %s (%s in the backup)', async (says, policy, live, count, volumeName) => {
-  const claim = object('PersistentVolumeClaim', 'data', { spec: { volumeName: 'disk' } });
-  const { objects, notes } = await exported([claim], [volume(policy, 'Bound')], live);
+])('a volume %s (%s in the backup)', (says, policy, live, count, volumeName) => {
+  const { objects, notes } = exported([claim], [volume(policy, 'Bound')], live);
   expect(notes).toContain(`The volume disk of the claim data ${says}`);
   expect(objects).toHaveLength(count + 1);
   expect(objects.at(-1).spec.volumeName).toBe(volumeName);
   expect(JSON.stringify(objects)).not.toContain('"old"');
 });
 
-it('keeps what no controller would make the same again', async () => {
+it('keeps what no controller would make the same again', () => {
   const of = (kind: string) => ({ ownerReferences: [{ kind, controller: true }] });
-  const { objects, notes } = await exported([
+  const { objects, notes } = exported([
     object('ServiceAccount', 'default', { imagePullSecrets: [{ name: 'registry' }] }),
     object('Secret', 'password', {}, of('Database')),
     object('ConfigMap', 'generated', {}, of('Database')),
@@ -51,4 +61,44 @@ it('keeps what no controller would make the same again', async () => {
   expect(objects.map(({ metadata }) => metadata.name)).toEqual(['default', 'password', 'outside', 'large']);
   expect(notes).toContain('These lose their owner references: secret/password.');
   expect(notes).toContain('--server-side --force-conflicts: configmap/large.');
+});
+
+it.each([volume('Delete', 'Failed'), volume('Delete', 'Available', {})])(
+  'a live volume is retained, and changes only if nobody else has changed it: $status.phase',
+  (live) => {
+    const { objects, notes } = exported([claim], [], live);
+    expect(objects.slice(0, -1)).toMatchObject([
+      { metadata: { resourceVersion: '7' }, spec: { persistentVolumeReclaimPolicy: 'Retain' } },
+    ]);
+    expect(notes).toContain('gets the reclaim policy Retain');
+  },
+);
+
+it.each([
+  (id: string) => ({ csi: { driver: 'disks', volumeHandle: id } }),
+  (id: string) => ({ nfs: { server: 'files', path: `/${id}` } }),
+  (id: string) => ({
+    local: { path: '/srv' },
+    nodeAffinity: { required: { nodeSelectorTerms: [{ matchFields: [{ values: [id] }] }] } },
+  }),
+])('a disk gets no second volume: %#', (source) => {
+  const on = (name: string, id: string) =>
+    object('PersistentVolume', name, { spec: { persistentVolumeReclaimPolicy: 'Retain', ...source(id) } });
+  const beside = (id: string) => exported([claim], [on('disk', 'a')], on('rescued', id));
+  expect(beside('a')).toMatchObject({ objects: [claim], notes: expect.stringContaining('rescued has the same disk') });
+  expect(beside('b').notes).toContain('is created again');
+});
+
+it('leaves out custom resources that would run again', () => {
+  const custom = (kind: string, status: object) => object(kind, 'one', { apiVersion: 'example.com/v1', status });
+  const { objects, notes } = exported([
+    custom('DatabaseRestore', {}),
+    custom('Backup', { state: 'Succeeded' }),
+    custom('Import', { phase: 'completed' }),
+    custom('Database', { state: 'ready' }),
+  ]);
+  expect(objects.map(({ kind }) => kind)).toEqual(['Database']);
+  expect(notes).toMatch(
+    /run again: backup\/one and import\/one.*left out: databaserestore\/one.*repeat work: Database\./s,
+  );
 });

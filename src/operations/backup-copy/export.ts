@@ -1,13 +1,14 @@
 import { stringify } from 'yaml';
 import { list } from '../../model/text.ts';
 import { yaml11 } from '../../model/yaml-words.ts';
+import { listAll } from '../../ports/kube-list.ts';
 import type { Context } from '../open/context.ts';
-import { applicable, hasFinished, inOrder, isMadeAgain } from './objects.ts';
+import { applicable, hasFinished, inOrder, isCustom, isMadeAgain } from './objects.ts';
 import { controlPlanesOf } from './place.ts';
 import { type NamespaceContent, readNamespace } from './read-namespace.ts';
 import { type CopyRequest, withCopy } from './serve.ts';
 import { at, itemsOf, type Stored, typeOf } from './stored.ts';
-import { type LiveVolume, withVolume } from './volumes.ts';
+import { type LiveVolumes, withVolume } from './volumes.ts';
 
 /** `kubectl apply` copies an object into an annotation, and all annotations together may have 256 KiB. */
 const ANNOTATION_BYTES = 200 * 1024;
@@ -31,30 +32,31 @@ export async function exportNamespace(
     request.note(`reading the namespace ${namespace}`);
     return readNamespace((path) => client.get(path, signal), namespace);
   });
-  const { signal } = request;
-  const answering = new Set(controlPlanesOf(context));
-  return exportOf(content, async (name) => {
-    for (const on of answering) {
-      const ref = { apiVersion: 'v1', kind: 'PersistentVolume', name };
-      const got = await context.ports.kube.get({ on, signal }, ref).catch(() => signal.throwIfAborted());
-      if (got?.is === 'ok') return got.object as unknown as Stored;
-      if (got?.is === 'absent') return 'absent';
-      answering.delete(on);
-    }
-    return 'unknown';
-  });
+  const hasClaims = content.objects.some((one) => typeOf(one) === 'PersistentVolumeClaim');
+  return exportOf(content, hasClaims ? await liveVolumes(context, request.signal) : []);
 }
 
-export async function exportOf(
+async function liveVolumes(context: Context, signal: AbortSignal): Promise<LiveVolumes> {
+  for (const on of controlPlanesOf(context)) {
+    const kind = { apiVersion: 'v1', kind: 'PersistentVolume' };
+    const got = await listAll(context.ports.kube, { on, signal }, kind).catch(() => signal.throwIfAborted());
+    if (got?.is === 'ok') return got.objects.map((one) => ({ ...one, ...kind }) as unknown as Stored);
+  }
+  return 'unknown';
+}
+
+export function exportOf(
   { objects: all, volumes, aggregated, unread }: NamespaceContent,
-  liveVolume: (name: string) => Promise<LiveVolume>,
-): Promise<BackupExport> {
+  live: LiveVolumes,
+): BackupExport {
   const {
     kept = [],
     made = [],
     finished = [],
+    restores = [],
   } = Object.groupBy(all, (one) => {
     if (isMadeAgain(one, all)) return 'made';
+    if (isCustom(one) && one.kind.endsWith('Restore')) return 'restores';
     return hasFinished(one) ? 'finished' : 'kept';
   });
   const objects: Stored[] = [];
@@ -66,7 +68,7 @@ export async function exportOf(
       continue;
     }
     const saved = volumes.find(({ metadata }) => metadata.name === volumeName);
-    const bound = withVolume(one, saved, await liveVolume(volumeName));
+    const bound = withVolume(one, saved, live);
     objects.push(...bound.objects);
     ofVolumes.push(bound.note);
   }
@@ -74,6 +76,10 @@ export async function exportOf(
   const notes = [
     ...naming('Controllers create these again, so they are left out', counts),
     ...naming('These had finished, and are left out so that they do not run again', finished.map(nameOf)),
+    ...naming('These would restore old data again, so they are left out', restores.map(nameOf)),
+    ...naming('Objects of these custom kinds lose their status, so their operators may repeat work', [
+      ...new Set(kept.filter(isCustom).map(({ kind }) => kind)),
+    ]),
     ...naming('Other servers provide these APIs, so their objects are left out', aggregated),
     ...REMARKS.flatMap(([says, applies]) => naming(says, kept.filter(applies).map(nameOf))),
     ...ofVolumes,

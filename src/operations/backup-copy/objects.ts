@@ -1,8 +1,15 @@
 import { at, bare, drop, itemsOf, type Stored, typeOf } from './stored.ts';
 
-/** Whether a Job or a pod has run to its end. It would run again if it were applied. */
+/** Whether the object's API group is not one of the Kubernetes project's. */
+export function isCustom({ apiVersion }: Stored): boolean {
+  return !/^[^.]*$|\.k8s\.io\//.test(apiVersion);
+}
+
+/** Whether a Job, a pod or a custom resource has run to its end. It would run again if it were applied. */
 export function hasFinished(object: Stored): boolean {
-  const { phase, conditions } = at(object, 'status');
+  const { phase, state, conditions } = at(object, 'status');
+  if (isCustom(object))
+    return [phase, state].some((one) => typeof one === 'string' && /^(succeeded|completed)$/i.test(one));
   if (typeOf(object) === 'Pod') return phase === 'Succeeded' || phase === 'Failed';
   const ends: readonly unknown[] = ['Complete', 'Failed', 'SuccessCriteriaMet', 'FailureTarget'];
   return (
@@ -100,7 +107,7 @@ const ORDER = [
 
 export function inOrder(objects: readonly Stored[]): readonly Stored[] {
   const rank = (object: Stored): number => {
-    const other = /^[^.]*$|\.k8s\.io\//.test(object.apiVersion) ? 'built-in' : 'custom';
+    const other = isCustom(object) ? 'custom' : 'built-in';
     return ORDER.indexOf(ORDER.includes(typeOf(object)) ? typeOf(object) : other);
   };
   return objects.toSorted((a, b) => rank(a) - rank(b));

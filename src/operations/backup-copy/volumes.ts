@@ -1,7 +1,8 @@
+import { isDeepStrictEqual } from 'node:util';
 import { at, bare, drop, type Stored } from './stored.ts';
 
-/** A PersistentVolume as the live cluster has it now. */
-export type LiveVolume = Stored | 'absent' | 'unknown';
+/** The PersistentVolumes that the live cluster has now. */
+export type LiveVolumes = readonly Stored[] | 'unknown';
 
 /**
  * Returns a bound claim, after the objects that make its volume bind to it again, and a note for the user. `saved` is the volume in the backup. The live volume
@@ -10,12 +11,13 @@ export type LiveVolume = Stored | 'absent' | 'unknown';
 export function withVolume(
   stored: Stored,
   saved: Stored | undefined,
-  live: LiveVolume,
+  all: LiveVolumes,
 ): { objects: readonly Stored[]; note: string } {
   const claim = bare(stored);
   const { name, namespace } = claim.metadata;
   const spec = at(claim, 'spec');
   const { volumeName } = spec;
+  const live = all === 'unknown' ? all : (all.find(({ metadata }) => metadata.name === volumeName) ?? 'absent');
   const result = (says: string, ...before: readonly Stored[]) => ({
     objects: [...before, claim],
     note: `The volume ${volumeName} of the claim ${name} ${says}`,
@@ -40,19 +42,38 @@ export function withVolume(
   // A claim without a class would get the default one, which the volume may not have.
   spec.storageClassName ??= at(volume, 'spec').storageClassName ?? '';
   const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name };
-  const reserved = { ...bare(volume), spec: { ...at(volume, 'spec'), claimRef } };
-  if (live === 'unknown')
-    return result('is left out, because no live API server answers. The claim will stay pending: export again later.');
-  if (live === 'absent') return result('is created again. It has the data that its disk has now.', reserved);
-  const binds = 'binds again, with the data that it has now.';
-  if (holder.uid === undefined) return result(binds, reserved);
-
-  // The first object clears the deleted claim's uid. Its resourceVersion lets that happen only once: without its uid on the volume, a bound claim is Lost.
-  // The second takes the uid out of kubectl's last-applied configuration, or the next apply of any manifest for this volume would clear it again.
-  const freed = {
-    ...reserved,
-    metadata: { ...reserved.metadata, resourceVersion: live.metadata.resourceVersion },
-    spec: { ...reserved.spec, claimRef: { ...claimRef, uid: '', resourceVersion: '' } },
+  const reserved = {
+    ...bare(volume),
+    spec: { ...at(volume, 'spec'), claimRef, persistentVolumeReclaimPolicy: 'Retain' },
   };
-  return result(binds, freed, reserved);
+  if (all === 'unknown')
+    return result('is left out, because no live API server answers. The claim will stay pending: export again later.');
+  if (typeof live === 'string') {
+    const twin = all.find((one) => isDeepStrictEqual(diskOf(one), diskOf(volume)));
+    return twin === undefined
+      ? result('is created again. It has the data that its disk has now.', reserved)
+      : result(`is left out, because the volume ${twin.metadata.name} has the same disk. The claim will stay pending.`);
+  }
+
+  // kubectl goes on after a conflict, so an entry without the resourceVersion could take the volume from a claim that has bound it since the export.
+  const guarded = { ...reserved, metadata: { ...reserved.metadata, resourceVersion: live.metadata.resourceVersion } };
+  const binds = `binds again, with the data that it has now${policy === 'Retain' ? '' : ', and gets the reclaim policy Retain'}.`;
+  if (holder.uid === undefined) return result(binds, guarded);
+
+  // The empty uid frees the volume from the deleted claim. kubectl remembers the field, and would clear it again: without its uid, a bound claim is Lost.
+  return result(
+    `${binds} Before you apply another manifest of this volume, run: kubectl annotate pv ${volumeName} kubectl.kubernetes.io/last-applied-configuration-`,
+    { ...guarded, spec: { ...guarded.spec, claimRef: { ...claimRef, uid: '', resourceVersion: '' } } },
+  );
+}
+
+/** Returns what identifies a volume's storage. A volume with another kind of source equals only itself. */
+function diskOf(volume: Stored): readonly unknown[] {
+  const { csi, nfs, iscsi, fc, local, hostPath, nodeAffinity } = at(volume, 'spec');
+  const pathOf = (source: unknown) => String(at(source).path).replace(/\/+$/, '');
+  if (csi) return ['csi', at(csi).driver, at(csi).volumeHandle];
+  if (nfs) return ['nfs', at(nfs).server, pathOf(nfs)];
+  if (iscsi) return ['iscsi', at(iscsi).iqn, at(iscsi).lun];
+  if (fc) return ['fc', at(fc).targetWWNs, at(fc).lun, at(fc).wwids];
+  return local || hostPath ? ['local', pathOf(local ?? hostPath), nodeAffinity] : [volume.metadata.name];
 }
