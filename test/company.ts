@@ -16,6 +16,7 @@ interface Request {
   extensions?: readonly string[];
   until?: Date;
   rsa?: true;
+  digest?: 'sha1' | 'md5';
   /** The file of an existing key. */
   key?: string;
 }
@@ -53,7 +54,18 @@ export function sign(folder: string, name: string, request: Request = {}): Signe
   if (request.key === undefined) openssl('genpkey', '-out', key, '-algorithm', ...kind);
   openssl('req', '-new', '-key', key, '-subj', subject, '-out', 'request');
   const pem = openssl(
-    ...['ca', '-batch', '-notext', '-preserveDN', '-config', 'config', '-in', 'request'],
+    ...[
+      'ca',
+      '-batch',
+      '-notext',
+      '-preserveDN',
+      '-config',
+      'config',
+      '-in',
+      'request',
+      '-md',
+      request.digest ?? 'sha256',
+    ],
     ...['-startdate', '20250101000000Z', '-enddate', until.toISOString().replaceAll(/[-:T]|\.\d+/g, '')],
     ...(by === undefined ? ['-selfsign', '-keyfile', key] : ['-cert', by.certificate, '-keyfile', by.key]),
   );

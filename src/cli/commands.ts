@@ -953,6 +953,7 @@ export const commands: readonly CommandSpec[] = [
       { flags: '--status', description: 'show how far a rotation has come, and what the next pass does' },
       { flags: '--undo', description: 'roll back to the old keys' },
       { flags: '--stolen', description: 'somebody else has the current keys: do not wait for clients or pods' },
+      { flags: '--clients-ready', description: 'with --yes: run pass 2 although the old CA cannot cross-sign' },
       { flags: '--dry-run', description: 'show what the next pass would do; change nothing' },
     ],
     examples: [

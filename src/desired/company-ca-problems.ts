@@ -4,6 +4,7 @@ import type { LeafNames } from '../model/authority.ts';
 import { chainProblems, covers } from '../model/ca-chain.ts';
 import { type Finding, finding, refusal } from '../model/finding.ts';
 import { parseIp } from '../model/ip.ts';
+import { bannedAs, type History } from '../ports/history.ts';
 import { type CompanyCaName, caFilesOf, companyCaFields, companyCaNames, namedCa } from './company-ca.ts';
 import { keyTitles, rotates, signerOf } from './key-rotation.ts';
 import { controlPlaneEndpoint, kubeadmClusterOf } from './kubeadm-cluster.ts';
@@ -70,12 +71,18 @@ export function sharedWithEtcd(cas: Cas): Finding[] {
   );
 }
 
+/** Returns why the cluster must not return to the CA that cluster.yaml names. */
+export function pastProblem(desired: Desired, history: History, name: CompanyCaName): string | undefined {
+  const past = bannedAs(history, namedCa(desired, name) ?? '');
+  return past === null ? undefined : `its key is recorded as ${past}, and its old clients could log in again`;
+}
+
 /** Finds CAs in cluster.yaml that the cluster does not use. Only a rotation changes to them. */
-export function unusedCas(desired: Desired, severity: Finding['severity']): Finding[] {
+export function unusedCas(desired: Desired, history: History, severity: Finding['severity']): Finding[] {
   return companyCaNames.flatMap((name) => {
     const [files, held] = [caFilesOf(desired.config, name), signerOf(desired, name)];
     if (files === undefined || held === '' || rotates(desired, name) || namedCa(desired, name) === held) return [];
-    const problem = desired.files.cas?.[name]?.problem;
+    const problem = desired.files.cas?.[name]?.problem ?? pastProblem(desired, history, name);
     const [message, action] =
       problem === undefined
         ? [`${keyTitles[name]} is not the one in ${files.certificate}`, `Run keelson rotate ${name}.`]

@@ -1,4 +1,6 @@
 import { authorityProblems, type LeafNames, pathLengthOf, signingCertificate } from './authority.ts';
+import { derChildren, derTag, expectTag, readDer, readOid } from './der.ts';
+import { readPem } from './pem.ts';
 import { certificatesIn } from './trusted.ts';
 import { chainsTo, publicKeySha256, tryParseCertificate } from './x509.ts';
 
@@ -45,7 +47,23 @@ export function chainProblems(chain: string, leaves: readonly LeafNames[], at: D
       ...(pathLengthOf(ca) <= between ? ['its path length does not allow so many CAs below it'] : []),
     ].map((problem) => `${tryParseCertificate(ca)?.subject.text} in its chain: ${problem}`),
   );
-  return [...authorityProblems(own, leaves, at, { of: 'the API server', signs: true }), ...ofIssuers];
+  // Nobody verifies the root's own signature.
+  const weak = (served.length === 0 ? [] : [own, ...above].slice(0, -1))
+    .filter(hasWeakSignature)
+    .map((ca) => `${tryParseCertificate(ca)?.subject.text} is signed with SHA-1 or MD5, which clients refuse`);
+  return [...authorityProblems(own, leaves, at, { of: 'the API server', signs: true }), ...ofIssuers, ...weak];
+}
+
+/** MD5 with RSA, SHA-1 with RSA under both its identifiers, and SHA-1 with ECDSA. */
+const WEAK_SIGNATURES = ['1.2.840.113549.1.1.4', '1.2.840.113549.1.1.5', '1.3.14.3.2.29', '1.2.840.10045.4.1'];
+const RSA_PSS = '1.2.840.113549.1.1.10';
+
+function hasWeakSignature(pem: string): boolean {
+  const [, algorithm] = (readPem(pem) ?? []).flatMap(({ bytes }) => derChildren(readDer(bytes)));
+  const [type, ...parameters] = derChildren(expectTag(algorithm, derTag.sequence));
+  const oid = readOid(expectTag(type, derTag.oid));
+  // RSA-PSS uses SHA-1 unless its parameter [0] names a hash.
+  return oid === RSA_PSS ? parameters.flatMap(derChildren)[0]?.tag !== 0xa0 : WEAK_SIGNATURES.includes(oid);
 }
 
 /** Whether a server that trusts the first CA of `upper` would accept clients of the first CA of `lower`. */

@@ -34,12 +34,15 @@ export interface RotateRequest extends Pick<Asks, 'confirm'>, Tells {
    * Repeating the request runs that pass.
    */
   unasked?: boolean;
+  /** Whether clients trust the new Kubernetes CA. With `unasked`, the second pass needs this if the old CA cannot cross-sign the new one. */
+  clientsReady?: boolean;
   signals?: RunSignals;
 }
 
 type Rotate = IntentOf<'rotate'>;
 
 const WAITS_FOR_OTHERS = 'The rotation is paused, because keelson does not know etcd’s other clients.';
+const WHEN_READY = 'When the clients are ready, run the same command with --clients-ready.';
 const COPY_NOW =
   '\nThe keys have changed, so older copies of the vault are useless. Copy or commit its whole directory now, and run keelson backup create.';
 const FOR_OTHERS: Readonly<Record<Target['kind'], string>> = {
@@ -92,27 +95,36 @@ function nextFollows(intent: Rotate, later: readonly Rotate[]): string {
 }
 
 /** Returns the command that runs the passes of one rotation. Afterwards, `state` says whether the rotation is over, or why it pauses. */
-function passesOf(target: Target, intent: Rotate, { unasked }: RotateRequest) {
+function passesOf(target: Target, intent: Rotate, { unasked, clientsReady }: RotateRequest) {
   const isCareful = unasked === true && intent.stolen !== true;
   const pauses = isCareful && target.servesOthers === true;
   const state: { isOver: boolean; pause?: string; waiting?: readonly Finding[] } = { isOver: false };
+  let hasRun = false;
   const command: Command = {
     name: 'rotate',
-    plan: (asked) => target.plan(intent, asked),
+    plan: async (asked) => {
+      const planned = await target.plan(intent, asked);
+      // The retry of a command that was killed before its pause looks like a continuation, so repeating the command is not enough.
+      if (isCareful && !hasRun && clientsReady !== true && cutsClientsOff(planned.report))
+        throw new KeelsonError('usage', 'the second pass locks out all clients that trust only the old Kubernetes CA', {
+          action: `Restart your pods that use the API, and give users new files from keelson kubeconfig. ${WHEN_READY}`,
+        });
+      return planned;
+    },
     next: 'status',
     paused: 'The rotation is paused. Run the same command to continue it.',
     idle: ({ leftOut }) => {
       throw notProved(leftOut?.() ?? []);
     },
-    stopsBefore: ({ report: { result } }) => {
-      const behind = result.warnings.filter(({ code }) => code.startsWith('rotate.old-'));
-      const last = isLast(planOf(result));
-      const locksOut = last ? behind.length > 0 : behind.some(({ code }) => code === 'rotate.old-kubeconfigs');
-      if (isCareful && locksOut) state.pause = waitsFor(behind, last ? 'last' : 'second');
+    stopsBefore: ({ report }) => {
+      const behind = report.result.warnings.filter(({ code }) => code.startsWith('rotate.old-'));
+      const last = isLast(planOf(report.result));
+      if (isCareful && (last ? behind.length > 0 : cutsClientsOff(report))) state.pause = waitsFor(behind, last);
       return state.pause !== undefined;
     },
     more: (plan) => !isLast(plan) && !pauses,
     ran: ({ report }) => {
+      hasRun = true;
       state.waiting = report.result.warnings.filter(holdsSteps);
       state.isOver = isLast(planOf(report.result));
       if (pauses && !state.isOver) state.pause = `${WAITS_FOR_OTHERS} ${FOR_OTHERS[target.kind]}`;
@@ -229,11 +241,15 @@ function isLast({ intent, steps }: Plan): boolean {
   return steps.some(({ kind }) => [rotationEnded.kind, keysEnded.kind, setRotationEnded.kind].includes(kind));
 }
 
-function waitsFor(behind: readonly Finding[], pass: string): string {
+/** Whether the plan begins the second pass without a cross-signed CA. */
+function cutsClientsOff({ result }: PlanReport): boolean {
+  return result.ok && !isLast(result.plan) && result.warnings.some(({ code }) => code === 'rotate.old-kubeconfigs');
+}
+
+function waitsFor(behind: readonly Finding[], last: boolean): string {
   const lines = behind.map(({ message, action }) => `  ${message}. ${action}`);
-  return ['', `The rotation is paused before its ${pass} pass. Run the same command to continue it.`, ...lines].join(
-    '\n',
-  );
+  const pass = last ? 'last pass. Run the same command to continue it.' : `second pass. ${WHEN_READY}`;
+  return ['', `The rotation is paused before its ${pass}`, ...lines].join('\n');
 }
 
 /** Returns the error for a rotation pass that could not be verified as complete. `away` has the findings about unreachable workers. */

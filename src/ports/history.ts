@@ -101,3 +101,10 @@ export function isDropped({ rotations }: History, id: KeyId): boolean {
   const last = rotations.findLast(({ from, to }) => from.includes(id) || to.includes(id));
   return last?.ended === true && !(last.back === true ? last.from : last.to).includes(id);
 }
+
+/** Returns why a certificate's key must not come back, for any purpose. The new key of a rotation that was undone may. */
+export function bannedAs({ rotations, thefts }: History, pem: string): 'stolen' | 'retired' | null {
+  const isOwn = (id: KeyId): boolean => id.endsWith(`:${publicKeySha256(pem)}`);
+  if (thefts.some(({ keys }) => keys.some(isOwn))) return 'stolen';
+  return rotations.some(({ from, back }) => back !== true && from.some(isOwn)) ? 'retired' : null;
+}

@@ -3,6 +3,7 @@ import { unusedCas } from '../../desired/company-ca-problems.ts';
 import { finding } from '../../model/finding.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { parseCertificate } from '../../model/x509.ts';
+import { historyOf } from '../../state/history.ts';
 import type { StatusCheck } from './types.ts';
 
 const DAY_MS = 86_400_000;
@@ -13,7 +14,8 @@ export function severityBefore(notAfter: string, now: number): 'warning' | 'info
 }
 
 /** Finds CAs in cluster.yaml that the cluster does not use, and CAs above the Kubernetes CA that expire before it, within a year. */
-export const companyCas: StatusCheck = ({ view: { desired }, now }) => {
+export const companyCas: StatusCheck = ({ view, now }) => {
+  const { desired } = view;
   const [own, ...above] = certificatesIn(companyChain(desired)).map((one) => parseCertificate(one));
   const ending = above
     .filter(({ notAfter }) => notAfter < (own?.notAfter ?? '') && Date.parse(notAfter) - now < 365 * DAY_MS)
@@ -22,5 +24,5 @@ export const companyCas: StatusCheck = ({ view: { desired }, now }) => {
       const action = 'Put its renewed certificate into the file of spec.pki.kubernetesCa, and run keelson apply.';
       return finding('status.ca-ends-first', severityBefore(notAfter, now), message, { action });
     });
-  return [...unusedCas(desired, 'info'), ...ending];
+  return [...unusedCas(desired, historyOf(view), 'info'), ...ending];
 };

@@ -46,6 +46,7 @@ export const rotate: Handler = async (session, [named], options) => {
         ...tells,
         ...wanted,
         unasked: session.options.yes,
+        clientsReady: options.clientsReady === true,
         confirm: () => session.confirm(`Run this pass on ${target.kind} ${target.name}?`),
         signals: session.interruption,
       });

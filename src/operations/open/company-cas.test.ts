@@ -74,6 +74,8 @@ it.each([
     'Odd in its chain: its name constraints do not allow cp-0',
     () => read(below(having('nameConstraints = excluded;DNS:cp-0'))),
   ],
+  ['Weak is signed with SHA-1', () => read(below(sign(folder, 'Weak', { by: root, digest: 'sha1' })))],
+  ['or MD5', () => read(sign(folder, 'Weak', { by: sign(folder, 'RSA', { rsa: true }), digest: 'md5' }))],
   ['lacks clientAuth', () => read(having('extendedKeyUsage = serverAuth'))],
   ['Own in its chain: its path length', () => read(below(own))],
   ['Old in its chain: it expired', () => read(below(sign(folder, 'Old', { until: new Date('2025-06-01') })))],
@@ -98,4 +100,8 @@ it('OpenSSL accepts the CA’s servers by its anchor, and no sibling’s', async
     );
   };
   expect([own, below(policy), root].map(accepts)).toEqual([true, false, false]);
+});
+
+it('a root may have signed itself with SHA-1', async () => {
+  expect((await read(below(sign(folder, 'Aged', { digest: 'sha1' })))).problems).toBe('');
 });

@@ -2,6 +2,7 @@ import { unusedCas } from '../../desired/company-ca-problems.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { heldRuntime } from '../../state/held-runtime.ts';
+import { historyOf } from '../../state/history.ts';
 import { unheardRegistries } from '../../state/unheard-registries.ts';
 import { mistakeWarnings } from '../../state/unusable-settings.ts';
 import { releasesOfOthers, unlistedReleases } from '../../steps/objects/chart-plan.ts';
@@ -73,7 +74,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       ...heldWarnings(view, intent),
       ...settingWarnings(view.desired.config, view.desired.files.patches),
       ...mistakeWarnings(view),
-      ...unusedCas(view.desired, 'warning'),
+      ...unusedCas(view.desired, historyOf(view), 'warning'),
       ...leftToOthers(view),
       ...heldRuntime(view, 'warning'),
       ...releasesOfOthers(view),

@@ -27,8 +27,8 @@ const small = shapeOf('stacked-1+1', 'preinstalled');
 const ONE = { names: ['kubernetes-ca'] } as const;
 type Operator = Awaited<ReturnType<typeof operatorOf>>;
 
-async function naming(ca: CaFiles, shape = small): Promise<Shape> {
-  const pki = { kubernetesCa: fieldOf(ca), frontProxyCa: fieldOf(proxy) };
+async function naming(ca: CaFiles, shape = small, ofProxy = proxy): Promise<Shape> {
+  const pki = { kubernetesCa: fieldOf(ca), frontProxyCa: fieldOf(ofProxy) };
   const files = await readCompanyCas(configOf({ ...shape, company: { pki, files: {} } }), folder);
   return { ...shape, company: { pki, files } };
 }
@@ -95,18 +95,23 @@ it('a running cluster changes to the company’s CAs, to a successor, and back t
   const { ca } = sim.vault;
   expect(await rotate({ names: ['all'] }, shape)).toMatch(/^rotate\.own-ca/);
   expect(sim.vault.ca).toEqual(ca);
+  expect(await rotate({ ...ONE, stolen: true }, shape)).toMatch(
+    /already\. To go on now, remove spec.pki.kubernetesCa .* thief can still use the Kubernetes CA/,
+  );
   expect(await rotate(ONE, await naming(below('Renewed', { key: first.key })))).toContain('needs a new key');
   const second = below('Successor', { subject: '/O=Example Corp/CN=Kubernetes' });
   const next = await naming(second);
   const pauses = async (...passes: readonly (string | undefined)[]) => {
     for (const pass of passes)
-      expect([await rotate(ONE, next), sim.vault.keyRotation?.pass, sim.kube.staleClients()]).toEqual([
-        'done',
-        pass,
-        [],
-      ]);
+      expect([
+        await rotate({ ...ONE, clientsReady: pass === 'issue' }, next),
+        sim.vault.keyRotation?.pass,
+        sim.kube.staleClients(),
+      ]).toEqual(['done', pass, []]);
   };
-  await pauses('trust', 'issue');
+  await pauses('trust');
+  expect(await rotate(ONE, next)).toMatch(/^usage.*--clients-ready/);
+  await pauses('issue');
   expect(await rotate({ ...ONE, undo: true }, next)).toBe('done');
   expectInUse(own, first);
   await pauses('trust', 'issue');
@@ -114,6 +119,8 @@ it('a running cluster changes to the company’s CAs, to a successor, and back t
   await recover(sim, next);
   await pauses(undefined);
   expectInUse(own, second);
+  expect(await rotate(ONE, shape)).toMatch(/^pki\.ca-unusable.*recorded as retired/);
+  expect(await rotate({ names: ['front-proxy-ca'] }, await naming(second, small, first))).toContain('as retired');
 
   const renewed = sign(folder, 'Root 2', {
     subject: '/O=Example Corp/CN=Root',

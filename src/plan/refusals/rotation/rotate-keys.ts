@@ -14,7 +14,7 @@ import { unusableSuccessors } from '../vault/company-ca.ts';
 import { another, notNow, unready } from './rotate-now.ts';
 
 /** Refuses to begin, continue or undo a rotation of Kubernetes' keys when the state of the cluster or of the rotation does not allow that. */
-export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, keys = [] }) => {
+export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, stolen, keys = [] }) => {
   const { rotation, keyRotation, nodes } = view.desired;
   const what = list(keys.map((name) => keyTitles[name]));
   if (nodes.length === 0) return [notNow(`cluster.yaml lists no control plane, so there is no ${what.slice(4)}`, ETCD)];
@@ -23,7 +23,9 @@ export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, keys =
     return [refusal('rotate.direction', `no rotation of ${what} is in progress, so nothing can be undone`)];
   if (keyRotation !== undefined && keys.join() !== [...keyRotation.others.keys()].join()) return [another(keyRotation)];
   const wrong =
-    keyRotation === undefined ? unusableSuccessors(view, keys) : wrongDirection(view, keyRotation, undo === true);
+    keyRotation === undefined
+      ? unusableSuccessors(view, keys, stolen === true)
+      : wrongDirection(view, keyRotation, undo === true);
   if (wrong.length > 0) return wrong;
   const pending = [...unready(view, what), ...(keyRotation === undefined ? unprovable(view, keys) : [])];
   if (pending.length > 0) return pending;

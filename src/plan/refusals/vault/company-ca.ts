@@ -7,15 +7,21 @@ import {
   hasNewChain,
   namedCa,
 } from '../../../desired/company-ca.ts';
-import { namedCaProblems, servedNames, sharedWithEtcd, unusableCa } from '../../../desired/company-ca-problems.ts';
+import {
+  namedCaProblems,
+  pastProblem,
+  servedNames,
+  sharedWithEtcd,
+  unusableCa,
+} from '../../../desired/company-ca-problems.ts';
 import { keyTitles, signerOf } from '../../../desired/key-rotation.ts';
 import type { View } from '../../../facts/types.ts';
 import { excludedNames } from '../../../model/authority.ts';
 import { covers } from '../../../model/ca-chain.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
+import { list } from '../../../model/text.ts';
 import { certificatesIn } from '../../../model/trusted.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
-import { isStolen, keyIds } from '../../../ports/history.ts';
 import type { ClusterKeyName } from '../../../ports/vault.ts';
 import { historyOf } from '../../../state/history.ts';
 import type { PlanRefusal } from '../types.ts';
@@ -49,10 +55,10 @@ export const companyCas: PlanRefusal = ({ desired, facts: { vault } }) => {
 };
 
 /** Refuses to begin a rotation to a company's CA that cannot replace the current one. */
-export function unusableSuccessors(view: View, keys: readonly ClusterKeyName[]): Finding[] {
+export function unusableSuccessors(view: View, keys: readonly ClusterKeyName[], stolen: boolean): Finding[] {
   const { desired, facts } = view;
   const now = new Date(facts.vault.is === 'known' ? facts.vault.at : 0);
-  return companyCaNames.flatMap((name) => {
+  const found = companyCaNames.flatMap((name) => {
     const files = caFilesOf(desired.config, name);
     if (files === undefined || !keys.includes(name)) return [];
     if (namedCa(desired, name) !== signerOf(desired, name))
@@ -60,6 +66,12 @@ export function unusableSuccessors(view: View, keys: readonly ClusterKeyName[]):
     const action = `Set spec.pki.${companyCaFields[name]} to the files of the new CA. Or remove the field: keelson then creates a new CA.`;
     return [{ ...refusal('rotate.own-ca', `${keyTitles[name]} is the one in ${files.certificate} already`), action }];
   });
+  if (!stolen) return found;
+  const fields = companyCaNames
+    .filter((name) => keys.includes(name) && caFilesOf(desired.config, name) !== undefined)
+    .map((name) => `spec.pki.${companyCaFields[name]}`);
+  const action = `To go on now, remove ${list(fields)} from cluster.yaml, and run the same command: keelson then creates its own CAs. Until then the thief can still use ${list(keys.map((name) => keyTitles[name]))}. You can change to a new CA of your company later.`;
+  return found.map((one) => ({ ...one, action }));
 }
 
 /** Returns why the new CA is too close to an earlier one. */
@@ -69,7 +81,8 @@ function likeness(view: View, name: CompanyCaName): readonly string[] {
   if (next === null || former === null) return [];
   if (next.publicKeySpkiSha256 === former.publicKeySpkiSha256)
     return ['it has the key of the current CA, and a rotation needs a new key'];
-  if (keyIds(name, chain).some((id) => isStolen(historyOf(view), id))) return ['its key is recorded as stolen'];
+  const past = pastProblem(view.desired, historyOf(view), name);
+  if (past !== undefined) return [past];
   if (covers(chain, current) || covers(chain, name === 'kubernetes-ca' ? companyChain(view.desired) : ''))
     return ['it is above the current CA, whose clients would still be accepted'];
   return next.subject.text === former.subject.text && (next.ski === null || former.ski === null)
