@@ -68,6 +68,11 @@ function make(
 
 const merge = (use = false): Partial<KubeconfigRequest> => ({ to: { is: 'merge', paths: [file], use } });
 const read = (): string => readFileSync(file, 'utf8');
+
+it('a kubeconfig without --validity expires with a CA that expires first', async () => {
+  const { expiresAt } = await make({}, { rights: { pki: { leafValidity: '8760h' } } });
+  expect(expiresAt).toBe(parseCertificate(ours.certificate).notAfter);
+});
 const refusal = (code: string, message: string) =>
   expect.objectContaining({ code, message: expect.stringContaining(message) });
 

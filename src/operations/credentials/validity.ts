@@ -17,7 +17,10 @@ export function validitySeconds(
       action: 'Write it like 30m, 24h or 8760h.',
     });
   const { notAfter } = parseCertificate(ca.certificate);
-  if (clock.now().getTime() + seconds * 1000 <= Date.parse(notAfter)) return seconds;
+  const left = Math.floor((Date.parse(notAfter) - clock.now().getTime()) / 1000);
+  if (seconds <= left) return seconds;
+  // A company's CA often lasts no longer than a usual leaf. The issuer then lets the certificate expire with it.
+  if (given === undefined && left >= 60) return seconds;
   throw new KeelsonError(
     'usage',
     `${ca.name} expires on ${notAfter}, so a new certificate that is valid for ${text} would outlive its CA`,

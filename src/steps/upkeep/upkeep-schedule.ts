@@ -1,6 +1,7 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { parseSchedule, type Schedule } from '../../config/fields/schedule.ts';
 import { CERTIFICATE_MODE, type CertificateSpec, KEY_MODE } from '../../desired/certificates.ts';
+import { hasTwoCas } from '../../desired/key-rotation.ts';
 import { type OwnTimer, ownTimer, ownTimers } from '../../desired/own-timers.ts';
 import { paths, socketPath } from '../../desired/paths.ts';
 import { certificatesOfVault, dutiesOf, successorOf } from '../../desired/upkeep.ts';
@@ -119,12 +120,14 @@ export function awaitsCertificates(view: View, on: HostId): boolean {
 
 /**
  * Whether the machine's certificate renewal job must be updated because this plan begins a new pass (stage) of an encryption change. The job has a copy of
- * kubeadm's configuration, and that copy must refer to the EncryptionConfiguration of the new pass.
+ * kubeadm's configuration, and that copy must refer to the EncryptionConfiguration of the new pass. A rotation of the Kubernetes CA changes the copy too.
  */
 function awaitsKeyFile(view: View, on: HostId): boolean {
   const { desired } = view;
   const hasCopy = desired.controlPlanes.has(on) && dutiesOf(desired, on).includes('renewal');
-  return hasCopy && desired.encryption?.serial !== recordedEncryption(view)?.serial;
+  const { vault } = view.facts;
+  const changesCas = vault.is === 'known' && vault.value.is === 'open' && hasTwoCas(vault.value) !== hasTwoCas(desired);
+  return hasCopy && (changesCas || desired.encryption?.serial !== recordedEncryption(view)?.serial);
 }
 
 interface Successor {

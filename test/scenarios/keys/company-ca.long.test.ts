@@ -28,7 +28,7 @@ const ONE = { names: ['kubernetes-ca'] } as const;
 type Operator = Awaited<ReturnType<typeof operatorOf>>;
 
 async function naming(ca: CaFiles, shape = small, ofProxy = proxy): Promise<Shape> {
-  const pki = { kubernetesCa: fieldOf(ca), frontProxyCa: fieldOf(ofProxy) };
+  const pki = { autoRenew: shape === small, kubernetesCa: fieldOf(ca), frontProxyCa: fieldOf(ofProxy) };
   const files = await readCompanyCas(configOf({ ...shape, company: { pki, files: {} } }), folder);
   return { ...shape, company: { pki, files } };
 }
@@ -89,6 +89,7 @@ it('a running cluster changes to the company’s CAs, to a successor, and back t
   expect(await advice(own, shape)).toContain('info status.other-ca');
   expect(await rotate({ names: ['kubernetes-ca', 'front-proxy-ca'], passes: 3 }, shape)).toBe('done');
   expectInUse(own, first);
+  expect(await apply(shape)).toBe('nothing-to-do');
   expect(await own.restore(older, shape)).toBe('done');
   expectInUse(own, first);
 
