@@ -1,6 +1,6 @@
 import type { KubeObject } from '../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
-import { listAll } from '../ports/kube-list.ts';
+import { listAll, listFacts } from '../ports/kube-list.ts';
 import { at } from '../render/fields.ts';
 import { dataIn } from './kube-trust.ts';
 import { isLoopback } from './survey/cluster.ts';
@@ -37,34 +37,62 @@ export async function readApiUsers(
   return (await Promise.all(found)).flat();
 }
 
+/** Names the pods whose own variables name the server. Their template may have changed already. */
+export async function readApiPods(kube: KubeApi, call: KubeCall, isServer: IsServer): Promise<readonly string[]> {
+  const listed = await listFacts(kube, call, { apiVersion: 'v1', kind: 'Pod' }, {}, (pod) => {
+    const ends =
+      at(pod, ['metadata', 'deletionTimestamp']) !== undefined ||
+      ['Succeeded', 'Failed'].includes(String(at(pod, ['status', 'phase'])));
+    const isUser = onHostNetwork(pod.spec).some((one) =>
+      isServer(variable(one, HOST)?.value ?? '', variable(one, PORT)?.value ?? '443'),
+    );
+    return isUser && !ends ? [`Pod ${pod.metadata.namespace}/${pod.metadata.name}`] : [];
+  });
+  return listed.is === 'ok' ? listed.objects : ['Pods that could not be read'];
+}
+
+function onHostNetwork(spec: unknown): readonly Container[] {
+  const pod: { hostNetwork?: boolean; containers?: Container[]; initContainers?: Container[] } = Object(spec);
+  return pod.hostNetwork === true ? [...(pod.initContainers ?? []), ...(pod.containers ?? [])] : [];
+}
+
+const variable = ({ env }: Container, name: string) => env?.find((one) => one.name === name);
+
+/** Returns the ConfigMap keys that may set a variable. The last one that exists wins. */
+function sourcesOf(container: Container, key: string): readonly { name: string; key: string }[] {
+  const own = variable(container, key);
+  if (own !== undefined) return [own.valueFrom?.configMapKeyRef ?? []].flat();
+  return (container.envFrom ?? []).flatMap(({ configMapRef }) =>
+    configMapRef ? { name: configMapRef.name, key } : [],
+  );
+}
+
 async function usersIn(
   kube: KubeApi,
   call: KubeCall,
   workload: KubeObject,
   isServer: IsServer,
 ): Promise<readonly LocalhostUser[]> {
-  const pod = at(workload, ['spec', 'template', 'spec']) as
-    | { hostNetwork?: boolean; containers?: readonly Container[]; initContainers?: readonly Container[] }
-    | undefined;
-  if (pod?.hostNetwork !== true) return [];
+  const containers = onHostNetwork(at(workload, ['spec', 'template', 'spec']));
   const { namespace = 'default', name } = workload.metadata;
-  const maps = new Map<string, string>();
-  for (const { env = [], envFrom = [] } of [...(pod.initContainers ?? []), ...(pod.containers ?? [])]) {
-    const own = env.find((variable) => variable.name === HOST);
-    const port = env.find((variable) => variable.name === PORT)?.value ?? '443';
-    if (isServer(own?.value ?? '', port)) return [{ name: `${workload.kind} ${namespace}/${name}` }];
-    const from = own?.valueFrom?.configMapKeyRef;
-    if (from !== undefined) maps.set(from.name, from.key);
-    if (own === undefined) for (const { configMapRef } of envFrom) if (configMapRef) maps.set(configMapRef.name, HOST);
-  }
-  const found = [...maps].map(async ([map, key]) => {
+  const sources = containers.flatMap((one) => [...sourcesOf(one, HOST), ...sourcesOf(one, PORT)]);
+  const found = new Map<string, LocalhostUser>();
+  const data = new Map<string, ReturnType<typeof dataIn>>();
+  for (const map of new Set(sources.map((source) => source.name))) {
     const got = await kube.get(call, { apiVersion: 'v1', kind: 'ConfigMap', namespace, name: map });
-    const isUser =
-      got.is === 'ok'
-        ? isServer(dataIn(got.object)[key] ?? '', dataIn(got.object)[PORT] ?? '443')
-        : got.is === 'refused';
-    const source = got.is === 'ok' && key === HOST ? { from: { namespace, configMap: map, daemonSet: name } } : {};
-    return isUser ? [{ name: `ConfigMap ${namespace}/${map}`, ...source }] : [];
-  });
-  return (await Promise.all(found)).flat();
+    if (got.is === 'ok') data.set(map, dataIn(got.object));
+    if (got.is === 'refused') found.set(map, { name: `ConfigMap ${namespace}/${map}` });
+  }
+  for (const container of containers) {
+    const ports = sourcesOf(container, PORT).flatMap(({ name: map, key }) => data.get(map)?.[key] ?? []);
+    const port = variable(container, PORT)?.value ?? ports.at(-1) ?? '443';
+    if (isServer(variable(container, HOST)?.value ?? '', port))
+      return [{ name: `${workload.kind} ${namespace}/${name}` }];
+    for (const { name: map, key } of sourcesOf(container, HOST)) {
+      const source = key === HOST ? { from: { namespace, configMap: map, daemonSet: name } } : {};
+      if (isServer(data.get(map)?.[key] ?? '', port))
+        found.set(map, { name: `ConfigMap ${namespace}/${map}`, ...source });
+    }
+  }
+  return [...found.values()];
 }

@@ -5,6 +5,7 @@ import { urlHost } from '../desired/members.ts';
 import { paths } from '../desired/paths.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
+import { parseIp } from '../model/ip.ts';
 import { haproxyPorts } from '../render/haproxy.ts';
 import { keepalivedAddresses } from '../render/keepalived.ts';
 import { kubeVipAddresses } from '../render/kube-vip.ts';
@@ -73,6 +74,12 @@ export function balancerShrinks(view: View): boolean {
   const addresses = formerAddresses(view);
   const isKept = addresses.some((ip) => listed.some((name) => isSameAddress(name, ip)));
   return !isKept && addresses.length + formerPorts(view).length > 0;
+}
+
+/** Returns the DNS names that must keep working: the endpoint's, and those in `certSANs`. */
+export function keptNames({ desired: { config, endpoint } }: View): readonly string[] {
+  const all = [endpoint?.host ?? [], config.spec.controlPlane?.apiServer.certSANs ?? []].flat();
+  return [...new Set(all)].filter((name) => parseIp(name) === null && !name.startsWith('*'));
 }
 
 /** Returns each `host:port` that clients must have left at the end of the change. */

@@ -102,6 +102,18 @@ it('the old address stays while certSANs or a workload names it', async () => {
   await arrives(sim, moved);
 });
 
+it('the old virtual IP stays while a name in certSANs resolves to it', async () => {
+  const sim = await running(fileWith(SMALL));
+  sim.kube.dnsRecords.set(NAME, FIRST);
+  await arrives(sim, fileWith(SMALL, at(FIRST, `${NAME}:8443`)));
+  const moved = fileWith(SMALL, { ...at(SECOND), apiServer: { certSANs: [NAME] } });
+  for (const _ of [1, 2])
+    expect(await applyFile(sim, moved)).toContain(`${NAME} still resolves to the old virtual IP ${FIRST}`);
+  expect(virtualIps(sim)).toEqual([FIRST, SECOND]);
+  sim.kube.dnsRecords.set(NAME, SECOND);
+  await arrives(sim, moved);
+});
+
 it('a load balancer that is already gone is replaced', async () => {
   const sim = await running(fileWith('stacked-1+1'));
   sim.kube.deadBalancers.add(FIRST);

@@ -1,9 +1,8 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { parseIp } from '../../../model/ip.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { endpointChange } from '../../../state/endpoint-change.ts';
-import { balancerShrinks, retiredPlaces } from '../../../state/former-endpoint.ts';
+import { balancerShrinks, keptNames, retiredPlaces } from '../../../state/former-endpoint.ts';
 import {
   isLocalhost,
   kubeletUsesProxy,
@@ -57,12 +56,12 @@ export function endEndpointChange(view: View, after: readonly string[], add: Add
 
 /** Lists the steps that take away an old endpoint's SAN, virtual IP and port. They come last, because their checks may have to wait for a person. */
 export function retireEndpoint(view: View, after: readonly string[], add: Add): void {
-  const { away, rotation, keyRotation, endpoint, nodes, controlPlanes, loadBalancer: balancer } = view.desired;
+  const { away, rotation, keyRotation, nodes, controlPlanes, loadBalancer: balancer } = view.desired;
   const isRotating = (rotation ?? keyRotation) !== undefined && endpointChange(view) === null;
   if (clusterOf(view) === null || away.length > 0 || isRotating || retiredPlaces(view).length === 0) return;
   const [why, drop] = ['all clients use the new endpoint', { former: 'drop' } as const];
   const shrinks = balancerShrinks(view);
-  const asking = shrinks && parseIp(endpoint?.host ?? '') === null ? nodes : [];
+  const asking = shrinks && keptNames(view).length > 0 ? nodes : [];
   const resolved = asking.map(({ host }) => add(endpointResolved, host, after, 'the node would be NotReady'));
   let last = add(endpointLeft, OPERATOR, [...after, ...resolved], 'its clients would be cut off');
   for (const on of controlPlanes.keys()) last = add(apiServerCertificate, on, [last], why, drop);

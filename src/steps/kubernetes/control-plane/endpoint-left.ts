@@ -1,21 +1,29 @@
 import { urlHost } from '../../../desired/members.ts';
-import { readApiUsers } from '../../../facts/kube-localhost.ts';
+import { readApiPods, readApiUsers } from '../../../facts/kube-localhost.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import { list } from '../../../model/text.ts';
-import { ask } from '../../../ports/answer.ts';
+import { ask, ifAnswered } from '../../../ports/answer.ts';
 import { resolveName } from '../../../ports/commands/load-balancer/load-balancer.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { endpointUrl, placeOf } from '../../../state/endpoint-change.ts';
-import { formerAddresses, retiredPlaces, unmanagedNodes } from '../../../state/former-endpoint.ts';
+import {
+  balancerShrinks,
+  formerAddresses,
+  formerPorts,
+  keptNames,
+  retiredPlaces,
+  unmanagedNodes,
+} from '../../../state/former-endpoint.ts';
 import { isSameAddress } from '../../../state/virtual-ip.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
+import { waitUntil } from '../../lib/wait.ts';
 import { noApiServer } from './api-server.ts';
 
 // These checks run before an old endpoint loses its SAN, its virtual IP or its port. If one fails, both endpoints keep working.
 
-/** Checks that a node's DNS lookup of the endpoint returns no old virtual IP. */
+/** Checks that a node's DNS lookups of the endpoint and of `certSANs` return no old virtual IP. */
 export const endpointResolved = defineStep({
   kind: 'endpoint-resolved',
   traits: { leavesNoTrace: true, seenByApi: true },
@@ -23,18 +31,22 @@ export const endpointResolved = defineStep({
   attempts: 1,
   settleMs: 0,
   parse: noParams,
-  title: (_params, on) => `check on ${on} that the endpoint’s name has left the old virtual IP`,
+  title: (_params, on) => `check on ${on} that the API’s DNS names have left the old virtual IP`,
   reads: () => ['kube'],
-  judge: (_params, { desired }) => ({ is: 'needed', changes: [{ summary: `look up ${desired.endpoint?.host}` }] }),
+  judge: (_params, view) => ({ is: 'needed', changes: [{ summary: `look up ${list(keptNames(view))}` }] }),
   apply: async (_params, world, view, on) => {
-    const name = view.desired.endpoint?.host ?? '';
-    const words = (await ask(world.host, resolveName(name), world.signal)).stdout.split(/\s+/);
-    const old = formerAddresses(view).find((ip) => words.some((word) => isSameAddress(word, ip)));
-    if (old === undefined) return;
-    throw new KeelsonError('change.endpoint', `${name} still resolves to the old virtual IP ${old} on ${on}`, {
-      host: on,
-      action: `Both addresses work now. Point the name to ${view.desired.loadBalancer?.virtualIp}, wait for its TTL, and run keelson apply again.`,
-    });
+    for (const name of keptNames(view)) {
+      const lookup = ask(world.host, resolveName(name), world.signal);
+      // Only the endpoint's name has to resolve on a node.
+      const answer = await (name === view.desired.endpoint?.host ? lookup : ifAnswered(lookup));
+      const words = answer?.stdout.split(/\s+/) ?? [];
+      const old = formerAddresses(view).find((ip) => words.some((word) => isSameAddress(word, ip)));
+      if (old === undefined) continue;
+      throw new KeelsonError('change.endpoint', `${name} still resolves to the old virtual IP ${old} on ${on}`, {
+        host: on,
+        action: `Both addresses work now. Point the name to ${view.desired.loadBalancer?.virtualIp}, wait for its TTL, and run keelson apply again. Or keep ${old}: add it to spec.controlPlane.apiServer.certSANs.`,
+      });
+    }
   },
 });
 
@@ -54,24 +66,34 @@ export const endpointLeft = defineStep({
     const old = retiredPlaces(view).map((place) => `https://${place}`);
     return {
       is: 'needed',
-      changes: [{ summary: 'look for it in DaemonSets, Deployments and the components’ kubeconfigs' }],
+      changes: [{ summary: 'look for it in DaemonSets, Deployments, pods and the components’ kubeconfigs' }],
       effect: `Afterwards, kubeconfigs with the server ${old.join(' or ')} stop working. Set their server to ${endpointUrl(view)}, or make new ones with keelson kubeconfig.${others} To keep an old name or virtual IP for now, add it to spec.controlPlane.apiServer.certSANs.`,
     };
   },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
-    const old = retiredPlaces(view);
+    const ports = balancerShrinks(view) ? formerPorts(view) : [];
+    const old = [...retiredPlaces(view), ...keptNames(view).flatMap((name) => ports.map((port) => `${name}:${port}`))];
     const call = { on: cluster.through, signal: world.signal };
     const isOld = (host: string, port: string): boolean => old.includes(`${urlHost(host)}:${port}`);
     const workloads = await readApiUsers(world.kube, call, isOld);
     const users = [...new Set(workloads.map(({ name }) => name)), ...componentsAt(view, old)];
-    if (users.length === 0) return;
-    throw new KeelsonError('change.endpoint', `the old endpoint is still named in ${list(users, 5)}`, {
+    // A rollout may still be replacing pods.
+    const wait = { within: view.desired.config.spec.timeouts.nodeReady, everyMs: 5_000, mayStop: true, tells: true };
+    const left =
+      stillNamed(users) ??
+      (await waitUntil(world, wait, async () => stillNamed(await readApiPods(world.kube, call, isOld))));
+    if (left === null) return;
+    throw new KeelsonError('change.endpoint', left, {
       action: `Replace it there with the host and port of ${endpointUrl(view)}, restart what reads it, and run keelson apply again. Until then keelson keeps the old endpoint.`,
     });
   },
 });
+
+function stillNamed(users: readonly string[]): string | null {
+  return users.length === 0 ? null : `the old endpoint is still named in ${list(users, 5)}`;
+}
 
 /** Finds kubeconfigs that somebody has pointed at an old address, and that no step has moved. */
 function componentsAt(view: View, places: readonly string[]): readonly string[] {
