@@ -51,6 +51,8 @@ export interface Ports {
   runLocally?: RunLocally;
   /** Returns the moved machines whose old address still shows their host key to this computer. */
   atOldLogins?: (signal: AbortSignal) => Promise<readonly HostId[]>;
+  /** Logs in at a moved machine's old address, and returns the boot ID there; null if that fails. */
+  bootAtOldLogin?: (host: HostId, signal: AbortSignal) => Promise<string | null>;
 }
 
 /** Reads the facts in `refs` again, and returns a view that contains them. `seen` is the previous view. */

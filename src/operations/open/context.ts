@@ -26,7 +26,7 @@ import { noting } from './inputs.ts';
 import { deadOwner, systemClock, thisOperator } from './local.ts';
 import { parseWithNames } from './look-up.ts';
 import { namedFiles } from './named-files.ts';
-import { atOldLogins, withOldAddresses } from './old-logins.ts';
+import { atOldLogins, bootAtOldLogin, withOldAddresses } from './old-logins.ts';
 import { filesOf, readNamedFile } from './operator-files.ts';
 import { resolvePath, withHome } from './paths.ts';
 import type { ReachedHost } from './ports.ts';
@@ -241,7 +241,7 @@ export async function openContext(options: OpenOptions): Promise<Context> {
     options.former === undefined ? await leavingOf(located, options) : await formerOf(located, options.former);
   const ids = [...config.spec.hosts.map((h) => hostId(h.name)), ...former.map((h) => h.id)];
   const hosts = await withOldAddresses(hostTargets(located, former), located.vaultFolder);
-  const machines = await openMachines({
+  const logins = {
     hosts,
     knownHostsFile,
     concurrency: { connects: config.spec.concurrency.connects },
@@ -249,7 +249,8 @@ export async function openContext(options: OpenOptions): Promise<Context> {
     patience: patienceOf(config).commands,
     clock: systemClock,
     ...(options.askPassword === undefined ? {} : { askPassword: options.askPassword }),
-  });
+  };
+  const machines = await openMachines(logins);
   if (options.connect === true) for (const id of ids) machines.connect(id, never).catch(() => undefined);
   try {
     // This module is imported after the SSH logins have started. So the time to load the vault and etcd code overlaps with the wait for the machines' first
@@ -267,7 +268,11 @@ export async function openContext(options: OpenOptions): Promise<Context> {
         ...(options.renew === undefined ? {} : { renewal: renewalOf(options.renew, ids) }),
         ...(unread === undefined ? {} : { softwareUnread: unread }),
       },
-      ports: { ...ports, atOldLogins: (signal) => atOldLogins(hosts, knownHostsFile, signal) },
+      ports: {
+        ...ports,
+        atOldLogins: (signal) => atOldLogins(hosts, knownHostsFile, signal),
+        bootAtOldLogin: (host, signal) => bootAtOldLogin(logins, host, signal),
+      },
       machines,
       operator: async (command) => ({ owner: await thisOperator(command), isDead: await deadOwner() }),
       reopen: () => openContext({ ...options, text: located.text }),

@@ -1,5 +1,8 @@
+import { openMachines } from '../../host/machines.ts';
 import type { SshTarget } from '../../host/ssh-target.ts';
 import type { HostId } from '../../model/ids.ts';
+import { ask } from '../../ports/answer.ts';
+import { machine } from '../../ports/commands/machine.ts';
 
 /** Adds the address of the last apply to each machine that has another one now. */
 export async function withOldAddresses(targets: readonly SshTarget[], vaultFolder: string): Promise<SshTarget[]> {
@@ -9,7 +12,9 @@ export async function withOldAddresses(targets: readonly SshTarget[], vaultFolde
   const known = new Map(inventory?.hosts.map((host) => [host.name, host]));
   return targets.map((target) => {
     const old = known.get(target.id);
-    const oldAddress = old?.ssh?.address ?? old?.address ?? target.address;
+    const last = old?.ssh?.address ?? old?.address ?? target.address;
+    // During a move, the inventory has the new address already.
+    const oldAddress = last === target.address && last === old?.address ? (old.movedFrom?.[0] ?? last) : last;
     return oldAddress === target.address || old?.replaced === true ? target : { ...target, oldAddress };
   });
 }
@@ -29,4 +34,21 @@ export async function atOldLogins(
   return scanned.flatMap(({ host, result }) =>
     host !== null && result.is === 'seen' && result.recorded !== 'changed' ? host : [],
   );
+}
+
+export async function bootAtOldLogin(
+  logins: Parameters<typeof openMachines>[0],
+  host: HostId,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const hosts = logins.hosts.flatMap(({ oldAddress, ...rest }) =>
+    rest.id === host && oldAddress !== undefined ? { ...rest, address: oldAddress } : [],
+  );
+  const machines = await openMachines({ ...logins, hosts });
+  try {
+    const answer = await ask(machines.get(host).read, machine([]), signal).catch(() => null);
+    return /^bootId=(\S+)/m.exec(answer?.stdout ?? '')?.[1] ?? null;
+  } finally {
+    await machines.close();
+  }
 }

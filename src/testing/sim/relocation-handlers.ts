@@ -5,7 +5,12 @@ const LOG = 'member/wal/0.wal';
 
 /** Simulates the commands that move machines to other addresses. */
 export const relocationHandlers = {
-  'probe-old-address': (m, c) => ok(m.original === args(c)[0] ? 'answers\n' : ''),
+  'probe-old-address': (m, c, world) => {
+    const { pairs, boots, untilMs } = m.forwarding;
+    const forwards = boots === m.boots && world.wallMs() < untilMs;
+    if (forwards && pairs.some((pair) => pair.startsWith(`${args(c)[0]} `))) return ok('own\n');
+    return ok(m.original === args(c)[0] ? 'answers\n' : '');
+  },
   'stop-moved-pods': (m, c, world) => {
     const [directory, copy] = args(c);
     world.etcd.endFor(m, world.etcd.actor);

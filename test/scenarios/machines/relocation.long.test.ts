@@ -1,6 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { hostId } from '../../../src/model/ids.ts';
+import { findAtOldAddresses } from '../../../src/operations/findings/old-addresses.ts';
+import { makePlan } from '../../../src/operations/run/run.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
+import { withRelocation } from '../../../src/plan/refusals/changes/relocation.ts';
+import { factOf } from '../../../src/state/fact.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { adopted, applyIn, subjectIn } from '../adoption/adopting.ts';
 import { machineIn } from '../adoption/by-hand.ts';
@@ -28,6 +32,11 @@ async function moved(text: string, change: ConfigChange, ...changed: ConfigChang
   sim.reconfigure(configOf(shape));
   await sim.clock.advance(30_000);
   return { sim, before, shape, nodes };
+}
+
+async function planned(sim: SimCluster, shape: Shape) {
+  const [{ ports }, { signal }] = [sim.process(), new AbortController()];
+  return { made: await sim.clock.drive(makePlan(subjectOf(shape), ports, { kind: 'apply' }, signal)), ports, signal };
 }
 
 /** Runs `apply`, and interrupts it after this many steps. */
@@ -89,6 +98,63 @@ describe('a move to another network', () => {
     expect(machine.files.has('/var/lib/etcd/.etcd-before-move/member/wal/0.wal')).toBe(true);
   });
 
+  it('is not resumed while an original answers again', async () => {
+    const { sim, shape } = await moved('stacked-1+1', ALL);
+    expect(await interrupted(sim, shape, 1)).toMatch(/^interrupted/);
+    machineIn(sim, 'cp-0').original = '10.77.0.20';
+    expect(await applied(sim, shape)).toMatch(/^change.address: .*10.77.0.20, still answers/);
+  });
+
+  it('tells a machine that still has its old address from a copy by the boot ID', async () => {
+    const { sim, shape } = await moved('stacked-1+1', ALL);
+    const machine = machineIn(sim, 'cp-0');
+    machine.forwarding = { pairs: ['10.77.0.20 10.77.1.20'], boots: machine.boots, untilMs: Number.POSITIVE_INFINITY };
+    const { made, ports, signal } = await planned(sim, shape);
+    const told = async (boot: string | null) => {
+      const old = { atOldLogins: async () => [machine.id], bootAtOldLogin: async () => boot };
+      const found = await sim.clock.drive(findAtOldAddresses(made, { ...ports, ...old }, signal));
+      return found.map(({ message }) => message).join();
+    };
+    expect(await told('another')).toContain('may be a copy');
+    expect(await told(null)).toContain('cannot log in at 10.77.0.20');
+    expect(await told(factOf(made.view, machine.id, 'machine').bootId)).toBe('');
+  });
+
+  it('is refused if NO_PROXY or Cilium would miss the new endpoint', async () => {
+    const { sim, shape } = await moved('stacked-1+1', ALL);
+    const { view } = (await planned(sim, shape)).made;
+    Object.assign(factOf(view, hostId('cp-0'), 'node') ?? {}, { noProxy: new Map([['kubelet', '10.77.0.0/24']]) });
+    const spec = { env: [{ name: 'KUBERNETES_SERVICE_HOST', value: '10.77.0.100' }] };
+    const manifests = [Object({ object: { kind: 'DaemonSet', metadata: { name: 'cilium' }, spec } })];
+    const desired = { ...view.desired, files: { ...view.desired.files, manifests } };
+    const found = withRelocation([]).flatMap((refuses) => refuses({ ...view, desired }, { kind: 'apply' }));
+    expect(found.map(({ message }) => message)).toEqual([
+      'Cilium’s k8sServiceHost is the old endpoint 10.77.0.100',
+      'requests to 10.77.1.100 would go to an HTTP proxy, because NO_PROXY lacks it: kubelet on cp-0',
+    ]);
+  });
+
+  it('publishes no mistyped endpoint', async () => {
+    const { sim, shape } = await moved('stacked-1+1', ALL);
+    const right = subjectOf(shape);
+    const subject = {
+      ...right,
+      config: JSON.parse(JSON.stringify(right.config).replaceAll('10.77.1.100', '10.77.1.199')),
+    };
+    sim.kube.deadBalancers.add('10.77.1.199');
+    expect(await applied(sim, shape, { subject })).toContain('10.77.1.199');
+    expect(JSON.stringify(storeOf(sim).all('ConfigMap'))).not.toContain('10.77.1.199');
+    expect(await applied(sim, shape)).toBe('done');
+    await expectAtRest(sim, shape, /10\.77\.(?:0\.|1\.199)/);
+  });
+
+  it('replaces an external member that has lost its data', async () => {
+    const { sim, shape } = await moved('external-3+2+1@kube-vip', ALL);
+    sim.wipe(hostId('etcd-1'), '/var/lib/etcd');
+    expect(await applied(sim, shape)).toBe('done');
+    await expectAtRest(sim, shape, OLD[ALL]);
+  });
+
   it('can be taken back halfway, and allows no rotation until then', async () => {
     const { sim, before, shape } = await moved('stacked-3+1', ALL);
     expect(await interrupted(sim, shape, 10)).toMatch(/^interrupted/);
@@ -99,8 +165,12 @@ describe('a move to another network', () => {
     await expectAtRest(sim, before, /10\.77\.1\./);
   });
 
-  it('goes on without a control plane that cluster.yaml has given up', async () => {
+  it('goes on without a control plane that has lost its data, once cluster.yaml has given it up', async () => {
     const { sim, shape } = await moved('stacked-3+1', ALL);
+    sim.wipe(hostId('cp-2'), '/var/lib/etcd');
+    const files = [...machineIn(sim, 'cp-0').files];
+    expect(await applied(sim, shape)).toMatch(/^safety.data-gone: cp-2 .* cannot move/);
+    expect([...machineIn(sim, 'cp-0').files]).toEqual(files);
     sim.destroy(hostId('cp-2'));
     expect(await applied(sim, shape)).toMatch(/^host.unreachable/);
     const fewer = { ...shapeOf('stacked-2+1', 'preinstalled'), changed: shape.changed };

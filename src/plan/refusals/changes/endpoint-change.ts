@@ -75,9 +75,9 @@ function otherFamily(view: View): readonly Finding[] {
 }
 
 /** Refuses to give up a name or address that cluster.yaml's own Cilium would keep using. */
-function ciliumStays(view: View): readonly Finding[] {
+export function ciliumStays(view: View, places = retiredPlaces(view)): readonly Finding[] {
   const { files, releases, config, endpoint, loadBalancer } = view.desired;
-  const retired = retiredPlaces(view).map((place) => parseEndpoint(place)?.host);
+  const retired = places.map((place) => parseEndpoint(place)?.host);
   if (retired.length === 0) return [];
   const host = apiAddressIn([...files.manifests, ...chartManifests(releases)]);
   if (!retired.includes(host) || [endpoint?.host, loadBalancer?.virtualIp].includes(host)) return [];
@@ -119,12 +119,17 @@ export function takenAddress({ desired: { loadBalancer, endpoint }, facts }: Vie
 }
 
 /** Refuses an endpoint that a kubelet or kube-proxy would call through its HTTP proxy. keelson maintains NO_PROXY only with `spec.proxy`. */
-function proxied({ desired: { config, endpoint, nodes }, facts }: View): readonly Finding[] {
+export function proxied(
+  { desired: { config, endpoint, nodes }, facts }: View,
+  withKubeProxy = true,
+): readonly Finding[] {
   const host = endpoint?.host ?? '';
   const lacking = nodes.flatMap(({ host: on }) => {
     const node = facts.hosts.get(on)?.node;
     return [...((node?.is === 'known' && node.value?.noProxy) || [])]
-      .filter(([name]) => name === 'kube-proxy' || (name === 'kubelet' && config.spec.proxy === undefined))
+      .filter(
+        ([name]) => (name === 'kube-proxy' && withKubeProxy) || (name === 'kubelet' && config.spec.proxy === undefined),
+      )
       .flatMap(([name, noProxy]) => (bypassesProxy(host, noProxy) ? [] : `${name} on ${on}`));
   });
   if (lacking.length === 0) return [];

@@ -1,12 +1,15 @@
 import type { View } from '../../../facts/types.ts';
 import type { ErrorCode } from '../../../model/codes.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
-import { endpointUrl, runningEndpoint } from '../../../state/endpoint-change.ts';
+import { quorumOf } from '../../../model/quorum.ts';
+import { adminPlaces, endpointUrl, runningEndpoint } from '../../../state/endpoint-change.ts';
+import { lossOf } from '../../../state/lost-member.ts';
+import { voters } from '../../../state/new-member.ts';
 import { haveAllMoved, isOnlyVaultBehind, isRelocating, movedServer, movesIn } from '../../../state/relocation.ts';
 import { isSameAddress } from '../../../state/virtual-ip.ts';
 import type { Intent } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
-import { takenAddress } from './endpoint-change.ts';
+import { ciliumStays, proxied, takenAddress } from './endpoint-change.ts';
 
 /** A relocation removes the causes of these refusals. The plan after it asks them again. */
 const CURED: readonly ErrorCode[] = ['change.address', 'change.endpoint'];
@@ -18,7 +21,13 @@ export function withRelocation<I extends Intent>(refusals: readonly PlanRefusal<
       (view, intent) =>
         refuses(view, intent).filter(({ code }) => !(CURED.includes(code) && isRelocating(view))),
   );
-  return [...others, (view) => (isRelocating(view) ? [...unusable(view), ...endpointProblems(view)] : [])];
+  return [
+    ...others,
+    (view) =>
+      isRelocating(view)
+        ? [unusable, withoutData, endpointProblems, clientsLeft].flatMap((refuse) => refuse(view))
+        : [],
+  ];
 }
 
 export const relocationPending: PlanRefusal = (view) =>
@@ -49,6 +58,18 @@ function unusable(view: View): readonly Finding[] {
   });
 }
 
+/** Refuses to move a control plane whose member has no data, because that would start the member. Without a quorum of others, `lostData` refuses. */
+function withoutData(view: View): readonly Finding[] {
+  const all = voters(view);
+  if (all.filter(({ host }) => lossOf(view, host) !== 'data').length < quorumOf(all.length)) return [];
+  return movesIn(view)
+    .filter(({ host }) => view.desired.controlPlanes.has(host) && lossOf(view, host) === 'data')
+    .map(({ host }) => ({
+      ...refusal('safety.data-gone', `${host} has lost etcd’s data, so it cannot move to its new address`, host),
+      action: `If the disk for ${view.desired.config.spec.etcd.dataDir} is not mounted, mount it. Otherwise switch ${host} off, remove it from cluster.yaml, and run keelson apply. Add a fresh machine afterwards.`,
+    }));
+}
+
 /** Refuses a new virtual IP that is in use. Also refuses a new endpoint while the old one still has API servers and clients. */
 function endpointProblems(view: View): readonly Finding[] {
   if (haveAllMoved(view, 'control-plane'))
@@ -58,4 +79,11 @@ function endpointProblems(view: View): readonly Finding[] {
   const message = `the endpoint ${running} can change with the machines’ addresses only if all control planes move`;
   const action = 'Run keelson apply with the old endpoint first, and change the endpoint afterwards.';
   return [{ ...refusal('change.endpoint', message), action }];
+}
+
+/** Refuses a new endpoint that Cilium or a kubelet would not reach. The next plan checks kube-proxy, because nobody can edit its DaemonSet now. */
+function clientsLeft(view: View): readonly Finding[] {
+  const old = adminPlaces(view).filter((place) => movedServer(view, `https://${place}`) !== `https://${place}`);
+  if (old.length === 0) return [];
+  return [...ciliumStays(view, old), ...(view.desired.endpoint === null ? [] : proxied(view, false))];
 }

@@ -2,9 +2,11 @@ import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { isKnown } from '../../../state/last-applied.ts';
-import { movedMembers, moveOf } from '../../../state/relocation.ts';
+import { lossOf } from '../../../state/lost-member.ts';
+import { haveAllMoved, movedMembers, moveOf } from '../../../state/relocation.ts';
 import { etcdMemberAddress } from '../../../steps/etcd/etcd-member-address.ts';
 import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-servers-back.ts';
+import { endpointReached } from '../../../steps/kubernetes/control-plane/endpoint-change.ts';
 import { etcdClientCertificate } from '../../../steps/kubernetes/control-plane/etcd-client-certificate.ts';
 import { kubeletCertificate } from '../../../steps/kubernetes/kubelet/kubelet-certificate.ts';
 import { networkMoved, serverMoved } from '../../../steps/relocation/cluster-moved.ts';
@@ -19,7 +21,8 @@ import { claims } from './machines.ts';
 export function relocate(view: View, after: readonly string[], add: Add): void {
   const nodes = view.desired.nodes.map(({ host }) => host).filter((on) => isKnown(view, on));
   const servers = nodes.filter((on) => view.desired.controlPlanes.has(on));
-  const members = movedMembers(view).map(({ host }) => host);
+  // A member without data must not start. The next plan replaces it.
+  const members = movedMembers(view).flatMap(({ host }) => (lossOf(view, host) === 'data' ? [] : host));
   let last: readonly string[] = [
     add(movesRecorded, OPERATOR, after, 'a resumed run needs the old ones', { work: 'begin' }),
   ];
@@ -48,6 +51,8 @@ export function relocate(view: View, after: readonly string[], add: Add): void {
   if (!isDown) balance();
   if (servers.some((on) => moveOf(view, on) !== undefined)) {
     then([add(apiServersBack, OPERATOR, last, 'the cluster’s objects cannot be read until then')]);
+    if (view.desired.endpoint !== null && haveAllMoved(view, 'control-plane'))
+      then(nodes.map((on) => add(endpointReached, on, last, 'a node that cannot reach it would be NotReady')));
     then([add(serverMoved, OPERATOR, last, 'kube-proxy and kubeadm join read it')]);
     const why = 'they read addresses only when they start';
     then(nodes.map((on) => add(networkMoved, on, servers.includes(on) ? last : [move(on)], why)));

@@ -19,6 +19,7 @@ import {
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { retiredPlaces } from '../../../state/former-endpoint.ts';
 import { kubeletUsesProxy } from '../../../state/own-proxies.ts';
+import { isRelocating } from '../../../state/relocation.ts';
 import { blockedRestart } from '../../drain/displaced-pods.ts';
 import { needed } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
@@ -49,7 +50,9 @@ export const endpointReached = defineStep<ClientParams, ClientParams>({
   reads: () => ['kube'],
   judge: ({ from }, view) =>
     needed(
-      from !== undefined || endpointChange(view) === 'wanted' ? [{ summary: `connect to ${endpointText(view)}` }] : [],
+      from !== undefined || isRelocating(view) || endpointChange(view) === 'wanted'
+        ? [{ summary: `connect to ${endpointText(view)}` }]
+        : [],
     ),
   apply: (_params, world, view, on) => awaitEndpoint(world, view, on, 'answers'),
 });
