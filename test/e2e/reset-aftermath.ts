@@ -57,14 +57,12 @@ export type Bare = readonly {
 
 export function lookAtBare(cluster: TestCluster): Promise<Bare> {
   return Promise.all(
-    cluster
-      .machines()
-      .map(async (one) => ({
-        name: one.name,
-        address: one.address,
-        tree: await lookAt(one),
-        network: await networkOf(one),
-      })),
+    cluster.machines().map(async (one) => ({
+      name: one.name,
+      address: one.address,
+      tree: await lookAt(one),
+      network: await networkOf(one),
+    })),
   );
 }
 
