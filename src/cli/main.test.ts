@@ -89,6 +89,7 @@ describe('bad usage', () => {
     ['an option of another tool', ['apply', '--dry-run=server'], /keelson plan shows what keelson apply would change/],
     ['an option with one dash', ['apply', '-auto-approve'], /With --yes nothing is asked\. See keelson apply --help\./],
     ['an argument that is missing', ['backup', 'verify'], /next: See keelson backup verify --help\./],
+    ['a flag of kubectl', ['backup', 'kubectl', 'latest', 'get', 'pods', '-n', 'shop'], /Put -- before/],
     ['--host with targets', ['backup', 'create', '--host', 'a b', '--to-targets'], /--to-targets does not apply with/],
     ['--host with a file', ['backup', 'create', '--host', 'a b', '-f', 'x.yaml'], /--file does not apply with --host/],
     ['a host that is none', ['backup', 'create', '--host', 'a b'], /does not have the form \[USER@\]ADDRESS/],

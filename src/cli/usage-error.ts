@@ -16,6 +16,8 @@ export function usageError(error: CommanderError, program: Command, argv: readon
     const hint = near === undefined ? `There is ${names.join(' and ')}.` : `Did you mean ${near}?`;
     return told(`unknown command '${operand}'`, hint, command);
   }
+  if (error.code === 'commander.unknownOption' && command.name() === 'kubectl')
+    return told(first, 'Put -- before kubectl’s arguments.', command);
   const option = /'-+([^'=]*)/.exec(first)?.[1] ?? '';
   const known =
     error.code === 'commander.unknownCommand'

@@ -383,7 +383,7 @@ const Pki = z
       .optional()
       .meta({
         description:
-          'A CA of your own for etcd; it may be an intermediate one. By default keelson makes one. Another one can take its place until the cluster is bootstrapped.',
+          'A CA of your own for etcd; it may be an intermediate one. By default keelson makes one. A running cluster changes to another one with `keelson rotate etcd-ca`.',
       }),
     kubernetesCa: companyCa('kubernetes-ca', 'the Kubernetes CA'),
     frontProxyCa: companyCa('front-proxy-ca', 'the front proxy’s CA'),

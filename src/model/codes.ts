@@ -383,7 +383,8 @@ export const errorCodes = {
   'pki.ca-unusable': {
     exit: 5,
     when: 'A CA, usually one of your own from spec.pki, cannot issue certificates that etcd or Kubernetes accepts. The message gives the reason. For example, the certificate is not a CA certificate, has expired, does not match the private key, has an incomplete chain, has a second purpose, or has name constraints that exclude a SAN.',
-    action: 'Set spec.pki.ca to the right certificate and key. Or remove spec.pki.ca: keelson then creates a CA.',
+    action:
+      'Name the right certificate and key in spec.pki: ca for etcd, kubernetesCa or frontProxyCa. Or remove that field: keelson then creates a CA.',
   },
   'pki.request-invalid': {
     exit: 1,

@@ -442,3 +442,13 @@ describe('settings with which a component does not start', () => {
     expect(await refusal(cluster(plugins('EventRateLimit')))).toContain('config.invalid');
   });
 });
+
+it('names the faults of both of the company’s CAs at once', async () => {
+  const file = cluster(`pki:
+  kubernetesCa: { certificate: ${put('one.crt', 'none')}, key: one.key }
+  frontProxyCa: { certificate: ${put('other.crt', 'none')}, key: other.key }`);
+  await expect(validateCluster({ file })).rejects.toMatchObject({
+    code: 'pki.ca-unusable',
+    message: expect.stringMatching(/one\.crt.*\n.*other\.crt/),
+  });
+});

@@ -88,18 +88,16 @@ async function checkSettings(read: Read, files: OperatorFiles, options: Source):
 }
 
 function checkCompanyCas({ config, folder }: Read, files: OperatorFiles, configuredCa: string | null): void {
-  for (const name of companyCaNames) {
+  const found = companyCaNames.flatMap((name) => {
     const named = caFilesOf(config, name);
-    if (named === undefined || files.cas === undefined) continue;
+    if (named === undefined || files.cas === undefined) return [];
     const hasKey = existsSync(resolvePath(named.key, folder));
-    const [first] = unusableCa(
-      config,
-      name,
-      namedCaProblems({ config, files, configuredCa }, name, new Date(), hasKey),
-    );
-    if (first !== undefined)
-      throw new KeelsonError(first.code, first.message, { action: first.action, where: named.certificate });
-  }
+    const problems = namedCaProblems({ config, files, configuredCa }, name, new Date(), hasKey);
+    return unusableCa(config, name, problems).map((one) => ({ ...one, where: named.certificate }));
+  });
+  if (found[0] === undefined) return;
+  const { code, action, where } = found[0];
+  throw new KeelsonError(code, found.map(({ message }) => message).join('\n'), { action, where });
 }
 
 /**

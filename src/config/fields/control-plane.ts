@@ -171,7 +171,7 @@ export const ControlPlane = z
   .strictObject({
     endpoint: endpointAddress.optional().meta({
       description:
-        'Where all machines and people reach the API server: kubeadm’s controlPlaneEndpoint. A DNS name is best, because it can move. Needed with more than one control plane. By default the address of the only control plane. Only such an address can be replaced later.',
+        'Where all machines and people reach the API server: kubeadm’s controlPlaneEndpoint. A DNS name is best, because it can move. Needed with more than one control plane. By default the address of the only control plane. `keelson apply` can change it later.',
       examples: ['api.example.com:8443'],
     }),
     apiServerPort: wholeNumber(1, 65_535)
