@@ -8,7 +8,7 @@ export interface Case {
   readonly run: (cluster: TestCluster) => Promise<unknown>;
   /** Later cases build on this one. It also runs when only one of them is asked for. */
   readonly needed?: true;
-  /** `make test` has no time for the case. `make journey` and `make test-release` run it. */
+  /** CI has no time for the case. `make journey` and `make test-release` run it. */
   readonly further?: true;
   /** The case leaves no cluster that could settle. */
   readonly last?: true;

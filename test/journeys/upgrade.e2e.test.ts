@@ -6,9 +6,10 @@ import { stopBeforeNext, stopOnTheWayTo } from '../../src/desired/etcd-versions.
 import { savedBeforeUpgrade } from '../../src/state/upgrade.ts';
 import { kindsDone } from '../e2e/events.ts';
 import type { TestCluster } from '../e2e/harness.ts';
-import { configureForUse, putToUse, survives } from '../e2e/in-use/index.ts';
+import { configureForUse, putToUse, survives, survivesOutage } from '../e2e/in-use/index.ts';
 import { ofAll, processesOf } from '../e2e/machine-state.ts';
 import { bootIdsOf, createNodes, kubectl } from '../e2e/nodes.ts';
+import { expectControlPlaneMoves } from '../e2e/relocation-cases.ts';
 import { expectNewest, NEWEST, wantNewest } from '../e2e/upgrade-cases.ts';
 import { journey } from './journey.ts';
 
@@ -90,5 +91,10 @@ journey(create, [
       const cordoned = ['get', 'nodes', '-o', 'jsonpath={.items[*].spec.unschedulable}'];
       expect(await kubectl(cluster.machine('cp-0'), ...cordoned)).toBe('');
     },
+  },
+  {
+    name: 'the only control plane gets another address, which is also the endpoint',
+    further: true,
+    run: (cluster) => survivesOutage(cluster, () => expectControlPlaneMoves(cluster)),
   },
 ]);

@@ -134,7 +134,7 @@ export const targets: Readonly<Record<string, (first: string, second: string) =>
   ],
   long: () => [
     long,
-    onMachines('journeys from the older version', { files: older }),
+    onMachines('journeys from the older version', { files: older, short: true }),
     onMachines('tests of the default version on machines', { files: machineFiles.further }, ofDefaultVersion),
   ],
   release,
