@@ -53,22 +53,10 @@ export function sign(folder: string, name: string, request: Request = {}): Signe
   const kind = request.rsa ? ['RSA'] : ['EC', '-pkeyopt', 'ec_paramgen_curve:P-384'];
   if (request.key === undefined) openssl('genpkey', '-out', key, '-algorithm', ...kind);
   openssl('req', '-new', '-key', key, '-subj', subject, '-out', 'request');
-  const pem = openssl(
-    ...[
-      'ca',
-      '-batch',
-      '-notext',
-      '-preserveDN',
-      '-config',
-      'config',
-      '-in',
-      'request',
-      '-md',
-      request.digest ?? 'sha256',
-    ],
-    ...['-startdate', '20250101000000Z', '-enddate', until.toISOString().replaceAll(/[-:T]|\.\d+/g, '')],
-    ...(by === undefined ? ['-selfsign', '-keyfile', key] : ['-cert', by.certificate, '-keyfile', by.key]),
-  );
+  const input = ['-config', 'config', '-in', 'request', '-md', request.digest ?? 'sha256'];
+  const dates = ['-startdate', '20250101000000Z', '-enddate', until.toISOString().replaceAll(/[-:T]|\.\d+/g, '')];
+  const signer = by === undefined ? ['-selfsign', '-keyfile', key] : ['-cert', by.certificate, '-keyfile', by.key];
+  const pem = openssl('ca', '-batch', '-notext', '-preserveDN', ...input, ...dates, ...signer);
   writeFileSync(certificate, `${pem}${by === undefined ? '' : readFileSync(by.certificate, 'utf8')}`);
   return { certificate, key, pem };
 }

@@ -1,6 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { isMap, parseJson } from '../../model/fields.ts';
 import { list, plainText, shortened } from '../../model/text.ts';
+import { textAt } from '../../render/fields.ts';
 import { at, type Stored } from './stored.ts';
 
 export type Get = (path: string) => Promise<{ status: number; body: string }>;
@@ -52,7 +53,7 @@ export async function readNamespace(get: Get, namespace: string): Promise<Namesp
 async function discover(get: Get): Promise<{ resources: readonly Resource[]; aggregated: readonly string[] }> {
   const services = await listAll(get, { apiVersion: 'apiregistration.k8s.io/v1', name: 'apiservices', kind: '' });
   const remote = services.map((one) => at(one, 'spec')).filter(({ service }) => isMap(service));
-  const skipped = new Set(remote.map(({ group, version }) => `${group}/${version}`));
+  const skipped = new Set(remote.map(({ group, version }) => [group, version].join('/')));
   const found = new Map<string, Resource>();
   const definitions = { apiVersion: 'apiextensions.k8s.io/v1', name: 'customresourcedefinitions', kind: '' };
   for (const definition of await listAll(get, definitions)) {
@@ -111,7 +112,7 @@ async function listAll(get: Get, { apiVersion, name, kind }: Resource, namespace
 async function read<T>(get: Get, path: string): Promise<T> {
   const { status, body } = await get(path);
   if (status === 200) return JSON.parse(body, exactly) as T;
-  const why = shortened(plainText(String(at(parseJson(body)).message ?? body)), 300);
+  const why = shortened(plainText(textAt(parseJson(body), ['message']) ?? body), 300);
   throw new Refused('backup.unserved', `the copy of the backup answers ${status}: ${why}`);
 }
 

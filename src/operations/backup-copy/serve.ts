@@ -54,10 +54,12 @@ export async function withCopy<T>(
     await sendData(copy, backup);
     using client = await startServer(copy);
     await until(copy, 'the API server is not ready', SERVER_MS, () => client.isReady(signal));
-    // kubectl's watch ends without an error when the server dies, and the machine reports the reason a moment later.
-    return await use(client, signal).finally(() =>
-      until(copy, 'the API server does not answer again', SERVER_MS, () => client.isReady(signal)),
-    );
+    try {
+      return await use(client, signal);
+    } finally {
+      // kubectl's watch ends without an error when the server dies, and the machine reports the reason a moment later.
+      await until(copy, 'the API server does not answer again', SERVER_MS, () => client.isReady(signal));
+    }
   } catch (error) {
     // A broken connection says less than the reason why the server has ended.
     signal.throwIfAborted();

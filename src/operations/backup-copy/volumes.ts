@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { textAt } from '../../render/fields.ts';
 import { at, bare, drop, type Stored } from './stored.ts';
 
 /** The PersistentVolumes that the live cluster has now. */
@@ -16,7 +17,7 @@ export function withVolume(
   const claim = bare(stored);
   const { name, namespace } = claim.metadata;
   const spec = at(claim, 'spec');
-  const { volumeName } = spec;
+  const volumeName = textAt(spec, ['volumeName']);
   const live = all === 'unknown' ? all : (all.find(({ metadata }) => metadata.name === volumeName) ?? 'absent');
   const result = (says: string, ...before: readonly Stored[]) => ({
     objects: [...before, claim],
@@ -24,13 +25,15 @@ export function withVolume(
   });
   const holder = at(live, 'spec', 'claimRef');
   if (holder.name !== undefined && (holder.name !== name || holder.namespace !== namespace))
-    return result(`now belongs to ${holder.namespace}/${holder.name}. It is left out, so the claim will stay pending.`);
+    return result(
+      `now belongs to ${textAt(holder, ['namespace'])}/${textAt(holder, ['name'])}. It is left out, so the claim will stay pending.`,
+    );
   const { phase } = at(live, 'status');
   if (phase === 'Bound')
     return result('is still bound, and is left out. If the claim is deleted before you apply the file, export again.');
 
   const volume = typeof live === 'string' ? saved : live;
-  const policy = at(volume, 'spec').persistentVolumeReclaimPolicy;
+  const policy = textAt(volume, ['spec', 'persistentVolumeReclaimPolicy']);
   if (volume === undefined || (live === 'absent' && policy !== 'Retain')) {
     drop(spec, 'volumeName');
     return result('was not retained. The claim asks for a new volume, without the old data.');
