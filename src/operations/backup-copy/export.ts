@@ -16,7 +16,7 @@ const ANNOTATION_BYTES = 200 * 1024;
 export interface BackupExport {
   /** The YAML documents for `kubectl apply`, in order. */
   manifests: readonly string[];
-  /** What is left out, and what the user must know before applying the rest. */
+  /** The notes name what is left out, and what the user must know before applying the rest. */
   notes: readonly string[];
   /** The resources whose objects are missing because they could not be read, each with the reason. */
   unread: readonly string[];

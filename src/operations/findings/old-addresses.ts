@@ -53,7 +53,7 @@ export async function findAtOldAddresses(
     if (answer.includes('answers') || withKey.includes(host))
       return refused(
         `the old address of ${host}, ${old}, still answers: the machine at ${address} may be a copy`,
-        `Switch the machine at ${old} off for good, and run the same command again. A copy lacks all writes since it was made.`,
+        `Switch the machine at ${old} off permanently, and run the same command again. A copy lacks all writes since it was made.`,
       );
     // The members would answer ARP requests for the address while they forward it.
     if (!answer.includes('taken') || !needsOldAddresses(view) || !hosts.has(host)) return [];
