@@ -1,7 +1,7 @@
 #!/bin/sh
 # Puts a dead endpoint's address on the loopback interface, and forwards its port. That ends when flanneld has the new endpoint, or after an hour.
 # Arguments: the old address and port, then the new host and port.
-unit=old-api-endpoint.service
+unit='old-api-endpoint.service'
 systemctl stop $unit 2>/dev/null
 # An address that is in use stays with its owner.
 # shellcheck disable=SC2016
