@@ -136,10 +136,10 @@ const LEFT_OUT = [
   /\.allow(?:UntestedVersion|EvenMembers)$/,
   // The simulation has no helm, so charts have a case of their own.
   /\.values$/,
-  // Only ssh reads the first key, and the second one is a `Secret`.
-  /\.ssh\.identityFile$|^spec\.pki\.ca\.key$/,
+  // Only ssh reads the first key, and a CA's key is a `Secret`.
+  /\.ssh\.identityFile$|^spec\.pki\.(?:ca|kubernetesCa|frontProxyCa)\.key$/,
   // Software and certificates are public.
-  /^spec\.software\.|\.ca(?:\.certificate)?$/,
+  /^spec\.software\.|\.(?:ca|kubernetesCa|frontProxyCa)(?:\.certificate)?$/,
   // These refer to other inputs: an entry of `spec.addons`, and the fields of `spec.hosts`.
   /^spec\.(?:cloudProvider\.addon|hosts\.file)$/,
 ];

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Serves a backup with a temporary etcd and API server, or removes all of that. It is stored in the copy's directory, where control.sh puts its input.
 # Argument: run or clear.
+. ../lib/flush.sh
 . ../lib/proxy.sh
 . ../lib/pull-image.sh
 folder=${0%/*}
@@ -49,7 +50,7 @@ expendable() {
 get_image() {
   images=$(client images ls -q) || return
   ! printf '%s\n' "$images" | grep -qxF -e "$etcd_image" || return 0
-  printf '%s\n' "$images" >"$folder/images-before" && sync -- "$folder/images-before" || return
+  printf '%s\n' "$images" >"$folder/images-before" && flush "$folder/images-before" || return
   if [ -f "$data/image.tar" ]; then
     client images import "$data/image.tar" && rm -- "$data/image.tar"
   else
@@ -111,7 +112,7 @@ RequiresMountsFor=$folder
 Environment=PATH=$PATH
 ExecStart=/bin/sh $folder/serve clear
 END
-  ln -s -- "$at_boot" "$wanted" && sync -- "$folder/serve" "$folder/settings" "$folder" "$at_boot" "${at_boot%/*}" "${wanted%/*}"
+  ln -s -- "$at_boot" "$wanted" && flush "$folder/serve" "$folder/settings" "$folder" "$at_boot" "${at_boot%/*}" "${wanted%/*}"
 }
 
 clear_all() {
