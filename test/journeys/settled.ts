@@ -17,6 +17,23 @@ export async function becomesHealthy(cluster: TestCluster): Promise<void> {
   await vi.waitFor(() => cluster.keelsonEnds(0, ['status']), { timeout: 420_000, interval: 5_000 });
 }
 
+/**
+ * Waits until each node forwards DNS lookups to the present pods of CoreDNS. When the virtual IP moves, kube-proxy needs up to 45 s to notice that its watches
+ * are dead. Only some lookups fail meanwhile, so one healthy `status` does not prove the end of that.
+ */
+export async function proxiesCatchUp(cluster: TestCluster): Promise<void> {
+  const pods = ['pods', '--selector=k8s-app=kube-dns', '--field-selector=status.phase=Running'];
+  const addresses = ['-n', 'kube-system', 'get', ...pods, '-o', 'jsonpath={.items[*].status.podIP}'];
+  const compare = async (): Promise<void> => {
+    const wanted = new Set((await kubectl(cluster.machine('cp-0'), ...addresses)).split(' '));
+    for (const machine of cluster.machines()) {
+      const { stdout } = await machine.exec(['iptables-save', '-t', 'nat']);
+      expect(new Set(stdout.match(/(?<=--to-destination )[\d.]+(?=:53\b)/g)), machine.name).toEqual(wanted);
+    }
+  };
+  await vi.waitFor(compare, { timeout: 180_000, interval: 2_000 });
+}
+
 /** A cluster is healthy with one of CoreDNS's pods. The other one may still start after its machine's reboot, which is no new restart. */
 async function restartsOnceDnsRuns(cluster: TestCluster): Promise<string[]> {
   const pods = ['pods', '--selector=k8s-app=kube-dns', '--field-selector=status.phase=Running'];

@@ -12,7 +12,7 @@ import { expectControlPlaneMoves, expectMoveToAnotherNetwork } from '../e2e/relo
 import { type Bare, expectBare, lookAtBare } from '../e2e/reset-aftermath.ts';
 import { expectWorkload } from '../e2e/workload.ts';
 import { journey } from './journey.ts';
-import { becomesHealthy } from './settled.ts';
+import { becomesHealthy, proxiesCatchUp } from './settled.ts';
 
 // Four bare machines become three control planes and a worker, and end as bare machines.
 
@@ -51,6 +51,7 @@ journey(create, [
       await using ha = await watchHaCluster(cluster, 'power-cut', 200);
       await expectFailover(ha);
       await becomesHealthy(cluster);
+      await proxiesCatchUp(cluster);
       await ha.expectNothingLost();
     },
   },
