@@ -1,8 +1,10 @@
 import type { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import { isIntermediate } from '../model/ca-chain.ts';
 import type { HostId } from '../model/ids.ts';
 import { rememberedByIdentity } from '../model/remembered.ts';
 import { reveal } from '../model/reveal.ts';
+import { certificatesIn } from '../model/trusted.ts';
 import * as tls from '../net/tls.ts';
 import type { KubeCredentials } from './credentials.ts';
 import { dialFault, handshakeFault } from './faults.ts';
@@ -35,8 +37,14 @@ export async function openTls(
 
 /** Connections share their context, because OpenSSL is slow to parse credentials. */
 const contextOf = rememberedByIdentity(({ ca, cert, key }: KubeCredentials) =>
-  // The CA may be a company's intermediate.
-  createSecureContext({ ca, cert, key: reveal(key), minVersion: 'TLSv1.2', allowPartialTrustChain: true }),
+  createSecureContext({
+    ca,
+    cert,
+    key: reveal(key),
+    minVersion: 'TLSv1.2',
+    // A company's intermediate needs this. It changes OpenSSL's error texts, so other CAs go without.
+    allowPartialTrustChain: certificatesIn(ca).some(isIntermediate),
+  }),
 );
 
 function contextFor(host: HostId, credentials: KubeCredentials): SecureContext {
