@@ -26,6 +26,8 @@ const withControlPlane = {
   },
 };
 const ofNodes = new Set([
+  'kubernetesCa',
+  'frontProxyCa',
   'controlPlane',
   'network',
   'kubeProxy',
@@ -148,8 +150,8 @@ function withValue(path: Path, value: unknown): string {
   // These fields get what they need beside the value, so that the value alone decides.
   if (value === 'bundle') spec.software = { source: value, bundle: 'b' };
   if (path.includes('bundle')) spec.software = { ...spec.software, source: 'bundle' };
-  if (path.includes('pki') && path.includes('ca'))
-    spec.pki = { ca: { certificate: 'a', key: 'b', [String(path.at(-1))]: value } };
+  if (path.includes('pki') && ['certificate', 'key'].includes(String(path.at(-1))))
+    spec.pki = { [String(path.at(-2))]: { certificate: 'a', key: 'b', [String(path.at(-1))]: value } };
   return JSON.stringify(root);
 }
 
@@ -246,7 +248,7 @@ function isDangerous(path: Path, value: string): boolean {
 
 /** The fields with a path on the operator's computer, which may have blanks inside. */
 const operatorPath =
-  /\.(?:identityFile|bundle|containerd|containerdFrom|cloudProvider\.addon|signingKey|patches|audit\.policy|cni\.(?:chart|values)|manifests\.\d+|ca\.(?:certificate|key)|registries\.\d+\.ca|login\.ca)$/;
+  /\.(?:identityFile|bundle|containerd|containerdFrom|cloudProvider\.addon|signingKey|patches|audit\.policy|cni\.(?:chart|values)|manifests\.\d+|(?:ca|kubernetesCa|frontProxyCa)\.(?:certificate|key)|registries\.\d+\.ca|login\.ca)$/;
 
 // No accepted value of a grammar field may match this, whichever field it is.
 const dangerous = /[\s;&|<>$`"'\\(){}!?%^#\p{C}]|^-|\/-|[^/.]\/\.\.(\/|$)|^\/\.\.(\/|$)|^\.{1,2}$/u;
