@@ -44,7 +44,7 @@ it('the codes that advise a reset are those with a reason', () => {
 
 it('so are the files with advice of their own', () => {
   const cwd = join(import.meta.dirname, '../../src');
-  const files = globSync('**/*.ts', { cwd }).filter((file) => !/\.test\.ts$|^testing\/|^model\/codes\.ts$/.test(file));
+  const files = globSync('**/*.ts', { cwd }).filter((file) => !/\.test\.ts$|^testing\/|^model\/codes\//.test(file));
   const advises = (file: string) =>
     readFileSync(join(cwd, file), 'utf8')
       .split('\n')
