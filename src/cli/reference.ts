@@ -9,7 +9,7 @@ export function cliReference(): string {
   const all = leaves(program);
   return `# Command line
 
-<!-- Generated from src/cli/commands.ts by npm run generate. Do not edit. -->
+<!-- Generated from src/cli/commands.ts and src/cli/definitions by npm run generate. Do not edit. -->
 
 ${[
   '`keelson COMMAND [flags]`. Data goes to standard output, progress and remarks to standard error. Without a terminal, keelson never asks a question: the command then names the flag that is needed. A run then prints [one line for each finished step](../guides/reading-a-plan.md#logs-of-a-run), and the rest with `-v`.',
