@@ -5,7 +5,8 @@ import { minors } from '../../src/model/kubernetes/minors.ts';
 import { minorOf } from '../../src/model/version.ts';
 
 const root = join(import.meta.dirname, '../..');
-const rows = readFileSync(join(root, 'docs/support.md'), 'utf8')
+const [, tested = ''] = readFileSync(join(root, 'docs/support.md'), 'utf8').split('\n## What has run\n');
+const rows = tested
   .split('\n')
   .filter((line) => line.startsWith('| '))
   .map((line) => line.split('|').map((cell) => cell.trim()))
@@ -16,7 +17,6 @@ const rows = readFileSync(join(root, 'docs/support.md'), 'utf8')
 const proofs: Readonly<Record<string, RegExp>> = {
   'tested on machines': /\.e2e\.test\.ts$/,
   'tested in the simulation': /^test\/scenarios\/.*\.test\.ts$/,
-  'never run': /^$/,
 };
 
 it('the support matrix has rows of each state, and of no other', () => {
