@@ -11,7 +11,7 @@ import { backupContenders } from './contenders/backup.ts';
 import { clusterContenders } from './contenders/cluster.ts';
 import { setContenders } from './contenders/etcd-set.ts';
 import { upgradeContenders } from './contenders/upgrade.ts';
-import { describeCommit, describeComputer, opensshVersion, writeDescription } from './lib/computer.ts';
+import { describeCommit, describeComputer, described, opensshVersion } from './lib/computer.ts';
 import { ensurePython } from './lib/python.ts';
 import { LOAD_LIMIT, loadNow } from './lib/quiet.ts';
 import { failedRuns, openRecords } from './lib/records.ts';
@@ -30,7 +30,7 @@ import { transferContenders, transferSuite } from './suites/transfer.ts';
 import type { Bench, Suite } from './suites/types.ts';
 import { upgradeSuite } from './suites/upgrade.ts';
 
-// `make bench`. Writes bench/results/ and the report in bench/README.md; bench/README.md says what is measured, and how.
+// `make bench`. Writes bench/results/ and the table in bench/README.md; bench/README.md says what is measured, and how.
 
 const root = join(import.meta.dirname, '..');
 const suites: readonly Suite[] = [
@@ -87,7 +87,7 @@ async function main(): Promise<number> {
   const { ansible, keelsonVersion, kubernetesVersion } = prepared;
   const missing = ansible.is === 'missing' ? [`Ansible cannot run here, and is left out: ${ansible.because}`] : [];
   for (const line of missing) say(line);
-  writeDescription(results, {
+  const description = {
     at: new Date().toISOString(),
     commit: await describeCommit(root),
     computer: await describeComputer(),
@@ -97,21 +97,9 @@ async function main(): Promise<number> {
       OpenSSH: await opensshVersion(),
       keelson: keelsonVersion,
     },
-    contenders: Object.fromEntries(
-      [
-        ...contendersOf(prepared),
-        ...clusterContenders(keelsonVersion, kubernetesVersion),
-        ...transferContenders,
-        ...upgradeContenders(keelsonVersion),
-        ...setContenders(keelsonVersion),
-        ...backupContenders(keelsonVersion),
-      ].map(({ name, description }) => [name, description]),
-    ),
-    rounds,
     anyLoad,
-    loadAtStart: load,
     missing,
-  });
+  };
 
   const interrupted = new AbortController();
   const interrupt = (): void => {
@@ -127,7 +115,8 @@ async function main(): Promise<number> {
     ? (await ensureBundle({ content: 'cluster', progress: say })).dir
     : prepared.bundle;
   for (const suite of chosen) {
-    const records = openRecords(results, suite.name, values.resume);
+    const run = { ...description, contenders: describeContenders(suite.name, prepared) };
+    const records = described(openRecords(results, suite.name, values.resume), results, suite.name, run);
     const bundle = suite.content === 'cluster' ? clusterBundle : prepared.bundle;
     const bench: Bench = { ...prepared, bundle, rounds, anyLoad, signal: interrupted.signal, say, records };
     try {
@@ -147,6 +136,23 @@ async function main(): Promise<number> {
   say(`report: ${writeReport(results)}`);
   if (failed > 0) say(`${failed} failed`);
   return failed === 0 ? 0 : 1;
+}
+
+function describeContenders(
+  suite: string,
+  prepared: Pick<Bench, 'ansible' | 'keelsonVersion' | 'kubernetesVersion'>,
+): Record<string, string> {
+  const { keelsonVersion, kubernetesVersion } = prepared;
+  const contenders = {
+    install: contendersOf(prepared),
+    stacked: clusterContenders(keelsonVersion, kubernetesVersion),
+    external: clusterContenders(keelsonVersion, kubernetesVersion),
+    transfer: transferContenders,
+    upgrade: upgradeContenders(keelsonVersion),
+    statefulset: setContenders(keelsonVersion),
+    backup: backupContenders(keelsonVersion),
+  }[suite];
+  return Object.fromEntries((contenders ?? []).map(({ name, description }) => [name, description]));
 }
 
 /** Builds and downloads what all suites need, before anything is measured. */

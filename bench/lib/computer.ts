@@ -1,24 +1,21 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, release, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { cgroupTrees } from '../../lab/cgroups.ts';
 import { attempt } from '../../lab/command.ts';
+import type { RecordFile } from './records.ts';
 
-/** The computer, versions and settings of one run; bench/results/run.json. */
+/** The computer, versions and settings of one run of a suite. bench/results/SUITE.json has one, and one more for each `--resume`. */
 export interface RunDescription {
   readonly at: string;
   readonly commit: string;
   readonly computer: Readonly<Record<string, string>>;
   readonly versions: Readonly<Record<string, string>>;
   readonly contenders: Readonly<Record<string, string>>;
-  readonly rounds: number;
   /** True when the run was allowed to start above the load limit. Disturbed rounds count then. */
   readonly anyLoad: boolean;
-  readonly loadAtStart: number;
   readonly missing: readonly string[];
 }
-
-const fileName = 'run.json';
 
 export async function describeComputer(): Promise<RunDescription['computer']> {
   const os = /^PRETTY_NAME="(.*)"$/m.exec(readFileSync('/etc/os-release', 'utf8'))?.[1] ?? 'Linux';
@@ -47,15 +44,19 @@ export async function opensshVersion(): Promise<string> {
   return /^(OpenSSH_[^,\s]+)/.exec(said.stderr)?.[1] ?? 'unknown';
 }
 
-export function writeDescription(folder: string, description: RunDescription): void {
-  writeFileSync(join(folder, fileName), `${JSON.stringify(description, null, 2)}\n`);
+/** Stores the description together with each new record, so that a run that measures nothing of a suite is not named as its source. */
+export function described(records: RecordFile, folder: string, suite: string, run: RunDescription): RecordFile {
+  const earlier = records.all().length === 0 ? [] : readDescriptions(folder, suite);
+  return {
+    all: records.all,
+    add: (record) => {
+      writeFileSync(join(folder, `${suite}.json`), `${JSON.stringify([...earlier, run], null, 2)}\n`);
+      records.add(record);
+    },
+  };
 }
 
-export function readDescription(folder: string): RunDescription | undefined {
-  try {
-    return JSON.parse(readFileSync(join(folder, fileName), 'utf8')) as RunDescription;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+export function readDescriptions(folder: string, suite: string): readonly RunDescription[] {
+  const file = join(folder, `${suite}.json`);
+  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as RunDescription[]) : [];
 }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { RunRecord } from '../lib/records.ts';
-import { backupSection, targetsSection } from './sections.ts';
+import { backupSection } from './sections.ts';
+import { targetsSection } from './targets.ts';
 
 const quiet = { loadBefore: 0, loadAfter: 0, foreign: 0, stolen: 0, disturbed: false };
 
