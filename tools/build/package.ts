@@ -17,7 +17,7 @@ const published = [
   'optionalDependencies',
 ] as const;
 
-const contents = ['bin/keelson', 'docs', 'schema', 'LICENSE', 'README.md'];
+const contents = ['bin/keelson', 'docs', 'schema', 'CHANGELOG.md', 'LICENSE', 'README.md'];
 const built = ['bin.js', 'chunks', 'lib', 'THIRD-PARTY-NOTICES.txt'];
 
 /** Makes the directory that is published, from the checkout and the built files. */
@@ -30,7 +30,7 @@ export function assemblePackage(root: string, to: string): void {
   const manifest = Object.fromEntries(published.map((key) => [key, own[key]]));
   writeFileSync(
     join(to, 'package.json'),
-    `${JSON.stringify({ ...manifest, files: ['bin', 'dist', 'docs', 'schema'] }, null, 2)}\n`,
+    `${JSON.stringify({ ...manifest, files: [...contents, 'dist'] }, null, 2)}\n`,
   );
 }
 
