@@ -85,19 +85,6 @@ export { restoreOfSet, saveSetBefore } from './operations/etcd-cluster/restore.t
 export { applyEtcdCluster, planEtcdCluster } from './operations/etcd-cluster/run.ts';
 export type { EtcdClusterStatus } from './operations/etcd-cluster/status.ts';
 export { explainField, type FieldReport } from './operations/explain-field.ts';
-export { type AdoptRequest, adopt } from './operations/foreign/adopt.ts';
-export type { AdoptionProposal, AdoptionReport } from './operations/foreign/adoption-report.ts';
-export { type FinishRequest, finishAdoption, undoAdoption } from './operations/foreign/end-adoption.ts';
-export {
-  type DroppedSetting,
-  type InspectedCertificate,
-  type InspectedFinding,
-  type InspectedMachine,
-  type Inspection,
-  inspect,
-  type Topic,
-} from './operations/foreign/inspect.ts';
-export type { Login, NewMachine } from './operations/foreign/reach.ts';
 export {
   type ClusterAnswers,
   clusterFile,
@@ -190,6 +177,19 @@ export {
   type TargetOptions,
   type TargetStatus,
 } from './operations/target.ts';
+export { type AdoptRequest, adopt } from './operations/unmanaged/adopt.ts';
+export type { AdoptionProposal, AdoptionReport } from './operations/unmanaged/adoption-report.ts';
+export { type FinishRequest, finishAdoption, undoAdoption } from './operations/unmanaged/end-adoption.ts';
+export {
+  type DroppedSetting,
+  type InspectedCertificate,
+  type InspectedFinding,
+  type InspectedMachine,
+  type Inspection,
+  inspect,
+  type Topic,
+} from './operations/unmanaged/inspect.ts';
+export type { Login, NewMachine } from './operations/unmanaged/reach.ts';
 export { type ValidationReport, validateCluster } from './operations/validate.ts';
 export type { Intent, LeavingMachine, Plan, PlannedStep, PlanResult } from './plan/types.ts';
 export type { Change, Risk } from './steps/lib/types.ts';

@@ -8,13 +8,13 @@ import { componentFields } from '../desired/components.ts';
 import { paths } from '../desired/paths.ts';
 import { secretKeysFile } from '../desired/secret-keys.ts';
 import { mistakeFinding } from '../desired/setting-mistakes.ts';
-import { flagsOn, manifestPaths, placesIn, type Seen, type StaticPod } from '../facts/survey/cluster.ts';
+import { flagsOn, manifestPaths, parseHostPorts, type Seen, type StaticPod } from '../facts/survey/cluster.ts';
 import { encryptionFileOn } from '../facts/survey/machine.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import type { Fields } from '../model/fields.ts';
 import { type Finding, finding } from '../model/finding.ts';
 import { type HostId, hostId } from '../model/ids.ts';
-import { said } from '../model/text.ts';
+import { sanitizedLine } from '../model/text.ts';
 import { at, sameValue } from '../render/fields.ts';
 import { manifestImage } from '../render/manifest.ts';
 import { merge } from '../render/merge.ts';
@@ -259,7 +259,7 @@ function refusedPatch(pair: Pair): readonly Finding[] {
     const problems =
       pair.machine.role === 'etcd' ? ['an external etcd takes no patches'] : patchProblems(fileOf(patch));
     if (problems.length === 0) return [];
-    const message = `${pod} on ${host} differs from kubeadm’s manifest in ${said(fieldsOfPatch(fields).join(', '))}: ${problems.join('; ')}`;
+    const message = `${pod} on ${host} differs from kubeadm’s manifest in ${sanitizedLine(fieldsOfPatch(fields).join(', '))}: ${problems.join('; ')}`;
     return [notAdopted(message, CHANGE_BY_HAND, host)];
   });
 }
@@ -325,7 +325,7 @@ function withFields(draft: Draft, pairs: readonly Pair[], kubeadm: Fields): Draf
 
 function listensOn({ name, values }: OwnFlag, address: string): boolean {
   if (name === 'bind-address') return values.includes(address);
-  return name.startsWith('listen-') && placesIn(values.join()).some((place) => place.address === address);
+  return name.startsWith('listen-') && parseHostPorts(values.join()).some((place) => place.address === address);
 }
 
 /** Returns the fields for an image of etcd that kubeadm would not choose. Its tag is pinned only if kubeadm's ConfigMap has pinned one. */

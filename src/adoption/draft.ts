@@ -2,7 +2,7 @@ import { networkDefaults } from '../config/fields/network.ts';
 import { API_VERSION, defaults } from '../config/schema.ts';
 import { DEFAULT_CRI_SOCKET } from '../desired/desire.ts';
 import { paths } from '../desired/paths.ts';
-import { flagsOn, placesIn, type Seen, type StaticPod, seenIn } from '../facts/survey/cluster.ts';
+import { flagsOn, parseHostPorts, type Seen, type StaticPod, seenIn } from '../facts/survey/cluster.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import { type Fields, isMap } from '../model/fields.ts';
 import { OLDEST_MINOR } from '../model/kubernetes/minors.ts';
@@ -198,7 +198,9 @@ function endpointOf(survey: Survey, { address, seen }: Seen): string | undefined
     return typeof config.controlPlaneEndpoint === 'string' ? config.controlPlaneEndpoint || undefined : undefined;
   const server = seen.servers.get('admin');
   const isAlone = seenIn(survey, 'control-plane').length === 1;
-  return isAlone && placesIn(server)[0]?.address === address ? undefined : server?.replace(/^https:\/\/|\/$/g, '');
+  return isAlone && parseHostPorts(server)[0]?.address === address
+    ? undefined
+    : server?.replace(/^https:\/\/|\/$/g, '');
 }
 
 export function criSocketOf({ seen, node }: Seen): string {
@@ -219,7 +221,7 @@ export function imageOf(manifest = ''): { repository: string | undefined; tag: s
 
 function etcdOf(listed: readonly Seen[], member: Seen): Fields {
   const flags = flagsOn(member.seen, 'etcd');
-  const port = (name: string, usual: number) => unless(placesIn(flagValue(flags, name))[0]?.port ?? usual, usual);
+  const port = (name: string, usual: number) => unless(parseHostPorts(flagValue(flags, name))[0]?.port ?? usual, usual);
   const members = listed.filter(({ role }) => role === member.role);
   return {
     topology: member.role === 'etcd' ? 'external' : 'stacked',

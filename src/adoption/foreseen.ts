@@ -2,7 +2,7 @@ import { flagsOn, manifestPaths, type Seen, type StaticPod } from '../facts/surv
 import { type Fields, isMap } from '../model/fields.ts';
 import { parsedFields } from '../render/fields.ts';
 import { itemsAt, ownContainer } from './differences.ts';
-import { ANY, ownFlags } from './kubeadm-gives.ts';
+import { ANY, ownFlags } from './kubeadm-defaults.ts';
 
 /** Matches the flags that kubeadm derives from the networks, ports and addresses in cluster.yaml. Only its dry run can judge them. */
 const DERIVED = /^(?:data-dir|cluster-cidr|service-cluster-ip-range|etcd-servers|.*-(?:client|peer)-urls)$/;

@@ -1,7 +1,7 @@
 import { etcdImageOf } from '../desired/etcd-versions.ts';
 import { ETCD_SERVICE, inPki } from '../desired/installers.ts';
 import { paths } from '../desired/paths.ts';
-import { flagsOn, isLoopback, placesIn, type Seen, type StaticPod, seenIn } from '../facts/survey/cluster.ts';
+import { flagsOn, isLoopback, parseHostPorts, type Seen, type StaticPod, seenIn } from '../facts/survey/cluster.ts';
 import { keysBeside } from '../facts/survey/machine.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import type { Fields } from '../model/fields.ts';
@@ -71,7 +71,7 @@ function serviceAsPod({ members }: Survey, { id, seen }: Seen, made: string): st
   const status = members.find(({ host }) => host === id)?.status;
   const version = status?.is === 'ok' ? status.value.version : '';
   const outside = (urls: string | undefined) =>
-    JSON.stringify(placesIn(urls).filter(({ address }) => !isLoopback(address)));
+    JSON.stringify(parseHostPorts(urls).filter(({ address }) => !isLoopback(address)));
   const listens = outside(flagsIn(manifestCommand(made)).get('listen-client-urls')?.[0]);
   const flags = flagsOn(seen, 'etcd')
     .filter(({ name, value }) => !REPLACED.test(`${name}=${value}`))

@@ -1,5 +1,5 @@
 import { paths } from '../desired/paths.ts';
-import { flagsOn, isLoopback, placesIn, type Seen } from '../facts/survey/cluster.ts';
+import { flagsOn, isLoopback, parseHostPorts, type Seen } from '../facts/survey/cluster.ts';
 import { tryParseCertificate } from '../model/x509.ts';
 import { parsedFields, textAt } from '../render/fields.ts';
 import { flagValue } from '../render/flags.ts';
@@ -13,7 +13,9 @@ export function extraNames(
   file: string,
   endpoints: readonly (string | undefined)[] = [],
 ): string[] {
-  const known = endpoints.flatMap((endpoint) => placesIn(`https://${endpoint ?? ''}`)).map(({ address }) => address);
+  const known = endpoints
+    .flatMap((endpoint) => parseHostPorts(`https://${endpoint ?? ''}`))
+    .map(({ address }) => address);
   const names = machines.flatMap((machine) => {
     const isServer = file === 'apiserver.crt';
     // An etcd that runs as a systemd service uses one certificate (`--cert-file`) for clients and peers. Its installer has put the names of all members into

@@ -3,10 +3,10 @@ import { components } from '../desired/components.ts';
 import { ETCD_SERVICE, installerPaths } from '../desired/installers.ts';
 import { KUBELET_CERTIFICATE } from '../desired/node-certificates.ts';
 import { paths } from '../desired/paths.ts';
-import { flagsOn, isLoopback, manifestPaths, placesIn, type Seen, seenIn } from '../facts/survey/cluster.ts';
+import { flagsOn, isLoopback, manifestPaths, parseHostPorts, type Seen, seenIn } from '../facts/survey/cluster.ts';
 import { encryptionFileOn, installerMarks, keysBeside } from '../facts/survey/machine.ts';
 import type { Survey } from '../facts/survey/types.ts';
-import { hasEnded } from '../model/authority.ts';
+import { hasExpired } from '../model/authority.ts';
 import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { NEWEST_MINOR, OLDEST_ADOPTED } from '../model/kubernetes/minors.ts';
@@ -63,10 +63,10 @@ export function installerOf(survey: Survey): string | null {
 }
 
 /** Whether one of the essential certificates has expired. The Kubernetes API or etcd cannot answer without them. */
-export function hasExpired(survey: Survey): boolean {
+export function hasExpiredCertificates(survey: Survey): boolean {
   const needed = /\/(?:apiserver(?:-etcd-client)?\.crt|etcd\/(?:server|peer)\.crt|admin\.conf)$/;
   return seenIn(survey).some(({ seen }) =>
-    [...seen.certificates].some(([path, pem]) => needed.test(path) && hasEnded(pem, new Date(survey.at))),
+    [...seen.certificates].some(([path, pem]) => needed.test(path) && hasExpired(pem, new Date(survey.at))),
   );
 }
 
@@ -132,7 +132,9 @@ const laidOutOtherwise: Reason = (survey) =>
     .slice(0, 1);
 
 const unconvertible: Reason = (survey) =>
-  conversionObstacles(survey, hasExpired(survey)).map(({ message, action, host }) => notAdopted(message, action, host));
+  conversionObstacles(survey, hasExpiredCertificates(survey)).map(({ message, action, host }) =>
+    notAdopted(message, action, host),
+  );
 
 /**
  * Refuses the adoption if etcd's `--data-dir` is mounted from a different path on the machine. The restore guide on kubernetes.io causes this, because it
@@ -150,13 +152,13 @@ const movedData: Reason = (survey) =>
 const unseen: Reason = (survey) => [
   ...survey.machines.flatMap(({ id, role, seen }) => {
     if (role === 'worker' || seen.is === 'known') return [];
-    const renew = hasExpired(survey)
+    const renew = hasExpiredCertificates(survey)
       ? 'run kubeadm certs renew all on the others, restart their static pods, and '
       : '';
     const action = `Bring the machine back, or make its login work. If it is permanently lost, ${renew}remove its Node and its etcd member first.`;
     return [notAdopted(`${id} was not seen: ${seen.because}`, action, id)];
   }),
-  ...(survey.api.is === 'unknown' && !hasExpired(survey)
+  ...(survey.api.is === 'unknown' && !hasExpiredCertificates(survey)
     ? [
         notAdopted(
           `no API server answers: ${survey.api.because}`,
@@ -300,7 +302,7 @@ const members: Reason = (survey) => {
     ];
   const listed = survey.members.find((member) => member.members.length > 0)?.members ?? [];
   const led = survey.members.filter(({ status }) => status.is === 'ok' && status.value.leaderId !== null);
-  if (led.length < quorumOf(listed.length || running.length) && !hasExpired(survey))
+  if (led.length < quorumOf(listed.length || running.length) && !hasExpiredCertificates(survey))
     return [
       notAdopted(
         `etcd has no quorum: ${led.length} of ${listed.length || running.length} members work`,
@@ -309,7 +311,7 @@ const members: Reason = (survey) => {
     ];
   return listed.flatMap(({ id, name, isLearner, peerUrls }) => {
     const remove = `If it is permanently lost, remove it with etcdctl member remove ${id}.`;
-    const [peer] = placesIn(peerUrls[0]);
+    const [peer] = parseHostPorts(peerUrls[0]);
     const machine = running.find(({ seen }) => flagValue(flagsOn(seen, 'etcd'), 'name') === name);
     if (isLearner)
       return [
@@ -327,7 +329,7 @@ const members: Reason = (survey) => {
           `Bring it back. ${remove}`,
         ),
       ];
-    const [advertised] = placesIn(flagValue(flagsOn(machine.seen, 'etcd'), 'initial-advertise-peer-urls'));
+    const [advertised] = parseHostPorts(flagValue(flagsOn(machine.seen, 'etcd'), 'initial-advertise-peer-urls'));
     // If only the member list has the loopback address, the first apply corrects it.
     if (!isLoopback(peer?.address ?? '') || (listed.length === 1 && advertised?.address === machine.address)) return [];
     const action = `No other member could join it. Give it the machine’s address, in its certificates and manifest, and with etcdctl member update ${id}.`;

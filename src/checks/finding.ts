@@ -1,7 +1,7 @@
 import { asKeelsonError } from '../model/errors.ts';
 import { type Finding, finding, type Severity } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
-import { said } from '../model/text.ts';
+import { sanitizedLine } from '../model/text.ts';
 
 const RANK: Readonly<Record<Severity, number>> = { error: 0, warning: 1, info: 2 };
 
@@ -26,5 +26,5 @@ export function guarded<T extends Finding>(
 
 export function failedCheck(name: string, severity: Severity, error: unknown): Finding {
   const { message, action } = asKeelsonError(error);
-  return finding('check.unknown', severity, `the check “${name}” has failed: ${said(message)}`, { action });
+  return finding('check.unknown', severity, `the check “${name}” has failed: ${sanitizedLine(message)}`, { action });
 }

@@ -1,7 +1,7 @@
 import { lastDue, type Schedule } from '../config/fields/schedule.ts';
 import { isMap, parseJson } from '../model/fields.ts';
 import { type Finding, finding } from '../model/finding.ts';
-import { said, span } from './text.ts';
+import { sanitizedLine, span } from './text.ts';
 
 /** A backup that was made on a schedule. Before sending it to the targets, the job restored it and compared the data. */
 export interface MadeBackup {
@@ -96,7 +96,11 @@ export function fromFuture(made: readonly MadeBackup[], last: MadeBackup | null,
   }
   return [
     ...[...names].map(([name, where]) =>
-      finding('backup.future', 'error', `the date of the backup ${said(name)} is in the future: ${said(where)}`),
+      finding(
+        'backup.future',
+        'error',
+        `the date of the backup ${sanitizedLine(name)} is in the future: ${sanitizedLine(where)}`,
+      ),
     ),
     ...(last === null ? [] : [...new Set(past)].map((name) => clocksDiffer(last, name))),
   ];
@@ -107,7 +111,7 @@ export function fromFuture(made: readonly MadeBackup[], last: MadeBackup | null,
  * because either machine's clock may have been wrong.
  */
 function clocksDiffer({ name, member }: MadeBackup, other: string): Finding {
-  const message = `the machines’ clocks differ: ${said(member)} made the latest backup, ${said(name)}, but the older backup ${said(other)} has a later timestamp`;
+  const message = `the machines’ clocks differ: ${sanitizedLine(member)} made the latest backup, ${sanitizedLine(name)}, but the older backup ${sanitizedLine(other)} has a later timestamp`;
   const action = 'Correct the clocks of the machines, and make a new backup: keelson backup create --to-targets.';
   return finding('backup.future', 'error', message, { action });
 }
@@ -136,7 +140,7 @@ export function missedTargets({ at, targets }: MadeBackup): Finding[] {
           finding(
             'backup.target',
             'error',
-            `the backup of ${at} did not reach ${target}: ${said(why)}`,
+            `the backup of ${at} did not reach ${target}: ${sanitizedLine(why)}`,
             actionFor(why),
           ),
         ],

@@ -6,7 +6,7 @@ import type { Io } from './io.ts';
 import { forSameCluster } from './next-command.ts';
 import type { Prompter } from './prompter.ts';
 import { makeStyle, type Style, wantsColour } from './views/human/style.ts';
-import { harmless, onlyColours } from './views/human/text.ts';
+import { escapeControls, onlyColours } from './views/human/text.ts';
 import { waitingLine } from './waiting-line.ts';
 
 /** The flags of every command. */
@@ -72,7 +72,10 @@ export function makeSession(io: Io, options: GlobalOptions, interruption: Interr
   );
   const [out, err] = colours.map(makeStyle) as [Style, Style];
   // The output of commands contains texts from machines, backups and clusters, so control codes are removed.
-  const [forOut, forErr] = colours.map((has) => (has ? onlyColours : harmless)) as [typeof harmless, typeof harmless];
+  const [forOut, forErr] = colours.map((has) => (has ? onlyColours : escapeControls)) as [
+    typeof escapeControls,
+    typeof escapeControls,
+  ];
   const human = options.output === 'human';
   const waiting = waitingLine(io.stderr, io.monotonicMs);
 

@@ -7,7 +7,7 @@ import { type ConfigDocument, type DocumentProblem, readDocument } from './yaml/
 import { type Path, quote } from './yaml/path.ts';
 import type { Place } from './yaml/place.ts';
 import type { ConfigCode } from './yaml/problem.ts';
-import { said } from './yaml/problem-text.ts';
+import { withAdvice } from './yaml/problem-text.ts';
 import { checkText, withLines } from './yaml/text.ts';
 
 // `spec.hosts` may name a file. The parser replaces that reference with the file's machines, so the schema, the rules and the digests see only a list.
@@ -179,7 +179,7 @@ function refused(code: ConfigCode, offset: number, wrong: string, action: string
   return {
     value: undefined,
     place: { value: 0 },
-    problems: [{ code, path: HOSTS, offset, said: said(wrong, action) }],
+    problems: [{ code, path: HOSTS, offset, said: withAdvice(wrong, action) }],
   };
 }
 

@@ -43,7 +43,7 @@ import { CloudProvider, Groups, machineSettings, ownSettings } from './fields/no
 import { MachineProxy, Registries } from './fields/registries.ts';
 import { Taint } from './fields/taint.ts';
 import { Upgrade } from './fields/upgrade.ts';
-import { said } from './yaml/problem-text.ts';
+import { withAdvice } from './yaml/problem-text.ts';
 
 // Each field has its description, default and example here: the JSON Schema and docs/reference/config.md are generated from them. Rules about several fields
 // are in rules/. Parsing never changes the meaning of a field. It only fills in defaults, and converts addresses and sizes to their canonical form.
@@ -493,7 +493,7 @@ const Host = z.strictObject({
   }),
   roles: z
     .array(z.enum(roles))
-    .min(1, said('is empty', 'name the machine’s role, such as [etcd] or [worker]'))
+    .min(1, withAdvice('is empty', 'name the machine’s role, such as [etcd] or [worker]'))
     .meta({
       description:
         'What the machine does: `etcd` is a member of an external etcd, `control-plane`, `worker`, or `load-balancer` with haproxy and keepalived alone. Only `control-plane` and `worker` can be combined: such a control plane also runs ordinary pods.',

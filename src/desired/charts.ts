@@ -37,7 +37,7 @@ export interface Chart {
 }
 
 /** A Helm release that cluster.yaml lists. */
-export interface Release {
+export interface HelmRelease {
   /** `namespace/name`. */
   id: string;
   entry: ChartEntry;
@@ -53,8 +53,11 @@ export function releaseId({ namespace, name }: ChartEntry): string {
 }
 
 /** Returns the Helm releases: first the pod network's, then those of the add-ons. `charts` maps each release id to its chart. */
-export function releasesOf({ spec }: ClusterConfig, charts: Readonly<Record<string, Chart>> = {}): readonly Release[] {
-  const releaseOf = (entry: ChartEntry, field: Path, isPodNetwork = false): Release => {
+export function releasesOf(
+  { spec }: ClusterConfig,
+  charts: Readonly<Record<string, Chart>> = {},
+): readonly HelmRelease[] {
+  const releaseOf = (entry: ChartEntry, field: Path, isPodNetwork = false): HelmRelease => {
     const chart = charts[releaseId(entry)];
     return { id: releaseId(entry), entry, field, isPodNetwork, ...(chart === undefined ? {} : { chart }) };
   };
@@ -84,7 +87,7 @@ export function networkMistakes(config: ClusterConfig, manifests: readonly KubeM
 }
 
 /** Returns the objects that helm installs for these releases. */
-export function chartManifests(releases: readonly Release[]): readonly KubeManifest[] {
+export function chartManifests(releases: readonly HelmRelease[]): readonly KubeManifest[] {
   return releases.flatMap(({ chart }) => chart?.manifests ?? []);
 }
 

@@ -48,7 +48,10 @@ export function serviceAccountAlgorithm(desired: Pick<Desired, 'clusterKeys' | '
 }
 
 /** Returns the public parts of the signing key and, during a rotation, of the other trusted key. */
-export function ownHalves(desired: Pick<Desired, 'clusterKeys' | 'keyRotation'>, name: ClusterKeyName): string[] {
+export function trustedPublicKeys(
+  desired: Pick<Desired, 'clusterKeys' | 'keyRotation'>,
+  name: ClusterKeyName,
+): string[] {
   return [desired.clusterKeys.get(name), desired.keyRotation?.others.get(name)].filter((half) => half !== undefined);
 }
 

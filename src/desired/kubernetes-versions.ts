@@ -1,6 +1,6 @@
 import { goneFrom, type List, type Minor, minors, minorsUpTo, nearestMinor } from '../model/kubernetes/minors.ts';
 import { namesIn, type RecordedProgram, recordedPrograms } from '../model/kubernetes/record.ts';
-import { remembered } from '../model/remembered.ts';
+import { memoize } from '../model/memoize.ts';
 import { minorOf } from '../model/version.ts';
 
 // The differences between versions of Kubernetes. All are computed from the records in model/kubernetes.
@@ -27,7 +27,7 @@ const lists: readonly (readonly [GoneKind, List])[] = [
 ];
 
 /** Returns all feature gates, flags and APIs that an older known version had, and that this version no longer has. */
-export const goneIn = remembered((version): readonly Gone[] =>
+export const goneIn = memoize((version): readonly Gone[] =>
   lists.flatMap(([kind, list]) => [...goneFrom(list, version)].map(([name, since]) => ({ kind, name, since }))),
 );
 
@@ -39,7 +39,7 @@ export interface LockedGate {
 }
 
 /** Returns the feature gates that are locked in this version, but were unlocked or did not exist in the oldest known version. */
-export const lockedIn = remembered((version): readonly LockedGate[] =>
+export const lockedIn = memoize((version): readonly LockedGate[] =>
   [true, false].flatMap((value) => {
     const locked = ({ lockedOn, lockedOff }: Minor) => namesIn(value ? lockedOn : lockedOff);
     return locked(nearestMinor(version)).flatMap((name) => {

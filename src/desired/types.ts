@@ -10,7 +10,7 @@ import type { CaChain, ClusterKeyName, EtcdPhase, Seed } from '../ports/vault.ts
 import type { Addon } from './addons.ts';
 import type { Bundle } from './bundle.ts';
 import type { CertificateSpec } from './certificates.ts';
-import type { Release } from './charts.ts';
+import type { HelmRelease } from './charts.ts';
 import type { Endpoint, LoadBalancer } from './load-balancer.ts';
 import type { Node } from './nodes.ts';
 import type { OperatorFiles } from './operator-files.ts';
@@ -144,7 +144,7 @@ export interface Desired {
   rights: readonly KubeManifest[];
   addons: readonly Addon[];
   /** The Helm releases of the pod network and of the add-ons. */
-  releases: readonly Release[];
+  releases: readonly HelmRelease[];
   podNetwork: PodNetwork;
   files: OperatorFiles;
   /**

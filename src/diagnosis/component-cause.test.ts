@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { causeIn, complaintOf } from './component-cause.ts';
-import { nodeWordsIn } from './node-words.ts';
+import { nodeLogsIn } from './node-logs.ts';
 
 // The output of etcd 3.6.8, with a part of the usage that follows.
 it.each([
@@ -16,7 +16,7 @@ it.each([
 ])('an etcd that ends is explained by its own words: %s', (line, said) => {
   const usage = line.startsWith('{') ? [] : ['Usage:', '  etcd [flags]', "    --name 'default'"];
   const log = [line, ...usage].map((text) => `log|etcd|2|2026-01-01T00:00:00Z stderr F ${text}\n`).join('');
-  expect(causeIn(nodeWordsIn(`${log}kubelet-is|active\n`), 'etcd-0', '', ['etcd'])).toEqual({
+  expect(causeIn(nodeLogsIn(`${log}kubelet-is|active\n`), 'etcd-0', '', ['etcd'])).toEqual({
     message: `etcd on etcd-0 exits as soon as it starts: ${said}`,
     action: expect.stringContaining('spec.etcd'),
   });
@@ -35,24 +35,24 @@ it.each([
 ])('a component that runs and is not ready complains in its log: %s', (line, said) => {
   const lines = [`E1223 05:41:18.101372       1 ${line}`, 'I1223 05:41:19.000000       1 controller.go:1] working'];
   const log = lines.map((text) => `log|kube-apiserver|0|2026-01-01T00:00:00Z stderr F ${text}\n`).join('');
-  expect(complaintOf(nodeWordsIn(`runs|kube-apiserver\n${log}`), 'kube-apiserver')).toBe(said);
+  expect(complaintOf(nodeLogsIn(`runs|kube-apiserver\n${log}`), 'kube-apiserver')).toBe(said);
 });
 
 it('a log without errors has no complaint', () => {
-  expect(complaintOf(nodeWordsIn('log|etcd|0|2026-01-01T00:00:00Z stderr F I1223 fine\n'), 'etcd')).toBeNull();
+  expect(complaintOf(nodeLogsIn('log|etcd|0|2026-01-01T00:00:00Z stderr F I1223 fine\n'), 'etcd')).toBeNull();
 });
 
 it('etcd’s error is plain text, also if its line was cut off in the stack trace', () => {
   const line =
     '{"level":"error","logger":"bbolt","msg":"writing data failed: write /var/lib/etcd/member/snap/db: no space left on device","stacktrace":"go.etcd.io/etcd/ser';
-  expect(causeIn(nodeWordsIn(`log|etcd|1|${line}\n`), 'cp-0', '', ['etcd'])?.message).toBe(
+  expect(causeIn(nodeLogsIn(`log|etcd|1|${line}\n`), 'cp-0', '', ['etcd'])?.message).toBe(
     'etcd on cp-0 exits as soon as it starts: writing data failed: write /var/lib/etcd/member/snap/db: no space left on device',
   );
 });
 
 it('a manifest that the kubelet cannot read is the cause, not the last line of the container that it has stopped', () => {
   const path = '/etc/kubernetes/manifests/kube-apiserver.yaml';
-  const words = nodeWordsIn(`log|kube-apiserver|0|I0102 05:00:00.000000 1 controller.go:1] Shutting down
+  const words = nodeLogsIn(`log|kube-apiserver|0|I0102 05:00:00.000000 1 controller.go:1] Shutting down
 manifest|E0102 05:00:20.000000 7 file.go:187] "Could not process manifest file" err="${path}: couldn't parse as pod(yaml: line 14: did not find expected key), please check config file" path="${path}"
 `);
   expect(causeIn(words, 'cp-0', '', ['kube-apiserver'])?.message).toBe(

@@ -1,6 +1,6 @@
-import { STATIC_PODS } from '../ports/commands/node/node-words.ts';
-import { lastWords, pullWords } from './last-words.ts';
-import type { NodeWords } from './node-words.ts';
+import { STATIC_PODS } from '../ports/commands/node/node-logs.ts';
+import { exitReason, pullWords } from './exit-reason.ts';
+import type { NodeLogs } from './node-logs.ts';
 
 /** Why a component of the control plane does not start on a machine, with advice. */
 export interface Cause {
@@ -32,7 +32,7 @@ const KUBELET_ILL = /The kubelet is not healthy after|failed while waiting for t
  * component makes the later ones fail too. `output` is kubeadm's output. `of` lists the components to check.
  */
 export function causeIn(
-  words: NodeWords,
+  words: NodeLogs,
   host: string,
   output: string,
   of: readonly Component[] = STATIC_PODS,
@@ -49,12 +49,12 @@ export function causeIn(
 }
 
 /** Whether the component is crash-looping: it exits after each start, and is not just slow to start. */
-export function endsAgainAndAgain({ running, logs }: NodeWords, component: Component): boolean {
+export function endsAgainAndAgain({ running, logs }: NodeLogs, component: Component): boolean {
   return !running.has(component) && (logs.get(component)?.[0]?.instance ?? 0) >= MANY;
 }
 
 /** Returns the newest error that a running component has logged; null when it has logged none. */
-export function complaintOf({ logs }: NodeWords, component: Component): string | null {
+export function complaintOf({ logs }: NodeLogs, component: Component): string | null {
   const lines = logs.get(component)?.[0]?.lines ?? [];
   // etcd only warns of peers that it cannot reach.
   return newestError(lines.filter((line) => /^(?:[EF]\d{4} |\{"level":"warn".*"remote-peer-id".*"error":)/.test(line)));
@@ -64,12 +64,12 @@ export function complaintOf({ logs }: NodeWords, component: Component): string |
 export function newestError(lines: readonly string[]): string | null {
   const line = lines.at(-1);
   if (line === undefined) return null;
-  return lastWords([/^[^\]]*\] "[^"]*" err="((?:[^"\\]|\\.)+)"/.exec(line)?.[1]?.replace(/\\+"/g, '"') ?? line]);
+  return exitReason([/^[^\]]*\] "[^"]*" err="((?:[^"\\]|\\.)+)"/.exec(line)?.[1]?.replace(/\\+"/g, '"') ?? line]);
 }
 
 /** Returns why a kubelet exits. One that cannot use kubelet.conf logs why, and then ends with an error about the bootstrap kubeconfig, which no node keeps. */
-export function kubeletExit({ complaints }: NodeWords): string {
-  const last = lastWords(complaints);
+export function kubeletExit({ complaints }: NodeLogs): string {
+  const last = exitReason(complaints);
   if (!last.includes('unable to load bootstrap kubeconfig')) return last;
   return newestError(complaints.filter((line) => line.includes('existing bootstrap client'))) ?? last;
 }
@@ -83,7 +83,7 @@ export function isOwnFault({ message }: Cause): boolean {
   return WRONG_FLAG.test(message) || /address already in use|^the kubelet on \S+ cannot read/.test(message);
 }
 
-function componentCause(words: NodeWords, component: Component, host: string): Cause | null {
+function componentCause(words: NodeLogs, component: Component, host: string): Cause | null {
   const refused = newestError(words.manifests.filter((line) => line.includes(`/${component}.yaml`)));
   if (refused !== null)
     return {
@@ -98,7 +98,7 @@ function componentCause(words: NodeWords, component: Component, host: string): C
       message: `the container ${component} on ${host} cannot be started (${start.reason}): ${start.said}`,
       action: `Fix what the container runtime names (mounts are in ${FIELDS[component]}), ${AGAIN}.`,
     };
-  const said = ended === undefined ? '' : lastWords(ended.lines);
+  const said = ended === undefined ? '' : exitReason(ended.lines);
   if (said === '') return null;
   return {
     message: `${component} on ${host} exits as soon as it starts: ${said}`,
@@ -121,7 +121,7 @@ function advice(component: Component, host: string, said: string): string {
   return `Fix what the message names, ${AGAIN}. The whole log is below /var/log/pods on ${host}.`;
 }
 
-function imageCause(words: NodeWords, component: string, host: string, said: string): Cause {
+function imageCause(words: NodeLogs, component: string, host: string, said: string): Cause {
   // During the back-off after a failed image pull, the kubelet does not repeat the reason. The reason is therefore taken from the last ErrImagePull line.
   const pull = [...words.pods]
     .reverse()
@@ -144,7 +144,7 @@ export function missingImage(text: string, what: string, host: string): Cause {
  * Returns a cause if the kubelet's log says that the sandbox (pause) image could not be pulled. Without that image, the kubelet does not even try to start a
  * pod's containers.
  */
-function sandboxCause(words: NodeWords, host: string): Cause | null {
+function sandboxCause(words: NodeLogs, host: string): Cause | null {
   const lines = [...words.pods].reverse().map(plainQuotes);
   const line = lines.find((one) => /sandbox image "[^"]+"/.test(one) && /failed to (?:get|pull)/.test(one));
   if (line === undefined) return null;
@@ -152,8 +152,8 @@ function sandboxCause(words: NodeWords, host: string): Cause | null {
   return missingImage(`failed to pull image "${image}": ${beforeFields(why)}`, 'the pods’ sandbox', host);
 }
 
-function kubeletCause({ complaints, kubelet }: NodeWords, host: string): Cause {
-  const said = lastWords(complaints);
+function kubeletCause({ complaints, kubelet }: NodeLogs, host: string): Cause {
+  const said = exitReason(complaints);
   return {
     message: `the kubelet on ${host} does not become healthy (${kubelet === '' ? 'its state is unknown' : kubelet})${said === '' ? '' : `: ${said}`}`,
     action: `Correct what the message names, such as a field of spec.kubelet, ${AGAIN}. journalctl -u kubelet on ${host} shows more.`,
@@ -161,7 +161,7 @@ function kubeletCause({ complaints, kubelet }: NodeWords, host: string): Cause {
 }
 
 /** Returns the kubelet's newest message about starting the container. */
-function startProblem({ pods }: NodeWords, component: string): { reason: string; said: string } | null {
+function startProblem({ pods }: NodeLogs, component: string): { reason: string; said: string } | null {
   for (const line of [...pods].reverse().map(plainQuotes)) {
     const found = startIn(line, component);
     if (found !== null) return found;

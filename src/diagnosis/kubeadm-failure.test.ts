@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { hostId } from '../model/ids.ts';
 import { causeIn } from './component-cause.ts';
 import { errorIn, kubeadmFailure, mayBeExplained } from './kubeadm-failure.ts';
-import { nodeWordsIn } from './node-words.ts';
+import { nodeLogsIn } from './node-logs.ts';
 
 const host = hostId('cp-0');
 
 function told(output: string, words: readonly string[] | null = null, verb: 'init' | 'join' = 'init', exitCode = 1) {
-  const error = kubeadmFailure({ verb, host, exitCode, output }, words === null ? null : nodeWordsIn(words.join('\n')));
+  const error = kubeadmFailure({ verb, host, exitCode, output }, words === null ? null : nodeLogsIn(words.join('\n')));
   return { code: error.code, message: error.message, action: error.action, output: error.details.output };
 }
 
@@ -203,7 +203,7 @@ it('a kubeadm that was killed is not explained by what it has left', () => {
 });
 
 it('is looked for only among those that may be the cause', () => {
-  const words = nodeWordsIn(
+  const words = nodeLogsIn(
     ['runs|etcd', 'runs|kube-apiserver', `log|kube-controller-manager|4|${stamp}leaderelection lost`].join('\n'),
   );
   expect(causeIn(words, 'cp-1', '')?.message).toContain('kube-controller-manager on cp-1 exits');

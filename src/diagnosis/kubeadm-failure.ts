@@ -2,7 +2,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { type Cause, causeIn } from './component-cause.ts';
 import { preflightFailure } from './kubeadm-preflight.ts';
-import { type NodeWords, nodeWordsText } from './node-words.ts';
+import { type NodeLogs, nodeLogsText } from './node-logs.ts';
 
 /** A kubeadm command that has failed. */
 export interface FailedKubeadm {
@@ -94,7 +94,7 @@ export function mayBeExplained({ output, exitCode }: FailedKubeadm): boolean {
 }
 
 /** Returns the error to show to the user, with advice. The error quotes the failed preflight check, kubeadm's own error, or a container's last log lines. */
-export function kubeadmFailure(failed: FailedKubeadm, words: NodeWords | null): KeelsonError {
+export function kubeadmFailure(failed: FailedKubeadm, words: NodeLogs | null): KeelsonError {
   const { verb, host, exitCode, output } = failed;
   const checks = preflightFailure(output, host);
   if (checks !== null)
@@ -108,7 +108,7 @@ export function kubeadmFailure(failed: FailedKubeadm, words: NodeWords | null): 
   const known = knownCause(output, host);
   if (known !== null)
     return new KeelsonError('kubeadm.failed', `${where}: ${known.message}`, { host, output, action: known.action });
-  const all = words === null ? output : `${output}\n${nodeWordsText(words)}`.trim();
+  const all = words === null ? output : `${output}\n${nodeLogsText(words)}`.trim();
   const cause = words === null ? null : causeIn(words, host, output);
   if (cause !== null)
     return new KeelsonError('kubeadm.component', `${where}: ${cause.message}`, {

@@ -6,7 +6,7 @@ import { plainText } from '../model/text.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import type { World } from '../ports/world.ts';
-import { lastWords, pullWords } from './last-words.ts';
+import { exitReason, pullWords } from './exit-reason.ts';
 
 /** A pod that does not run, or that has a container that does not run, with the reason. */
 export interface PodTrouble {
@@ -132,24 +132,24 @@ async function reasonOf(
     const reason = waiting?.reason ?? '';
     if (IMAGE.test(reason)) return missing(node, container, waiting?.message ?? reason);
     if (UNSTARTED.test(reason))
-      return { why: `${reason}: ${text(waiting?.message ?? '')}`, action: mend(node), lasting: true };
+      return { why: `${reason}: ${text(waiting?.message ?? '')}`, action: repairAdvice(node), lasting: true };
     if (reason !== 'CrashLoopBackOff' && (terminated === undefined || terminated.exitCode === 0)) continue;
     const previous = reason === 'CrashLoopBackOff';
     const log = await kube.podLog(call, { namespace, name }, { container: container.name, tailLines: LINES, previous });
     const ended = terminated ?? container.lastState?.terminated;
-    const said = log.is === 'ok' ? lastWords(plainText(log.text).split('\n')) : text(ended?.message ?? '');
+    const said = log.is === 'ok' ? exitReason(plainText(log.text).split('\n')) : text(ended?.message ?? '');
     const how =
       ended?.reason === 'OOMKilled' ? 'killed for lack of memory' : `exit code ${ended?.exitCode ?? 'unknown'}`;
     const why = `its container ${container.name} exits (${how})${said === '' ? '' : `: ${said}`}`;
     const lasting = (container.restartCount ?? 0) > 1;
     return OTHER_SUBNET.test(said)
       ? { why, action: SAME_SUBNET, lasting, certain: true }
-      : { why, action: mend(node), lasting };
+      : { why, action: repairAdvice(node), lasting };
   }
   if (status.phase !== 'Pending') return null;
   const why = await lastWarning(kube, call, namespace, name);
   if (why === null) return null;
-  return { why, action: mend(node), lasting: false, ...(why.startsWith('NetworkNotReady') && { waits: true }) };
+  return { why, action: repairAdvice(node), lasting: false, ...(why.startsWith('NetworkNotReady') && { waits: true }) };
 }
 
 /** Returns what a container has logged that runs, but is not ready. */
@@ -167,10 +167,10 @@ async function whyUnready(
     { namespace, name },
     { container: unready.name, tailLines: LINES, previous: false },
   );
-  const said = log.is === 'ok' ? lastWords(plainText(log.text).split('\n')) : '';
+  const said = log.is === 'ok' ? exitReason(plainText(log.text).split('\n')) : '';
   if (said === '') return null;
   const why = `its container ${unready.name} runs, but is not ready. It has logged: ${said}`;
-  return { why, action: mend(node), lasting: false, waits: true };
+  return { why, action: repairAdvice(node), lasting: false, waits: true };
 }
 
 function missing(node: string, { name, image = '' }: ContainerStatus, message: string): Reason {
@@ -187,7 +187,7 @@ const OTHER_SUBNET = /specified in the flannel net config doesn.t contain/;
 const SAME_SUBNET =
   'Make the pod network’s own subnet (Network in flannel’s net-conf.json) and spec.network.podSubnet the same; then run the same command again.';
 
-function mend(node: string): string {
+function repairAdvice(node: string): string {
   // A pod that is not scheduled yet has no kubelet whose log could help.
   const rest = node === '' ? '' : ` (journalctl -u kubelet on ${node} shows more)`;
   return `Fix what the message names${rest}, then run the same command again.`;

@@ -1,4 +1,4 @@
-import type { SetView } from '../etcd-cluster/facts/view.ts';
+import type { EtcdClusterView } from '../etcd-cluster/facts/view.ts';
 import { refusal } from '../model/finding.ts';
 import type { Views } from './views.ts';
 
@@ -6,7 +6,7 @@ import type { Views } from './views.ts';
  * Implements {@link Views} for an etcd on Kubernetes. Such a view has only one fact, `kube`: the state that the Kubernetes API returns. When the API is
  * unreachable, the engine waits for it in the same way as for a machine.
  */
-export const setViews: Views<SetView> = {
+export const setViews: Views<EtcdClusterView> = {
   merge: (_old, fresh) => fresh,
   allRefs: () => ['kube'],
   refsBefore: () => 'all',

@@ -1,4 +1,4 @@
-import { remembered } from '../model/remembered.ts';
+import { memoize } from '../model/memoize.ts';
 import { CONTAINERD_DROP_INS } from '../render/containerd-config.ts';
 import { CRI_PLUGINS, parsedToml } from '../render/containerd-merge.ts';
 
@@ -41,7 +41,7 @@ export interface ContainerdSetting {
 }
 
 /** Parses containerd's configuration. Returns null when the text is not valid TOML. */
-export const readContainerdConfig = remembered((text): ContainerdConfig | null => {
+export const readContainerdConfig = memoize((text): ContainerdConfig | null => {
   const file = parsedToml(text);
   if (file === null) return null;
   const settings = settingsOf(file, []);

@@ -6,7 +6,7 @@ import { plainPaths } from '../desired/release.ts';
 import { SURVIVOR_COPY } from '../desired/survivor.ts';
 import type { FileFact } from '../model/file.ts';
 import { parseHostRecord } from '../model/host-record.ts';
-import { remembered } from '../model/remembered.ts';
+import { memoize } from '../model/memoize.ts';
 import type { Answer } from '../ports/answer.ts';
 import { BEFORE_RESTORE, INSTEAD_OF, RESTORED } from '../ports/commands/etcd/restore.ts';
 import {
@@ -232,7 +232,7 @@ export function parsePlain(output: string): Map<string, string> {
   return found;
 }
 
-const decoded = remembered((base64) => {
+const decoded = memoize((base64) => {
   const bytes = atob(base64);
   const out = new Uint8Array(bytes.length);
   for (let n = 0; n < bytes.length; n += 1) out[n] = bytes.charCodeAt(n);

@@ -8,7 +8,7 @@ import { at } from '../render/fields.ts';
 import { lastingIds, listTokens } from './bootstrap-tokens.ts';
 import { readServer } from './kube.ts';
 import { gatherGrants, type LiveGrant } from './live-grants.ts';
-import { placesIn, seenIn } from './survey/cluster.ts';
+import { parseHostPorts, seenIn } from './survey/cluster.ts';
 import type { Survey } from './survey/types.ts';
 import type { Fact, KubeServerFact } from './types.ts';
 
@@ -44,7 +44,7 @@ export async function gatherInspection(
   };
   const ofMember = async ({ host, clientUrl, status }: Survey['members'][number]) => {
     // A member that has not answered would only time out again.
-    const [place] = status.is === 'ok' || status.reason === 'tls' ? placesIn(clientUrl) : [];
+    const [place] = status.is === 'ok' || status.reason === 'tls' ? parseHostPorts(clientUrl) : [];
     const reply = place && (await etcd?.servedCertificate({ host, ...place }, signal));
     return { host, server: 'etcd', pem: reply?.is === 'ok' ? reply.value.pem : null } as const;
   };

@@ -1,4 +1,4 @@
-import type { Chart, Release } from '../desired/charts.ts';
+import type { Chart, HelmRelease } from '../desired/charts.ts';
 import type { ReleaseName } from '../desired/pod-network.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { KubeObject } from '../model/kube-object.ts';
@@ -39,11 +39,11 @@ export interface ReleaseFact {
 
 /** Reads the releases from helm's own records, so that no helm is needed. Rejects if the API server refuses a list. */
 export async function readReleases(
-  releases: readonly Release[],
+  releases: readonly HelmRelease[],
   kube: KubeApi,
   call: KubeCall,
 ): Promise<ReadonlyMap<string, ReleaseFact>> {
-  const read = async (release: Release): Promise<[string, ReleaseFact]> => {
+  const read = async (release: HelmRelease): Promise<[string, ReleaseFact]> => {
     const [revisions, workloads] = await Promise.all([
       readRevisions(release, kube, call),
       readWorkloads(release, ['DaemonSet', 'Deployment'], kube, call),
@@ -71,7 +71,7 @@ function revisionOf(record: KubeObject): Revision {
 
 /** Reads the workloads of these kinds that helm has marked as the release's. */
 export async function readWorkloads(
-  { entry }: Release,
+  { entry }: HelmRelease,
   kinds: readonly string[],
   kube: KubeApi,
   call: KubeCall,
@@ -136,7 +136,7 @@ const HOOK_MS = 300_000;
 
 /** Returns the request with which helm installs the release's next revision. `revisions` are the existing ones. */
 export function chartRequest(
-  { entry }: Release,
+  { entry }: HelmRelease,
   chart: Chart,
   revisions: readonly Revision[],
   patience = 1,

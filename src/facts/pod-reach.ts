@@ -5,7 +5,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { parseIp } from '../model/ip.ts';
 import type { KubeObject } from '../model/kube-object.ts';
-import { remembered } from '../model/remembered.ts';
+import { memoize } from '../model/memoize.ts';
 import { ask } from '../ports/answer.ts';
 import { dnsProblem, podReach } from '../ports/commands/node/service-reach.ts';
 import type { ReadHost } from '../ports/host.ts';
@@ -117,7 +117,7 @@ function dnsServersIn(
   );
 }
 
-const settingsOf = remembered((text) => (parse(text) ?? {}) as { clusterDNS?: readonly string[]; resolvConf?: string });
+const settingsOf = memoize((text) => (parse(text) ?? {}) as { clusterDNS?: readonly string[]; resolvConf?: string });
 
 async function testOn(
   { desired, facts }: View,

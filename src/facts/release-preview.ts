@@ -2,7 +2,7 @@ import { gunzipSync } from 'node:zlib';
 import pLimit from 'p-limit';
 import { identityOf, type KubeManifest } from '../config/fields/kube-manifests.ts';
 import { type Mask, maskOf } from '../desired/chart-mask.ts';
-import { type Chart, type Release, renderedManifests, settingsOf } from '../desired/charts.ts';
+import { type Chart, type HelmRelease, renderedManifests, settingsOf } from '../desired/charts.ts';
 import { stamped } from '../desired/network.ts';
 import { canonicalJson } from '../model/canonical-json.ts';
 import { asKeelsonError } from '../model/errors.ts';
@@ -65,7 +65,7 @@ export interface ChartCrd {
 export async function withPreviews(
   facts: KubeFacts,
   before: KubeFacts | null,
-  wanted: readonly Release[],
+  wanted: readonly HelmRelease[],
   kube: KubeApi,
   signal: AbortSignal,
 ): Promise<KubeFacts> {
@@ -92,7 +92,7 @@ export async function withPreviews(
 }
 
 async function previewOf(
-  release: Release,
+  release: HelmRelease,
   chart: Chart,
   { revisions }: ReleaseFact,
   kube: KubeApi,
@@ -147,7 +147,7 @@ async function changesOf(
 }
 
 export async function nextRevision(
-  release: Release,
+  release: HelmRelease,
   chart: Chart,
   revisions: readonly Revision[],
   kube: KubeApi,
@@ -179,7 +179,11 @@ export async function nextRevision(
 }
 
 /** Reads the live object of each CRD in the chart's `crds` directories. */
-export async function readCrds({ id, chart }: Release, kube: KubeApi, call: KubeCall): Promise<readonly ChartCrd[]> {
+export async function readCrds(
+  { id, chart }: HelmRelease,
+  kube: KubeApi,
+  call: KubeCall,
+): Promise<readonly ChartCrd[]> {
   const wanted = (chart?.crds ?? []).map(({ object, where }) => {
     const annotations = { ...object.metadata.annotations, [OF_RELEASE]: id };
     return stamped({ object: { ...object, metadata: { ...object.metadata, annotations } }, where });

@@ -4,7 +4,7 @@ import { paths } from '../desired/paths.ts';
 import { secretKeysFile } from '../desired/secret-keys.ts';
 import { parseIp } from '../model/ip.ts';
 import { readFiles } from '../ports/commands/files/files.ts';
-import { STATIC_PODS } from '../ports/commands/node/node-words.ts';
+import { STATIC_PODS } from '../ports/commands/node/node-logs.ts';
 import { survey } from '../ports/commands/survey.ts';
 import { traits } from '../ports/commands/traits.ts';
 import { parseTexts } from './files.ts';

@@ -9,7 +9,7 @@ import { hostId, type RunId, type StepId } from '../model/ids.ts';
 import { Secret } from '../model/secret.ts';
 import type { Clock } from '../ports/clock.ts';
 import { readCommand, script, writeCommand } from '../ports/command.ts';
-import { swapManifest } from '../ports/commands/kubeadm/replace-static-pod.ts';
+import { replaceEtcdPod } from '../ports/commands/kubeadm/replace-static-pod.ts';
 import type { LockHolder } from '../ports/host.ts';
 import { scanHostKeys } from './host-keys.ts';
 import { recordHostKeys } from './known-hosts.ts';
@@ -269,7 +269,7 @@ describe('an exchange of etcd’s manifest that is ended while it is away', () =
   const exchange = ({ timeoutMs = 120_000 } = {}) =>
     writeCommand(
       'swap-manifest',
-      swapManifest('/etc/keelson/etcd.yaml', `${manifests}/etcd.yaml`, '/run/no.sock', beside).argv,
+      replaceEtcdPod('/etc/keelson/etcd.yaml', `${manifests}/etcd.yaml`, '/run/no.sock', beside).argv,
       {
         mayBeLong: true,
         timeoutMs,

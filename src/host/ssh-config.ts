@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { remembered } from '../model/remembered.ts';
+import { memoize } from '../model/memoize.ts';
 import { type HostKey, parseKnownHosts } from './known-hosts.ts';
 import { expandHome, jumpsOf, knownHostsName, type SshTarget } from './ssh-target.ts';
 
@@ -92,7 +92,7 @@ export function targetOptions(target: SshTarget, settings: SshSettings, recorded
 }
 
 /** Parses a known_hosts file and caches the result, because each login needs the keys of the same file. */
-const keysIn = remembered(parseKnownHosts, 4);
+const keysIn = memoize(parseKnownHosts, 4);
 
 /** Returns the machine's keys from the cluster's known_hosts file. */
 export function recordedKeys(target: SshTarget, recorded: string): readonly HostKey[] {

@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { isIntermediate } from '../model/ca-chain.ts';
 import type { HostId } from '../model/ids.ts';
-import { rememberedByIdentity } from '../model/remembered.ts';
+import { rememberedByIdentity } from '../model/memoize.ts';
 import { reveal } from '../model/reveal.ts';
 import { certificatesIn } from '../model/trusted.ts';
 import * as tls from '../net/tls.ts';

@@ -66,7 +66,7 @@ function isSupported(algorithm: string): boolean {
 }
 
 /** Whether the CA has expired. All certificates that an expired CA has signed are rejected, even by clients that trust it. */
-export function hasEnded(ca: string, at: Date): boolean {
+export function hasExpired(ca: string, at: Date): boolean {
   const certificate = tryParseCertificate(ca);
   return certificate !== null && certificate.notAfter <= at.toISOString();
 }

@@ -1,5 +1,5 @@
 import { isMap } from './fields.ts';
-import { remembered } from './remembered.ts';
+import { memoize } from './memoize.ts';
 import { withoutPasswords, withoutPrivateKeys } from './text.ts';
 
 // keelson's own secrets are of the type `Secret`. These functions find the secrets that users have put into a file or an argument, by their form or their
@@ -72,7 +72,7 @@ export function withoutSecretValues(text: string): string {
   return withoutSecrets(lines.join('\n'));
 }
 
-export const hasSecrets = remembered((text) => withoutSecretValues(text) !== text);
+export const hasSecrets = memoize((text) => withoutSecretValues(text) !== text);
 
 /** Whether the value at this path of keys is a secret. */
 export function isSecretField(path: readonly string[]): boolean {

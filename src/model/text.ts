@@ -48,7 +48,7 @@ function round(value: number): number {
 const LONGEST = 160;
 
 /** Makes another program's message fit into a sentence of keelson: one line of limited length, without control characters and without a full stop. */
-export function said(text: string): string {
+export function sanitizedLine(text: string): string {
   return shortened(oneLine(text), LONGEST);
 }
 

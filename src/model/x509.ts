@@ -2,8 +2,8 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { type DerNode, derChildren, derTag, expectTag, readDer, readOid, readTime } from './der.ts';
 import { KeelsonError } from './errors.ts';
 import { formatIp } from './ip.ts';
+import { memoize } from './memoize.ts';
 import { readPem, writePem } from './pem.ts';
-import { remembered } from './remembered.ts';
 
 /** The algorithm and the size of a private key. kubeadm's names for them are ECDSA-P256 and RSA-2048. */
 export type KeyAlgorithm = 'ecdsa-p256' | 'rsa-2048';
@@ -64,7 +64,7 @@ export function parseCertificate(pem: string): ParsedCertificate {
 }
 
 /** Parses a certificate like {@link parseCertificate}, but returns null instead of throwing. Use it for files with unknown content. */
-export const tryParseCertificate = remembered(parseOrNull);
+export const tryParseCertificate = memoize(parseOrNull);
 
 function parseOrNull(pem: string): ParsedCertificate | null {
   const block = readPem(pem)?.find((b) => b.label === 'CERTIFICATE');
@@ -104,9 +104,9 @@ export function chainsTo(certificatePem: string, caPem: string): boolean {
   return signedBy(caPem)(certificatePem);
 }
 
-const signedBy = remembered((caPem) => {
+const signedBy = memoize((caPem) => {
   const ca = tryParseCertificate(caPem);
-  return remembered((certificatePem) => {
+  return memoize((certificatePem) => {
     const certificate = tryParseCertificate(certificatePem);
     if (certificate === null || ca === null || !ca.isCa) return false;
     if (certificate.aki !== null && ca.ski !== null && certificate.aki !== ca.ski) return false;

@@ -1,6 +1,6 @@
 import { sortFindings } from '../checks/finding.ts';
 import { preflightFindings } from '../checks/preflight/index.ts';
-import { said } from '../checks/text.ts';
+import { sanitizedLine } from '../checks/text.ts';
 import { withoutProxy } from '../desired/proxy.ts';
 import type { Ports } from '../engine/types.ts';
 import { gatherPreflight } from '../facts/preflight/gather.ts';
@@ -154,7 +154,7 @@ export function blockingFindings({ findings }: Pick<CheckReport, 'findings'>): F
 export function unreached(view: View, host: HostId): Finding[] {
   const fact: Fact<unknown> | undefined = view.facts.hosts.get(host)?.machine;
   if (fact === undefined || fact.is === 'known') return [];
-  return [finding(fact.code ?? 'check.unknown', 'error', said(fact.because), { host, action: fact.action })];
+  return [finding(fact.code ?? 'check.unknown', 'error', sanitizedLine(fact.because), { host, action: fact.action })];
 }
 
 /** Whether a finding is only a consequence of an unreachable machine that `lost` already reports. */
@@ -174,7 +174,7 @@ function checkedHost(view: View, host: HostId, address: string): CheckedHost {
   const { os, architecture, systemd } = machine.value;
   const name = os.id === '' ? os.name : `${os.id.charAt(0).toUpperCase()}${os.id.slice(1)} ${os.version}`.trim();
   const about = [name, architecture, systemd === '' ? 'no systemd' : `systemd ${systemd}`]
-    .map(said)
+    .map(sanitizedLine)
     .filter((word) => word !== '');
   return { host, address, reachable: true, about: about.join(', ') };
 }

@@ -10,12 +10,12 @@ import { theftWork } from '../state/history.ts';
 import { revokedGrants } from '../state/revoked-rights.ts';
 import { keysMoved } from '../steps/rotation/keys-moved.ts';
 import { unfitFindings } from './check.ts';
+import { type OperationDeps, standardDeps } from './deps.ts';
 import { checkSteps } from './findings/before-run.ts';
 import { findLeftBehind } from './findings/left-behind.ts';
 import { findOtherBindings, rightsKept } from './findings/revocation-findings.ts';
 import { errorsIn, withFindings } from './findings/upgrade-findings.ts';
 import { heldBy, idleChoice } from './machines/machine-choice.ts';
-import { type Means, standardMeans } from './means.ts';
 import type { Context } from './open/context.ts';
 import { planRelease } from './release/plan.ts';
 import { changesSinceApply } from './reports/field-changes.ts';
@@ -33,7 +33,7 @@ import { readStatus } from './status/status.ts';
 import type { Planned, PlanRequest, Target, Wanted } from './target.ts';
 
 /** Wraps an opened cluster of machines as a {@link Target}. An etcd that runs on Kubernetes has the same interface. */
-export function machinesTarget(context: Context, means: Means = standardMeans): Target {
+export function machinesTarget(context: Context, deps: OperationDeps = standardDeps): Target {
   const { subject, ports, machines, operator } = context;
   return {
     name: subject.config.metadata.name,
@@ -74,11 +74,11 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
       return createBackup(context, { ...request, configuration: context.text }, signal);
     },
     plan: async (wanted, request) => {
-      if (wanted.kind === 'reset') return planToReset(context, means, wanted, request);
-      if (wanted.kind === 'release') return planRelease(context, means, request);
-      return planIntent(context, means, await intentOf(context, wanted, request.signal), request);
+      if (wanted.kind === 'reset') return planToReset(context, deps, wanted, request);
+      if (wanted.kind === 'release') return planRelease(context, deps, request);
+      return planIntent(context, deps, await intentOf(context, wanted, request.signal), request);
     },
-    restorer: async () => machinesRestorer(context, means, async () => machinesTarget(await context.reopen(), means)),
+    restorer: async () => machinesRestorer(context, deps, async () => machinesTarget(await context.reopen(), deps)),
     [Symbol.asyncDispose]: () => context[Symbol.asyncDispose](),
   };
 }
@@ -109,12 +109,12 @@ async function intentOf(
 
 async function planIntent(
   context: Context,
-  means: Means,
+  deps: OperationDeps,
   intent: PlannedIntent,
   { signal, onWait }: PlanRequest,
 ): Promise<Planned> {
   const { subject, ports } = context;
-  const { policy, probedRun, saveBeforeUpgrade } = means;
+  const { policy, probedRun, saveBeforeUpgrade } = deps;
   if (intent.kind === 'back-up' && subject.config.spec.backup === undefined)
     throw new KeelsonError('usage', '--to-targets needs backup targets, but cluster.yaml has no spec.backup', {
       action: 'Leave out --to-targets to save the backup on this computer.',
@@ -145,7 +145,7 @@ async function planIntent(
   let kept = intent.kind === 'apply' || intent.kind === 'revoke' ? revokedGrants(view) : [];
   const revocation = {
     left: () => kept,
-    plan: (asked: AbortSignal) => planIntent(context, means, { kind: 'revoke' }, { signal: asked }),
+    plan: (asked: AbortSignal) => planIntent(context, deps, { kind: 'revoke' }, { signal: asked }),
   };
   const before = [
     ...found,
@@ -202,7 +202,7 @@ async function planIntent(
     },
     leftOut: () => away,
     ...(kept.length === 0 ? {} : { revocation }),
-    ...testsAfterRun(context, means, {
+    ...testsAfterRun(context, deps, {
       view,
       intent,
       isWhole: () => away.every((one) => holdsSteps(one) && !one.code.startsWith('host.')),
@@ -223,7 +223,7 @@ function toReboot({ subject }: Context, wanted: Extract<Wanted, { kind: 'reboot'
 
 async function planToReset(
   context: Context,
-  { policy }: Means,
+  { policy }: OperationDeps,
   wanted: Extract<Wanted, { kind: 'reset' }>,
   { signal }: PlanRequest,
 ): Promise<Planned> {

@@ -3,12 +3,12 @@ import type { View } from '../facts/types.ts';
 import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { list } from '../model/text.ts';
-import { isAwaited } from '../state/awaited-programs.ts';
+import { needsManualInstall } from '../state/awaited-programs.ts';
 import { nodeFactOf } from '../state/cluster-view.ts';
-import { isClosed } from '../state/cordoned.ts';
+import { isInMaintenance } from '../state/cordoned.ts';
 import { isKnown } from '../state/last-applied.ts';
 import { situationOf } from '../state/situation.ts';
-import { hasToJoinAgain, isControlPlaneAt, standingControlPlanes } from '../state/upgrade.ts';
+import { hasToJoinAgain, isControlPlaneAt, joinedControlPlanes } from '../state/upgrade.ts';
 import { isUnfinished, workersBehind } from '../state/workers-behind.ts';
 import type { Intent } from './types.ts';
 
@@ -16,7 +16,7 @@ import type { Intent } from './types.ts';
  * Returns the nodes that this run does not upgrade. Only `apply` upgrades nodes. Even `apply` upgrades none while it renews certificates, or during a rotation
  * of Kubernetes' keys.
  */
-export function heldIn({ desired }: View, intent?: Intent): ReadonlySet<HostId> {
+export function excludedNodes({ desired }: View, intent?: Intent): ReadonlySet<HostId> {
   const upgrades = intent?.kind === 'apply' && desired.renewal === undefined && desired.keyRotation === undefined;
   return new Set(upgrades ? intent.held : desired.nodes.map(({ host }) => host));
 }
@@ -28,9 +28,9 @@ export function heldIn({ desired }: View, intent?: Intent): ReadonlySet<HostId> 
 export function heldControlPlanes(view: View, held: ReadonlySet<HostId>): readonly HostId[] {
   const { change } = situationOf(view);
   if (change === null) return [];
-  return standingControlPlanes(view)
+  return joinedControlPlanes(view)
     .map(({ host }) => host)
-    .filter((on) => held.has(on) && (!isControlPlaneAt(view, on, change) || isClosed(view, on)));
+    .filter((on) => held.has(on) && (!isControlPlaneAt(view, on, change) || isInMaintenance(view, on)));
 }
 
 /**
@@ -38,7 +38,7 @@ export function heldControlPlanes(view: View, held: ReadonlySet<HostId>): readon
  * plane.
  */
 export function stayingBehind(view: View, intent: Intent): readonly HostId[] {
-  const held = heldIn(view, intent);
+  const held = excludedNodes(view, intent);
   const servers = heldControlPlanes(view, held);
   return [...servers, ...[...workersBehind(view).keys()].filter((on) => servers.length > 0 || held.has(on))];
 }
@@ -67,14 +67,15 @@ export function heldWarnings(view: View, intent: Intent): readonly Finding[] {
  */
 export function postponedWorkers(view: View, intent: Intent): readonly HostId[] {
   if (intent.kind !== 'apply') return [];
-  const held = heldIn(view, intent);
+  const held = excludedNodes(view, intent);
   const ill = view.desired.nodes
     .filter(
       ({ role, name, host }) => role === 'worker' && nodeFactOf(view, name)?.ready === false && isKnown(view, host),
     )
     .map(({ host }) => host)
     .filter((on) => held.has(on) || !isUnfinished(view, on));
-  const isUpgraded = (on: HostId): boolean => !held.has(on) && !ill.includes(on) && !isAwaited(view, on, 'kubelet');
+  const isUpgraded = (on: HostId): boolean =>
+    !held.has(on) && !ill.includes(on) && !needsManualInstall(view, on, 'kubelet');
   if (situationOf(view).goal === 'upgrade') return ill;
   return [...workersBehind(view).keys()].some(isUpgraded) ? ill.filter((on) => !hasToJoinAgain(view, on)) : [];
 }

@@ -1,6 +1,6 @@
 import type { View } from '../facts/types.ts';
 import { compareVersions, isSameMinor } from '../model/version.ts';
-import { isControlPlaneAt, standingControlPlanes } from '../state/upgrade.ts';
+import { isControlPlaneAt, joinedControlPlanes } from '../state/upgrade.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
 import { hopParams } from '../steps/upgrade/hop.ts';
 import type { Plan, PlannedStep } from './types.ts';
@@ -18,7 +18,7 @@ export function endsRollback({ steps }: Plan, view: View): PlannedStep | undefin
   const hop = hopParams(first.params);
   if (isSameMinor(hop.from, hop.to) || compareVersions(hop.to, hop.from) < 0) return undefined;
   const own = exchanges.filter(({ params }) => hopParams(params).to === hop.to);
-  const isWhole = standingControlPlanes(view).every(
+  const isWhole = joinedControlPlanes(view).every(
     ({ host }) => own.some(({ on }) => on === host) || isControlPlaneAt(view, host, hop),
   );
   const step = own.at(-1);

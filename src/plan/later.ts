@@ -16,7 +16,7 @@ import {
 } from '../state/encryption.ts';
 import { formerKeyStillSigns } from '../state/kubelet-keys.ts';
 import { isKnown } from '../state/last-applied.ts';
-import { isSilent } from '../state/leaving-machine.ts';
+import { isUnreachable } from '../state/leaving-machine.ts';
 import { joinsOrLeaves, replacements } from '../state/lost-control-plane.ts';
 import { awaitingQuota } from '../state/raised-quota.ts';
 import { isRelocating } from '../state/relocation.ts';
@@ -42,7 +42,7 @@ import { upgradePrepared } from '../steps/upgrade/upgrade-prepared.ts';
 import { versionRecorded } from '../steps/upgrade/version-recorded.ts';
 import { workerUpgraded } from '../steps/upgrade/worker-upgraded.ts';
 import { inventory, unlistedIn } from '../steps/vault/inventory.ts';
-import { heldControlPlanes, heldIn } from './held.ts';
+import { excludedNodes, heldControlPlanes } from './held.ts';
 import type { Intent, PlannedStep } from './types.ts';
 
 type Kind = Pick<PlannedStep, 'kind'>;
@@ -161,13 +161,13 @@ function awaitsEtcd(view: View): boolean {
 /** Returns the machines that can join or leave only while an API server answers. A dead etcd machine can leave without an API server. */
 function joiningOrLeaving(view: View): readonly HostId[] {
   const joining = view.desired.nodes.filter(({ host }) => !isKnown(view, host));
-  const leaving = view.desired.leaving.filter(({ host, role }) => role !== 'etcd' || !isSilent(view, host));
+  const leaving = view.desired.leaving.filter(({ host, role }) => role !== 'etcd' || !isUnreachable(view, host));
   return [...new Set(hostsOf([...joining, ...leaving]))];
 }
 
 /** Names the machines on which the user must install the kubelet. The next plan is refused until the user has done so. */
 function whenKubeletsAreInstalled(view: View, intent: Intent): Later | false {
-  const held = heldIn(view, intent);
+  const held = excludedNodes(view, intent);
   if (heldControlPlanes(view, held).length > 0) return false;
   const isDue = (on: HostId): boolean => situationOf(view).goal === 'upgrade' || workersBehind(view).has(on);
   const hosts = awaitedOn(view, 'kubelet').filter((on) => !held.has(on) && isDue(on));
@@ -177,7 +177,7 @@ function whenKubeletsAreInstalled(view: View, intent: Intent): Later | false {
 
 /** After an upgrade, the next plan applies the other changes in cluster.yaml, and installs the remaining software on the upgraded workers. */
 function whenUpgraded(view: View, intent: Intent): Later | false {
-  const held = heldIn(view, intent);
+  const held = excludedNodes(view, intent);
   if (heldControlPlanes(view, held).length > 0) return false;
   const { machines, away } = view.desired;
   const first = replacements(view);

@@ -14,7 +14,7 @@ import { nextEtcd } from '../state/etcd-change.ts';
 import { factOf } from '../state/fact.ts';
 import { lackingPrograms } from '../state/lacking-programs.ts';
 import { isKnown } from '../state/last-applied.ts';
-import { isSilent } from '../state/leaving-machine.ts';
+import { isUnreachable } from '../state/leaving-machine.ts';
 import { sourceFiles } from '../state/package-source.ts';
 import { situationOf } from '../state/situation.ts';
 import { areMistakesApplied } from '../state/unusable-settings.ts';
@@ -117,7 +117,7 @@ const isAtRest: Condition = (view, on) => {
 const keepsNetwork: Condition = (view, on) =>
   hasObjects(view, on) &&
   endpointChange(view) === null &&
-  !view.desired.leaving.some(({ host, role }) => role === 'control-plane' && !isSilent(view, host));
+  !view.desired.leaving.some(({ host, role }) => role === 'control-plane' && !isUnreachable(view, host));
 
 const isOfControlPlane: Condition = ({ desired }, on) => on === OPERATOR || desired.controlPlanes.has(on);
 

@@ -4,7 +4,7 @@ import type { Finding } from '../model/finding.ts';
 import { type Digest, type HostId, OPERATOR, type StepId } from '../model/ids.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { hasRepairableCertificates } from '../state/certificates.ts';
-import { isSilent } from '../state/leaving-machine.ts';
+import { isUnreachable } from '../state/leaving-machine.ts';
 import { quorumMargin } from '../state/quorum.ts';
 import { etcdCertificates } from '../steps/etcd/etcd-certificates.ts';
 import type { BoundStep, Check, Step } from '../steps/lib/types.ts';
@@ -236,7 +236,7 @@ function leavingIn(steps: readonly PlannedStep[], view: View): readonly LeavingM
   return view.desired.leaving
     .filter(({ host, role, replaced }) => {
       // A dead load balancer machine counts as leaving although it has no steps itself: the other machines remove it from their configuration.
-      const forgotten = role === 'load-balancer' && isSilent(view, host);
+      const forgotten = role === 'load-balancer' && isUnreachable(view, host);
       return steps.some(
         (step) =>
           (step.on === host && !replaced && traitsOf(step).restores !== true) ||
@@ -244,7 +244,13 @@ function leavingIn(steps: readonly PlannedStep[], view: View): readonly LeavingM
           (forgotten && forgottenIn(step).includes(host)),
       );
     })
-    .map(({ host, address, role, replaced }) => ({ host, address, role, answers: !isSilent(view, host), replaced }));
+    .map(({ host, address, role, replaced }) => ({
+      host,
+      address,
+      role,
+      answers: !isUnreachable(view, host),
+      replaced,
+    }));
 }
 
 function unique(findings: readonly Finding[]): Finding[] {

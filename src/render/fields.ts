@@ -1,7 +1,7 @@
 import { isMap as isYamlMap, parse, parseDocument } from 'yaml';
 import { parseGoDuration } from '../config/fields/duration.ts';
 import { type Fields, isMap } from '../model/fields.ts';
-import { remembered } from '../model/remembered.ts';
+import { memoize } from '../model/memoize.ts';
 import { yaml11 } from '../model/yaml-words.ts';
 
 /** The keys of nested maps that lead to a value: `['evictionHard', 'memory.available']`. A list is one value. */
@@ -103,7 +103,7 @@ function saysNothing(value: unknown): boolean {
 }
 
 /** Parses a text that contains a single map. null for any other text. */
-export const parsedFields = remembered((text): Fields | null => {
+export const parsedFields = memoize((text): Fields | null => {
   try {
     const value: unknown = parse(text, yaml11.read);
     return isMap(value) ? value : null;

@@ -1,6 +1,6 @@
 import { isMap } from '../model/fields.ts';
+import { memoize } from '../model/memoize.ts';
 import { quantityValue } from '../model/quantity.ts';
-import { remembered } from '../model/remembered.ts';
 import { parsedFields } from './fields.ts';
 import { flagsIn } from './manifest.ts';
 
@@ -25,7 +25,7 @@ export function keptManifest(present: string | undefined, wanted: string): strin
   return present !== undefined && sameManifest(present, wanted) ? present : wanted;
 }
 
-const meaningOf = remembered((text): string | null => {
+const meaningOf = memoize((text): string | null => {
   const pod = parsedFields(text);
   return pod === null ? null : JSON.stringify(normalForm(pod, []) ?? {});
 });

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { parse } from 'yaml';
-import { remembered } from '../model/remembered.ts';
+import { memoize } from '../model/memoize.ts';
 
 interface Container {
   name?: unknown;
@@ -76,7 +76,7 @@ export function manifestVersion(text: string): string | null {
 }
 
 /** Returns the hostPath mounts of the component's container. */
-export const manifestMounts = remembered((text): readonly ManifestMount[] => {
+export const manifestMounts = memoize((text): readonly ManifestMount[] => {
   const { spec } = parse(text) as PodManifest;
   return (ownContainer(text)?.volumeMounts ?? []).flatMap(({ name, mountPath, readOnly }) => {
     const hostPath = spec?.volumes?.find((volume) => volume.name === name)?.hostPath?.path;
@@ -95,7 +95,7 @@ export function hostPathIn(text: string, path: string): string | null {
 }
 
 /** Returns the container that has the pod's own name. It need not be the first one, because a patch may add containers before it. */
-const ownContainer = remembered((text): Container | undefined => {
+const ownContainer = memoize((text): Container | undefined => {
   try {
     const pod = parse(text) as PodManifest | null;
     const containers = pod?.spec?.containers ?? [];

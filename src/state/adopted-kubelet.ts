@@ -9,7 +9,7 @@ import { hasMark } from '../model/mark.ts';
 import { Secret } from '../model/secret.ts';
 import { flagsOf, flagValue } from '../render/flags.ts';
 import { kubeadmDropIn } from '../render/systemd.ts';
-import { hasForeignKubelet, standsInAdopted, textOn, traitsOn, unitOn } from './adopted.ts';
+import { hasForeignKubelet, isAdoptedMachine, textOn, traitsOn, unitOn } from './adopted.ts';
 import { factOf, newerThan } from './fact.ts';
 import { addedSettings } from './kubeadm-drop-in.ts';
 import { isMarked } from './owner.ts';
@@ -29,7 +29,8 @@ function isAsked({ desired: { software, config } }: View): boolean {
 
 /** Whether the owner has added flags or settings to the kubelet's 10-kubeadm.conf, and the next package or bundle would replace that file. */
 export function hasEditedDropIn(view: View, on: HostId): boolean {
-  if (!isAsked(view) || !standsInAdopted(view, on) || !view.desired.nodes.some(({ host }) => host === on)) return false;
+  if (!isAsked(view) || !isAdoptedMachine(view, on) || !view.desired.nodes.some(({ host }) => host === on))
+    return false;
   const own = textOn(view, on, paths.kubeadmDropIn);
   // The file in /etc hides that of the package, and only a bundle replaces it.
   if (own !== undefined && view.desired.software.source !== 'bundle') return false;
@@ -47,7 +48,7 @@ function ownSettings(view: View, on: HostId): string {
 
 /** Whether the kubelet needs a conversion, and cluster.yaml asks for it. */
 export function isKubeletToConvert(view: View, on: HostId): boolean {
-  return isAsked(view) && standsInAdopted(view, on) && (hasForeignKubelet(view, on) || hasEditedDropIn(view, on));
+  return isAsked(view) && isAdoptedMachine(view, on) && (hasForeignKubelet(view, on) || hasEditedDropIn(view, on));
 }
 
 /**

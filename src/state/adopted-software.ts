@@ -5,8 +5,8 @@ import { paths } from '../desired/paths.ts';
 import { CONTAINERD, KUBELET } from '../desired/units.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { standsInAdopted, traitsOn, unitOn } from './adopted.ts';
-import { isThere } from './fact.ts';
+import { isAdoptedMachine, traitsOn, unitOn } from './adopted.ts';
+import { fileExists } from './fact.ts';
 import { isMarked } from './owner.ts';
 
 // keelson takes over the Kubernetes software of an adopted machine if the source is `packages` or `bundle`.
@@ -17,7 +17,7 @@ export function keepsRuntime(view: View, on: HostId): boolean {
   const { files, artefacts } = view.facts.hosts.get(on) ?? {};
   if (software.source !== 'bundle' || files?.is !== 'known' || artefacts?.is !== 'known') return false;
   return (
-    standsInAdopted(view, on) &&
+    isAdoptedMachine(view, on) &&
     [CONTAINERD, KUBELET].every((unit) => unitOn(view, on, unit)?.loaded === true) &&
     ![paths.containerdUnit, paths.aptSource, paths.dnfSource].some((path) => isMarked(files.value, path)) &&
     !artefacts.value.has(programOf(software.bundle.manifest, 'containerd')?.install ?? '')
@@ -39,11 +39,11 @@ export function programsFor(view: View, on: HostId): BundleManifest['files'] {
 export function uncopiedPrograms(view: View, on: HostId): readonly string[] {
   const { files, foundSoftware } = view.facts.hosts.get(on) ?? {};
   if (!keepsRuntime(view, on) || files?.is !== 'known' || foundSoftware?.is !== 'known') return [];
-  if (isThere(files.value, installerPaths.copiedPrograms)) return [];
+  if (fileExists(files.value, installerPaths.copiedPrograms)) return [];
   const found = programsFor(view, on).flatMap(({ install }) =>
     foundSoftware.value.programs.has(install) ? install : [],
   );
-  const hasDropIn = isThere(files.value, paths.kubeadmDropIn) && !isMarked(files.value, paths.kubeadmDropIn);
+  const hasDropIn = fileExists(files.value, paths.kubeadmDropIn) && !isMarked(files.value, paths.kubeadmDropIn);
   return found.length > 0 && hasDropIn ? [...found, paths.kubeadmDropIn] : found;
 }
 
@@ -53,7 +53,7 @@ const KUBERNETES = /\/core:?\/stable:?\/v1\.\d+\/|\/dists\/kubernetes-xenial$|\/
 /** Returns the owner's package sources for Kubernetes, which keelson's replaces. apt refuses a repository that is listed with two keys. */
 export function replacedSources(view: View, on: HostId): readonly string[] {
   const { software } = view.desired;
-  if (software.source !== 'packages' || !hasKubelet(view.desired, on) || !standsInAdopted(view, on)) return [];
+  if (software.source !== 'packages' || !hasKubelet(view.desired, on) || !isAdoptedMachine(view, on)) return [];
   const stem = (url: string): string => url.replaceAll(/^\w+:|(?:\/deb|\/rpm)?\/*$/g, '');
   const isReplaced = (url: string): boolean => KUBERNETES.test(url) || stem(url) === stem(software.repository.url);
   // A file that also lists another repository stays, because the machine may need that one.

@@ -15,7 +15,7 @@ export function isAdopted({ desired }: View): boolean {
 }
 
 /** Whether the machine already works in an adopted cluster, so that keelson need not prepare it. */
-export function standsInAdopted(view: View, on: HostId): boolean {
+export function isAdoptedMachine(view: View, on: HostId): boolean {
   if (!isAdopted(view)) return false;
   // The vault gets its list of machines (the inventory) only at the end of the adoption. Until then, every machine counts as part of the cluster. The exception
   // is the restore of a backup: in that case no machine counts.

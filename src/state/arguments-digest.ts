@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import { remembered } from '../model/remembered.ts';
+import { memoize } from '../model/memoize.ts';
 import { manifestWords } from '../render/manifest.ts';
 
 /** Returns the SHA-256 digest of a manifest's command. Each argument ends with a NUL byte, as in /proc/PID/cmdline. */
-export const argumentsDigest = remembered((manifest: string): string =>
+export const argumentsDigest = memoize((manifest: string): string =>
   createHash('sha256')
     .update(
       manifestWords(manifest)

@@ -6,7 +6,7 @@ import { compareVersions } from '../model/version.ts';
  * Whether the user still has to install the wanted version of this program. This applies only if `spec.software.source` is `preinstalled`. With any other
  * software source, keelson installs the programs itself.
  */
-export function isAwaited(view: View, on: HostId, program: 'kubeadm' | 'kubelet'): boolean {
+export function needsManualInstall(view: View, on: HostId, program: 'kubeadm' | 'kubelet'): boolean {
   if (view.desired.config.spec.software.source !== 'preinstalled') return false;
   const tools = view.facts.hosts.get(on)?.tools;
   if (tools?.is !== 'known') return false;
@@ -18,5 +18,5 @@ export function isAwaited(view: View, on: HostId, program: 'kubeadm' | 'kubelet'
 export function awaitedOn(view: View, program: 'kubeadm' | 'kubelet'): readonly HostId[] {
   const { nodes, members } = view.desired;
   const hosts = new Set([...nodes, ...members].map(({ host }) => host));
-  return [...hosts].filter((host) => isAwaited(view, host, program));
+  return [...hosts].filter((host) => needsManualInstall(view, host, program));
 }

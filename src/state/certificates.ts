@@ -5,11 +5,11 @@ import type { HostId } from '../model/ids.ts';
 import { certificatesIn, isTrusted } from '../model/trusted.ts';
 import { chainsTo, kindOfKey, type ParsedCertificate, tryParseCertificate, verifyPair } from '../model/x509.ts';
 import { chainIn, formerSigns } from '../ports/rotation.ts';
-import { isService } from './conversion.ts';
+import { isEtcdSystemdUnit } from './conversion.ts';
 import { isCutOff } from './cut-off-member.ts';
-import { factOf, isThere } from './fact.ts';
+import { factOf, fileExists } from './fact.ts';
 import { isToJoin } from './new-member.ts';
-import { endsSoon } from './renewal.ts';
+import { expiryIfRenewalDue } from './renewal.ts';
 
 export interface LeafProblem {
   /**
@@ -42,7 +42,7 @@ export function leafProblems(view: View, on: HostId, spec: CertificateSpec): Lea
     // No certificate can be renewed while a CA rotation still signs with the old CA, and that CA's key is lost. The rotation's next stage reissues all
     // certificates anyway.
     const canRenew = rotation?.keyLost !== true || !formerSigns(rotation);
-    const ends = canRenew ? endsSoon(view, on, certificate, caCertificate, at) : null;
+    const ends = canRenew ? expiryIfRenewalDue(view, on, certificate, caCertificate, at) : null;
     if (ends !== null) problems.push({ is: 'other', why: `it expires on ${ends}` });
   }
   const publicKey = files.publicKeys.get(spec.keyPath);
@@ -59,7 +59,7 @@ export function leafProblems(view: View, on: HostId, spec: CertificateSpec): Lea
 function missingPart(files: FilesFact, { certPath, keyPath }: CertificateSpec): LeafProblem | null {
   const text = files.text.has(certPath);
   const [certificate, key] = [files.at.get(certPath), files.at.get(keyPath)];
-  if (!text && !isThere(files, keyPath)) return { is: 'damaged', why: 'it does not exist' };
+  if (!text && !fileExists(files, keyPath)) return { is: 'damaged', why: 'it does not exist' };
   // A symbolic link does not count as damaged, because it may lead to a good certificate that etcd can read.
   if (!text) return { is: isNoFile(certificate) ? 'other' : 'damaged', why: 'the certificate is missing' };
   if (key?.is !== 'file') return { is: isNoFile(key) ? 'other' : 'damaged', why: 'its private key is missing' };
@@ -184,7 +184,7 @@ export function certificateFaults(view: View, on: HostId): CertificateFault[] {
   const host = view.desired.hosts.get(on);
   if (host === undefined || view.facts.hosts.get(on)?.files.is !== 'known' || isToJoin(view, on)) return [];
   // An etcd that runs as a systemd service keeps its certificates elsewhere.
-  if (isService(view, on)) return [];
+  if (isEtcdSystemdUnit(view, on)) return [];
   const leaves = host.certificates.flatMap((spec) => {
     // The problem `foreign` means that another CA has signed the certificate. It is ignored while the cluster's CA certificate is unknown, because keelson then
     // cannot check the signature.

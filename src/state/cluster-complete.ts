@@ -1,5 +1,5 @@
 import type { NodeFact, View } from '../facts/types.ts';
-import { STATIC_PODS } from '../ports/commands/node/node-words.ts';
+import { STATIC_PODS } from '../ports/commands/node/node-logs.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 
 /**
@@ -19,7 +19,7 @@ export function isInUse({ desired: { cluster } }: View): boolean {
 }
 
 /** Whether the cluster has been complete at least once. If so, any missing part was lost later, and keelson repairs it instead of creating the cluster again. */
-export function isMade({ desired, facts }: View): boolean {
+export function wasEverComplete({ desired, facts }: View): boolean {
   if (desired.config.spec.etcd.topology === 'stacked') return isBootstrapped(desired.cluster.phase);
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : null;
   return vault?.inventory?.hosts.some(({ roles }) => roles.includes('control-plane')) === true;

@@ -1,7 +1,7 @@
 import { components } from '../desired/components.ts';
 import type { NodeFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { isMade, kubeadmBegan } from './cluster-complete.ts';
+import { kubeadmBegan, wasEverComplete } from './cluster-complete.ts';
 import { clusterOf, nodeFactOf, nodeOf } from './cluster-view.ts';
 import { factOf } from './fact.ts';
 import { isKnownMachine } from './known-machine.ts';
@@ -14,7 +14,7 @@ export const CONTROL_PLANE_LABEL = 'node-role.kubernetes.io/control-plane';
  * deleted after kubeadm finished. While no API server answers, the result is based only on the machine's files.
  */
 export function isControlPlane(view: View, on: HostId): boolean {
-  if (!isMade(view)) return hasOutlivedEtcd(view, on);
+  if (!wasEverComplete(view)) return hasOutlivedEtcd(view, on);
   const state = factOf(view, on, 'node');
   if (state === null || !state.kubeletConfigured || state.kubeadmPids.length > 0) return false;
   const begun = components.some((name) => state.manifests.has(name));
@@ -86,7 +86,7 @@ export function lacksControlPlanes(view: View): boolean {
  */
 export function hasNoServer(view: View): boolean {
   const { config, controlPlanes } = view.desired;
-  if (config.spec.etcd.topology !== 'external' || !isMade(view) || clusterOf(view) !== null) return false;
+  if (config.spec.etcd.topology !== 'external' || !wasEverComplete(view) || clusterOf(view) !== null) return false;
   return [...controlPlanes.keys()].every((host) => {
     const node = view.facts.hosts.get(host)?.node;
     // kubeadm configures the kubelet last. So a machine with an interrupted `kubeadm init` still counts as new, and the init is continued.

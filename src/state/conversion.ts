@@ -26,7 +26,7 @@ export function isConverting(view: View, on: HostId): boolean {
 /**
  * Whether the machine's etcd member is a systemd service. Also true during its conversion to a static pod, because a failed conversion returns to the service.
  */
-export function isService(view: View, on: HostId): boolean {
+export function isEtcdSystemdUnit(view: View, on: HostId): boolean {
   const { hosts, leaving } = view.desired;
   if (!hosts.has(on) && !leaving.some(({ member }) => member?.host === on)) return false;
   // If the machine has not joined the cluster yet, an etcd service on it is not one of the cluster's members.
@@ -64,7 +64,7 @@ export function needsConversion(view: View): boolean {
   if (!isAdopted(view) || isRotating(view)) return false;
   return view.desired.machines.some(
     ({ id }) =>
-      isService(view, id) ||
+      isEtcdSystemdUnit(view, id) ||
       hasInstallersDirectories(view, id) ||
       convertsSoftware(view, id) ||
       convertsKubelet(view, id),

@@ -15,7 +15,7 @@ export function leavingMarks(annotations: Readonly<Record<string, string>>): rea
 }
 
 /** Whether keelson has begun to drain, upgrade or reboot the machine's node, and has yet to uncordon the node or to wait until its pods are ready. */
-export function isClosed(view: View, on: HostId): boolean {
+export function isInMaintenance(view: View, on: HostId): boolean {
   const node = view.desired.nodes.find(({ host }) => host === on);
   const { annotations = {} } = (node === undefined ? undefined : nodeFactOf(view, node.name)) ?? {};
   return annotations[LEAVING] !== undefined || annotations[AWAITED] !== undefined;

@@ -2,7 +2,7 @@ import { etcdCa } from '../desired/certificates.ts';
 import { paths } from '../desired/paths.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { isThere } from './fact.ts';
+import { fileExists } from './fact.ts';
 
 /**
  * Whether the machine is cut off from etcd because it does not use etcd's new CA yet. This happens only in an `outright` rotation, which has no period in which
@@ -24,5 +24,7 @@ export function awaitsLastRestart({ desired, facts }: View, on: HostId): boolean
   const { pass, outright, lent } = desired.rotation ?? {};
   if (pass !== 'drop' || (outright !== true && lent === undefined) || files?.is !== 'known') return false;
   const trusted = files.value.text.get(etcdCa.certPath);
-  return trusted !== undefined && (trusted !== desired.caCertificate || isThere(files.value, paths.preparedManifest));
+  return (
+    trusted !== undefined && (trusted !== desired.caCertificate || fileExists(files.value, paths.preparedManifest))
+  );
 }

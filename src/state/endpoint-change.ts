@@ -6,7 +6,7 @@ import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { tryParseCertificate } from '../model/x509.ts';
 import { kubeadmNetworking } from '../render/cluster-configuration.ts';
-import { isMade } from './cluster-complete.ts';
+import { wasEverComplete } from './cluster-complete.ts';
 import { clusterOf } from './cluster-view.ts';
 import { isLocalhost, usesOwnProxies } from './own-proxies.ts';
 
@@ -23,7 +23,7 @@ export function endpointChange(view: View): 'wanted' | 'published' | null {
   if (cluster === null || running === undefined) return null;
   if (running === null ? view.desired.endpoint === null : running === controlPlaneEndpoint(view.desired.config))
     return cluster.formerServer === undefined ? null : 'published';
-  return running === null || isMade(view) || ownerOf(view, running) !== undefined || isOnMachines(view)
+  return running === null || wasEverComplete(view) || ownerOf(view, running) !== undefined || isOnMachines(view)
     ? 'wanted'
     : null;
 }

@@ -12,7 +12,7 @@ export function factOf<N extends HostFactName>(view: View, on: HostId, name: N):
 
 type KnownValue<N extends HostFactName> = HostFacts[N] extends Fact<infer T> ? T : never;
 
-export function isThere(files: FilesFact, path: string): boolean {
+export function fileExists(files: FilesFact, path: string): boolean {
   const fact = files.at.get(path);
   return fact !== undefined && fact.is !== 'absent';
 }

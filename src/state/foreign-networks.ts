@@ -2,7 +2,7 @@ import { podNetworkOf } from '../desired/pod-network.ts';
 import type { Desired } from '../desired/types.ts';
 import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
-import { said } from '../model/text.ts';
+import { sanitizedLine } from '../model/text.ts';
 
 export const CNI_FOLDER = '/etc/cni/net.d';
 
@@ -22,7 +22,7 @@ export function foreignNetwork(
   const { cniFile } = podNetworkOf(config);
   const [first] = [...files].toSorted((a, b) => (a < b ? -1 : 1));
   if (first === undefined || (cniFile === undefined ? !OF_OTHERS.test(first) : first >= cniFile)) return null;
-  const file = `${CNI_FOLDER}/${said(first)}`;
+  const file = `${CNI_FOLDER}/${sanitizedLine(first)}`;
   return finding(
     'check.cni',
     'error',

@@ -1,10 +1,10 @@
 import { paths } from '../desired/paths.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { remembered } from '../model/remembered.ts';
+import { memoize } from '../model/memoize.ts';
 import { kubeadmConfigOn } from './kubeadm-config.ts';
 
-const dataDirIn = remembered((text) => kubeadmConfigOn(text).dataDir);
+const dataDirIn = memoize((text) => kubeadmConfigOn(text).dataDir);
 
 /** Returns the machine's present etcd data directory if cluster.yaml now names another one; null when both are the same, or when the present one is unknown. */
 export function formerDataDir({ desired, facts }: View, host: HostId): string | null {

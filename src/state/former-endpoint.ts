@@ -9,7 +9,7 @@ import { parseIp } from '../model/ip.ts';
 import { haproxyPorts } from '../render/haproxy.ts';
 import { keepalivedAddresses } from '../render/keepalived.ts';
 import { kubeVipAddresses } from '../render/kube-vip.ts';
-import { isMade } from './cluster-complete.ts';
+import { wasEverComplete } from './cluster-complete.ts';
 import { clusterOf } from './cluster-view.ts';
 import { adminPlaces, formerPlaces, ownerOf } from './endpoint-change.ts';
 import { isLocalhost } from './own-proxies.ts';
@@ -21,7 +21,7 @@ import { inSubnet, isSameAddress } from './virtual-ip.ts';
 
 /** Returns keelson's load balancer file on a machine. A new machine gets that of its peers, because it must serve the same addresses. */
 function fileOf(view: View, on: HostId, path: string): string {
-  for (const host of isMade(view) ? [on, ...holdersOf(view.desired)] : []) {
+  for (const host of wasEverComplete(view) ? [on, ...holdersOf(view.desired)] : []) {
     const files = view.facts.hosts.get(host)?.files;
     if (files?.is === 'known' && isMarked(files.value, path)) return files.value.text.get(path) ?? '';
   }

@@ -6,7 +6,7 @@ import { FIRST_WITH_UPGRADE_PHASES } from '../desired/kubernetes-versions.ts';
 import { urlHost } from '../desired/members.ts';
 import { paths } from '../desired/paths.ts';
 import { HAPROXY, KEEPALIVED, KUBELET } from '../desired/units.ts';
-import { isLoopback, placesIn } from '../facts/survey/cluster.ts';
+import { isLoopback, parseHostPorts } from '../facts/survey/cluster.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { list } from '../model/text.ts';
@@ -14,7 +14,7 @@ import { minorOf } from '../model/version.ts';
 import { hasForeignKubelet, hasOtherRuntime, isAdopted, textOn, traitsOn, unitOn } from './adopted.ts';
 import { hasEditedDropIn } from './adopted-kubelet.ts';
 import { clusterOf } from './cluster-view.ts';
-import { convertsKubelet, hasInstallersDirectories, isService } from './conversion.ts';
+import { convertsKubelet, hasInstallersDirectories, isEtcdSystemdUnit } from './conversion.ts';
 import { isUp } from './fact.ts';
 import {
   apiPortOf,
@@ -101,7 +101,7 @@ function placesOf(view: View, on: HostId): readonly string[] {
 
 /** Returns `host:port` of the server in a node's kubelet.conf. */
 export function kubeletServerOn(view: View, on: HostId): string | undefined {
-  const [place] = placesIn(traitsOn(view, on)?.servers.get('kubelet'));
+  const [place] = parseHostPorts(traitsOn(view, on)?.servers.get('kubelet'));
   return place && `${urlHost(place.address)}:${place.port}`;
 }
 
@@ -143,7 +143,7 @@ const ROTATIONS = {
 };
 
 const etcdService: Row = (view) => {
-  const has = (on: HostId): boolean => isService(view, on);
+  const has = (on: HostId): boolean => isEtcdSystemdUnit(view, on);
   return among(view, has, () => ({
     what: 'etcd runs as etcd.service, and keelson manages it only as a static pod.',
     blocks: {
@@ -172,7 +172,7 @@ const installerDirectories: Row = (view) => {
 const nodeBalancer: Row = (view) => {
   const { config, controlPlanes } = view.desired;
   const serverPort = apiPortOf(view);
-  const [proxy] = placesIn(clusterOf(view)?.kubeProxy?.server).filter(({ address }) => isLoopback(address));
+  const [proxy] = parseHostPorts(clusterOf(view)?.kubeProxy?.server).filter(({ address }) => isLoopback(address));
   const isNamed = clusterOf(view)?.localhostUsers !== undefined;
   const has = (on: HostId): boolean => {
     const server = kubeletServerOn(view, on);

@@ -1,7 +1,7 @@
 import { clusterKeyFiles } from '../desired/cluster-keys.ts';
 import { companyChain, podTrust } from '../desired/company-ca.ts';
 import { type Component, components, type KubeconfigName, kubeconfigsOf } from '../desired/components.ts';
-import { chainOf, hasTwoCas, ownHalves, signerOf } from '../desired/key-rotation.ts';
+import { chainOf, hasTwoCas, signerOf, trustedPublicKeys } from '../desired/key-rotation.ts';
 import { paths } from '../desired/paths.ts';
 import type { View } from '../facts/types.ts';
 import { isMap, parseJson } from '../model/fields.ts';
@@ -140,7 +140,7 @@ export function leafLacks(
 ): string | null {
   const { desired } = view;
   if (isServed && !text.endsWith(companyChain(desired))) return 'it lacks the chain to the company’s root';
-  if (!isRotated(view, on) || ownHalves(desired, issuer).length === 0) return null;
+  if (!isRotated(view, on) || trustedPublicKeys(desired, issuer).length === 0) return null;
   if (!chainsTo(text, signerOf(desired, issuer))) return 'another CA has signed it';
   const cross = desired.keyRotation?.cross;
   if (!isServed || cross === undefined || text.includes(cross) === (chainOf(desired) !== '')) return null;

@@ -7,7 +7,7 @@ import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { chainsTo, publicKeySha256 } from '../model/x509.ts';
 import { isClusterInfoOld, tokenHolders, trustLacks } from './cluster-trust.ts';
-import { factOf, isThere } from './fact.ts';
+import { factOf, fileExists } from './fact.ts';
 import { leafLacks, oldKubeconfigs, rotationFiles } from './key-files.ts';
 import { kubeletLacks, needsRestart } from './kubelet-keys.ts';
 
@@ -48,7 +48,7 @@ function ofControlPlane(view: View, on: HostId): readonly string[] {
   return [
     ...old.map((path) => `${path} on ${on} has not been updated for this pass`),
     ...[...components, 'kube-vip' as const]
-      .filter((name) => isThere(files, nextManifest(name)))
+      .filter((name) => fileExists(files, nextManifest(name)))
       .map((name) => `${name} on ${on} has not restarted`),
   ];
 }

@@ -6,7 +6,7 @@ import { isMap, parseJson } from '../model/fields.ts';
 import type { HostId } from '../model/ids.ts';
 import { chainsTo } from '../model/x509.ts';
 import { factOf } from './fact.ts';
-import { isSilent } from './leaving-machine.ts';
+import { isUnreachable } from './leaving-machine.ts';
 import { situationOf } from './situation.ts';
 
 /** The outdated parts of a node, during and after a rotation of Kubernetes' keys. */
@@ -69,7 +69,7 @@ export function kubeletLacks(view: View, on: HostId): KubeletLacks {
 export function formerKeyStillSigns(view: View): boolean {
   const { keyRotation, leaving } = view.desired;
   if (keyRotation?.pass !== 'issue' || situationOf(view).etcd === 'stopped') return false;
-  return leaving.some(({ host, role }) => role === 'control-plane' && !isSilent(view, host));
+  return leaving.some(({ host, role }) => role === 'control-plane' && !isUnreachable(view, host));
 }
 
 export function needsRestart({ kubeconfig, certificate, restart, tokens }: KubeletLacks): boolean {

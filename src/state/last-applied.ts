@@ -1,8 +1,8 @@
 import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
+import { rememberedByIdentity } from '../model/memoize.ts';
 import { withoutSecretFields } from '../model/redact.ts';
-import { rememberedByIdentity } from '../model/remembered.ts';
 import type { AppliedSettings, InventorySettings } from '../ports/vault.ts';
 import { at, type FieldPath, sameValue } from '../render/fields.ts';
 import { merge } from '../render/merge.ts';

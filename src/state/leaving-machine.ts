@@ -22,7 +22,7 @@ export function leavingMachine({ desired }: View, host: HostId): Leaving {
  * Whether keelson treats the machine as unreachable: it does not answer now, or it did not answer earlier and was not tried again. A leaving machine that now
  * belongs to another cluster also counts as unreachable. Steps change nothing on such a machine.
  */
-export function isSilent({ desired, facts }: View, host: HostId): boolean {
+export function isUnreachable({ desired, facts }: View, host: HostId): boolean {
   // A replaced machine counts as unreachable, because the answers under its name come from the new machine.
   if (desired.leaving.some((machine) => machine.host === host && machine.replaced)) return true;
   const fact = facts.hosts.get(host)?.machine;
@@ -63,7 +63,7 @@ export function hasLeft(view: View, leaving: Leaving): boolean {
   const node = cluster?.nodes.get(host);
   if (role !== 'etcd' && (cluster === null || (node !== undefined && isNodeOf(leaving, node)))) return false;
   if (listedAs(view, leaving) !== null) return false;
-  if (isSilent(view, host)) return true;
+  if (isUnreachable(view, host)) return true;
   const record = view.facts.hosts.get(host)?.record;
   return record?.is === 'known' && record.value.is === 'absent' && !hasLostRecord(view, host);
 }

@@ -10,7 +10,7 @@ export function mustLeave(pod: KubePodFact): boolean {
 }
 
 /** Whether the pod is lost with the node, because no controller would create it again. */
-export function isAlone(pod: KubePodFact): boolean {
+export function hasNoController(pod: KubePodFact): boolean {
   return mustLeave(pod) && pod.controller === null && pod.endsBy === null;
 }
 
@@ -32,7 +32,7 @@ export function isAccepted({ desired }: View, { namespace, name }: { namespace: 
  * Exception: if `spec.upgrade.accept` lists a pod whose `restartPolicy` is not `Always`, the drain waits for that pod to complete.
  */
 export function stays(view: View, purpose: DrainPurpose, pod: PlacedPod): boolean {
-  if (purpose === 'removal' || !isAlone(pod)) return false;
+  if (purpose === 'removal' || !hasNoController(pod)) return false;
   return isAccepted(view, pod) ? pod.completes !== true : purpose !== 'upgrade';
 }
 

@@ -2,9 +2,9 @@ import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { clusterOf } from './cluster-view.ts';
 import { isKnown } from './last-applied.ts';
-import { isSilent } from './leaving-machine.ts';
+import { isUnreachable } from './leaving-machine.ts';
 import { votersLeft } from './leaving-members.ts';
-import { hasToJoinAgain, standingControlPlanes } from './upgrade.ts';
+import { hasToJoinAgain, joinedControlPlanes } from './upgrade.ts';
 
 /**
  * Returns the new control planes that replace lost ones. They must join before an upgrade stops anything. If they joined later, the upgrade would stop an etcd
@@ -12,12 +12,12 @@ import { hasToJoinAgain, standingControlPlanes } from './upgrade.ts';
  */
 export function replacements(view: View): readonly HostId[] {
   if (clusterOf(view) === null) return [];
-  const standing = new Set(standingControlPlanes(view).map(({ host }) => host));
+  const standing = new Set(joinedControlPlanes(view).map(({ host }) => host));
   const { nodes, leaving } = view.desired;
   const hosts = nodes.flatMap(({ host, role }) => (role === 'control-plane' && !standing.has(host) ? [host] : []));
   const isOneLost =
     hosts.some((host) => isKnown(view, host)) ||
-    leaving.some(({ host, role }) => role === 'control-plane' && isSilent(view, host));
+    leaving.some(({ host, role }) => role === 'control-plane' && isUnreachable(view, host));
   return isOneLost || votersLeft(view) === 2 ? hosts : [];
 }
 
@@ -29,5 +29,7 @@ export function joinsOrLeaves(view: View): boolean {
   const { nodes, leaving, away } = view.desired;
   const first = replacements(view);
   const joins = nodes.some(({ host }) => !first.includes(host) && (!isKnown(view, host) || hasToJoinAgain(view, host)));
-  return joins || away.some(({ id }) => hasToJoinAgain(view, id)) || leaving.some(({ host }) => !isSilent(view, host));
+  return (
+    joins || away.some(({ id }) => hasToJoinAgain(view, id)) || leaving.some(({ host }) => !isUnreachable(view, host))
+  );
 }

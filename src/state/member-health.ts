@@ -2,7 +2,7 @@ import { paths } from '../desired/paths.ts';
 import type { EtcdProcessFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { corruptMembers } from './corrupt-members.ts';
-import { factOf, isThere } from './fact.ts';
+import { factOf, fileExists } from './fact.ts';
 import { isBeingReplaced } from './pod-cgroup.ts';
 
 /** Whether etcd is stacked, and the machine already has kubeadm's static pod manifest for etcd. If so, the bootstrap of this member is over. */
@@ -12,7 +12,7 @@ export function isStaticPod(view: View, on: HostId): boolean {
 
 /** Whether the machine has the manifest with which the kubelet runs etcd. */
 export function hasManifest(view: View, on: HostId): boolean {
-  return isThere(factOf(view, on, 'files'), paths.manifest);
+  return fileExists(factOf(view, on, 'files'), paths.manifest);
 }
 
 /** Whether etcd still runs in the standalone container that the bootstrap started, and not yet as a static pod. */

@@ -5,7 +5,7 @@ import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { quorumOf } from '../model/quorum.ts';
 import { endpointChange } from './endpoint-change.ts';
-import { isSilent } from './leaving-machine.ts';
+import { isUnreachable } from './leaving-machine.ts';
 import { lossOf } from './lost-member.ts';
 import { holdsData } from './new-member.ts';
 import { isInReboot } from './reboot.ts';
@@ -15,9 +15,12 @@ import { situationOf } from './situation.ts';
 export function downMinority(view: View): readonly HostId[] {
   const { machines, members } = view.desired;
   const core = machines.filter(({ role }) => role !== 'worker');
-  const [down, up] = [core.filter(({ id }) => isSilent(view, id)), core.filter(({ id }) => !isSilent(view, id))];
+  const [down, up] = [
+    core.filter(({ id }) => isUnreachable(view, id)),
+    core.filter(({ id }) => !isUnreachable(view, id)),
+  ];
   if (down.length === 0 || down.some(({ id }) => isInReboot(view, id))) return [];
-  const voting = members.filter(({ host }) => !isSilent(view, host));
+  const voting = members.filter(({ host }) => !isUnreachable(view, host));
   const hasQuorum = members.length === 0 || voting.length >= quorumOf(members.length);
   const hasData = voting.every(({ host }) => holdsData(view, host) && lossOf(view, host) === null);
   const hasRoles = down.every(({ role }) => up.some((other) => other.role === role));

@@ -25,7 +25,7 @@ export function formerPeerUrl(view: View, host: HostId): string | null {
 }
 
 /** Whether the machine's own facts prove that its member cannot vote now: etcd does not run, or listens on an address that the machine no longer has. */
-export function isUnheard({ facts }: View, host: HostId): boolean {
+export function cannotVote({ facts }: View, host: HostId): boolean {
   const process = facts.hosts.get(host)?.etcdProcess;
   return process?.is === 'known' && (process.value.is === 'absent' || process.value.moved === true);
 }

@@ -1,6 +1,6 @@
 import { type ClusterKeyFile, clusterKeyFiles, controlPlaneCertificateFiles } from '../desired/cluster-keys.ts';
 import { components } from '../desired/components.ts';
-import { ownHalves } from '../desired/key-rotation.ts';
+import { trustedPublicKeys } from '../desired/key-rotation.ts';
 import { paths } from '../desired/paths.ts';
 import type { FilesFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
@@ -93,7 +93,7 @@ function halvesOf(
   { name, public: path }: ClusterKeyFile,
 ): readonly string[] {
   const sealed = facts.vault.is === 'known' && facts.vault.value.is === 'sealed';
-  return sealed ? publicHalvesIn(files.text.get(path) ?? '') : ownHalves(desired, name);
+  return sealed ? publicHalvesIn(files.text.get(path) ?? '') : trustedPublicKeys(desired, name);
 }
 
 function sameKey(pem: string | undefined, half: string): boolean {
@@ -104,7 +104,7 @@ function sameKey(pem: string | undefined, half: string): boolean {
 export function trustsOurs({ desired, facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;
   const theirs = publicHalvesIn(files?.is === 'known' ? (files.value.text.get(paths.kubernetesCa) ?? '') : '');
-  return ownHalves(desired, 'kubernetes-ca').some((mine) => theirs.some((one) => sameKey(one, mine)));
+  return trustedPublicKeys(desired, 'kubernetes-ca').some((mine) => theirs.some((one) => sameKey(one, mine)));
 }
 
 /** Whether the machine has another Kubernetes CA than the vault. If so, somebody has joined the machine to another cluster. */

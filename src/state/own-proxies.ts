@@ -1,6 +1,6 @@
 import { API_SERVER_PORT } from '../desired/kubeadm-cluster.ts';
 import { urlHost } from '../desired/members.ts';
-import { isLoopback, placesIn } from '../facts/survey/cluster.ts';
+import { isLoopback, parseHostPorts } from '../facts/survey/cluster.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { traitsOn } from './adopted.ts';
@@ -12,7 +12,7 @@ import { clusterOf } from './cluster-view.ts';
 const MANIFESTS = ['nginx-proxy.yml', 'haproxy.yml', 'haproxy.yaml'];
 
 export function isLocalhost(url: string | undefined): boolean {
-  return placesIn(url).some(({ address }) => isLoopback(address));
+  return parseHostPorts(url).some(({ address }) => isLoopback(address));
 }
 
 export function apiPortOf({ desired }: View): number {

@@ -3,7 +3,7 @@ import { paths } from '../desired/paths.ts';
 import { CONTAINERD, KUBELET } from '../desired/units.ts';
 import type { HostFactName, HostFacts, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { remembered } from '../model/remembered.ts';
+import { memoize } from '../model/memoize.ts';
 import { keepsRuntime } from './adopted-software.ts';
 import { newerThan } from './fact.ts';
 import { wrongNodeName } from './kubelet-flags.ts';
@@ -82,7 +82,7 @@ interface CgroupSettings {
   cgroupsPerQOS?: boolean;
 }
 
-const settingsOf = remembered((text): CgroupSettings => (parse(text) ?? {}) as CgroupSettings);
+const settingsOf = memoize((text): CgroupSettings => (parse(text) ?? {}) as CgroupSettings);
 
 /**
  * Returns the cgroup in which a kubelet with this configuration creates its pods; null when the kubelet creates no cgroups for them, or when the cgroup is

@@ -3,10 +3,10 @@ import { inventoryIn } from '../facts/inventory.ts';
 import type { MachineFacts, View } from '../facts/types.ts';
 import { type Finding, finding, type Severity } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
-import { list, moment, said } from '../model/text.ts';
+import { list, moment, sanitizedLine } from '../model/text.ts';
 import type { RebootRequest } from '../ports/vault.ts';
 import { clusterOf } from './cluster-view.ts';
-import { componentProblem } from './components-at-work.ts';
+import { componentProblem } from './component-health.ts';
 import { memberHealth } from './member-health.ts';
 
 const DAY_MS = 86_400_000;
@@ -28,7 +28,7 @@ export function unknownReboots(view: View, severity: Severity): readonly Finding
   const byReason = Map.groupBy(view.desired.machines, ({ id }) => machineFacts(view, id)?.rebootUnknown);
   return [...byReason].flatMap(([why, machines]) => {
     if (why === undefined) return [];
-    const message = `cannot tell whether a reboot is needed on ${list(machines.map(({ id }) => id))}: ${said(why)}`;
+    const message = `cannot tell whether a reboot is needed on ${list(machines.map(({ id }) => id))}: ${sanitizedLine(why)}`;
     return [finding('status.reboot-unknown', severity, message)];
   });
 }

@@ -5,7 +5,7 @@ import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { parseIp } from '../model/ip.ts';
-import { rememberedByIdentity } from '../model/remembered.ts';
+import { rememberedByIdentity } from '../model/memoize.ts';
 import { needsConversion } from './conversion.ts';
 import { currentLists } from './member-lists.ts';
 import { presentMembers } from './new-member.ts';

@@ -4,7 +4,7 @@ import { type HostId, hostId } from '../model/ids.ts';
 import { createIssuer } from '../pki/issuer.ts';
 import { manualClock } from '../testing/manual-clock.ts';
 import { nodesView, stackedConfig } from '../testing/views/stacked.ts';
-import { endsSoon } from './renewal.ts';
+import { expiryIfRenewalDue } from './renewal.ts';
 
 const DAY_MS = 86_400_000;
 const YEAR = { notBefore: '2026-01-01T00:00:00.000Z', notAfter: '2027-01-01T00:00:00.000Z' };
@@ -20,7 +20,7 @@ function due(
   const { spec } = desired.config;
   const config = { ...desired.config, spec: { ...spec, pki: { ...spec.pki, ...pki } } };
   const view = { facts, desired: { ...desired, config } };
-  return endsSoon(view, hostId('cp-0'), { notBefore, notAfter }, ca, Date.parse(notAfter) - left * DAY_MS);
+  return expiryIfRenewalDue(view, hostId('cp-0'), { notBefore, notAfter }, ca, Date.parse(notAfter) - left * DAY_MS);
 }
 
 describe('a certificate is to be renewed', () => {
@@ -40,7 +40,7 @@ describe('a certificate is to be renewed', () => {
     const { desired, facts } = nodesView(stackedConfig());
     const asked = (issuedBefore: string, hosts: readonly HostId[] = []) => {
       const view = { facts, desired: { ...desired, renewal: { issuedBefore, hosts } } };
-      return endsSoon(view, hostId('cp-0'), YEAR, null, Date.parse('2026-03-01'));
+      return expiryIfRenewalDue(view, hostId('cp-0'), YEAR, null, Date.parse('2026-03-01'));
     };
     expect(asked('2026-03-01T00:00:00Z')).toBe('2027-01-01');
     expect(asked('2025-12-31T00:00:00Z')).toBeNull();

@@ -21,7 +21,7 @@ export function renewalWindow(
  * Returns the expiry date of a certificate that is due for renewal; null if it is not due. A certificate that expires together with its CA is not renewed,
  * because a new certificate would expire on the same day.
  */
-export function endsSoon(
+export function expiryIfRenewalDue(
   { desired }: View,
   on: HostId,
   { notBefore, notAfter }: Pick<ParsedCertificate, 'notBefore' | 'notAfter'>,

@@ -8,7 +8,7 @@ import { notEtcds } from '../facts/files.ts';
 import type { FilesFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { chainsTo, tryParseCertificate, verifyPair } from '../model/x509.ts';
-import { factOf, isThere } from './fact.ts';
+import { factOf, fileExists } from './fact.ts';
 import { isListedNode } from './known-machine.ts';
 import { type NodeRemains, nodeRemainsOf } from './node-remains.ts';
 import { isMarked } from './owner.ts';
@@ -64,7 +64,7 @@ export function remainsOf(view: View, on: HostId): Remains {
   // - On a Kubernetes node: etcd's manifest or server certificate. kubeadm first checks that the data directory is empty, then issues the certificate, and then
   //   writes the manifest.
   const reached =
-    isThere(files, paths.kubeadmConfig) ||
+    fileExists(files, paths.kubeadmConfig) ||
     (node === null
       ? record.is === 'record' && record.record.etcdClusterId !== undefined && !isListedNode(view, on)
       : node.manifests.includes(paths.manifest) || ofEtcd.includes(ETCD_SERVER_CERTIFICATE));
@@ -74,9 +74,9 @@ export function remainsOf(view: View, on: HostId): Remains {
     return { stop: applies && runs, disable: applies && unit?.enabled === true };
   };
   const configured =
-    made(paths.kubeletDropIn) || isThere(files, paths.kubeletConfig) || made(paths.kubeletUnit) || node !== null;
+    made(paths.kubeletDropIn) || fileExists(files, paths.kubeletConfig) || made(paths.kubeletUnit) || node !== null;
   const pki = [...(node?.pki ?? []), ...ofEtcd];
-  const sockets = metricsUnits.filter(({ socketPath }) => isThere(files, socketPath));
+  const sockets = metricsUnits.filter(({ socketPath }) => fileExists(files, socketPath));
   const single = [
     ...sockets.flatMap(({ servicePath, socketPath }) => [servicePath, socketPath]),
     ...[
@@ -92,12 +92,13 @@ export function remainsOf(view: View, on: HostId): Remains {
       // A tool such as nvidia-ctk may rewrite containerd's configuration, and drop keelson's marker line. The file still counts as keelson's if containerd's
       // unit has the marker.
     ].filter(
-      (path) => made(path) || (path === paths.containerdConfig && made(paths.containerdUnit) && isThere(files, path)),
+      (path) =>
+        made(path) || (path === paths.containerdConfig && made(paths.containerdUnit) && fileExists(files, path)),
     ),
     ...registryFiles(files),
     // A repository's key file cannot contain keelson's marker line. So it counts as keelson's if the repository's source file has the marker.
-    ...(made(paths.aptSource) && isThere(files, paths.aptKey) ? [paths.aptKey] : []),
-    ...(made(paths.dnfSource) && isThere(files, paths.dnfKey) ? [paths.dnfKey] : []),
+    ...(made(paths.aptSource) && fileExists(files, paths.aptKey) ? [paths.aptKey] : []),
+    ...(made(paths.dnfSource) && fileExists(files, paths.dnfKey) ? [paths.dnfKey] : []),
     ...(node?.kubeconfigs ?? []),
     ...(node?.files ?? []),
   ];
@@ -105,7 +106,7 @@ export function remainsOf(view: View, on: HostId): Remains {
   const data = factOf(view, on, 'etcdData');
   const { dataDir } = view.desired.config.spec.etcd;
   const member = {
-    manifest: isThere(files, paths.manifest),
+    manifest: fileExists(files, paths.manifest),
     process: factOf(view, on, 'etcdProcess').is === 'running',
     data: data.is !== 'absent',
   };
@@ -172,7 +173,7 @@ function pkiFiles(view: View, files: FilesFact): string[] {
   for (const { certPath, keyPath } of certificateFiles) {
     const pem = files.text.get(certPath);
     const issued = pem !== undefined && (chainsTo(pem, ca) || (caIsOurs && tryParseCertificate(pem) === null));
-    if (isThere(files, keyPath) && (issued || (pem === undefined && caIsOurs))) found.push(keyPath);
+    if (fileExists(files, keyPath) && (issued || (pem === undefined && caIsOurs))) found.push(keyPath);
     if (issued) found.push(certPath);
   }
   const caKey = files.publicKeys.get(etcdCa.keyPath);

@@ -1,6 +1,6 @@
 import type { View } from '../facts/types.ts';
 import { bindingText, type Grant, grantedBy, grantsIn, subjectText } from '../model/rbac.ts';
-import { list, said } from '../model/text.ts';
+import { list, sanitizedLine } from '../model/text.ts';
 import { clusterOf } from './cluster-view.ts';
 
 /** Kubernetes' default user-facing roles. Each has all the permissions of the roles before it. */
@@ -50,7 +50,7 @@ function includes(now: Grant, old: Grant): boolean {
 /** Describes who has these grants, and through which bindings: `dora (keelson:admins and shop/keelson:editors), ci (keelson:viewers)`. */
 export function holdersText(grants: readonly Grant[]): string {
   const names = Map.groupBy(grants, ({ subject: { name, namespace } }) =>
-    said(namespace === undefined ? name : `${namespace}/${name}`),
+    sanitizedLine(namespace === undefined ? name : `${namespace}/${name}`),
   );
-  return [...names].map(([name, own]) => `${name} (${list(own.map(bindingText).map(said))})`).join(', ');
+  return [...names].map(([name, own]) => `${name} (${list(own.map(bindingText).map(sanitizedLine))})`).join(', ');
 }

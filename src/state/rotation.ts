@@ -1,7 +1,7 @@
 import { etcdCa, etcdClientCertificateOf } from '../desired/certificates.ts';
 import { certificatesOfVault, successorOf } from '../desired/upkeep.ts';
 import type { View } from '../facts/types.ts';
-import { hasEnded, mayCertifyCas } from '../model/authority.ts';
+import { hasExpired, mayCertifyCas } from '../model/authority.ts';
 import type { HostId } from '../model/ids.ts';
 import { chainsTo } from '../model/x509.ts';
 import { chainIn, type Rotation } from '../ports/rotation.ts';
@@ -22,7 +22,7 @@ export function canCrossSign({ desired, facts: { vault } }: View): boolean {
   // A CA that the user supplies in `spec.pki.ca` is never cross-signed. The old CA's signature would bypass the constraints that a company has put on the
   // supplied CA.
   if (config.spec.pki.ca !== undefined || caCertificate === null || vault.is !== 'known') return false;
-  return !hasEnded(caCertificate, new Date(Date.parse(vault.at) + CROSS_SIGN_MS)) && mayCertifyCas(caCertificate);
+  return !hasExpired(caCertificate, new Date(Date.parse(vault.at) + CROSS_SIGN_MS)) && mayCertifyCas(caCertificate);
 }
 
 /**
@@ -50,7 +50,7 @@ export function memberLags(view: View, on: HostId): boolean {
  * issuer is the rotation's other CA: the old or new CA that does not sign in the current pass.
  */
 export function refusesOther({ other, lent, pass }: Rotation, now: Date): boolean {
-  return hasEnded(other, now) || (lent !== undefined && pass !== 'trust' && hasEnded(lent, now));
+  return hasExpired(other, now) || (lent !== undefined && pass !== 'trust' && hasExpired(lent, now));
 }
 
 /** Whether the API server must restart to trust etcd's current CAs, because it reads them only at start. */
@@ -71,7 +71,7 @@ export function serverLags(view: View, on: HostId): boolean {
 }
 
 /** Returns messages that describe what is still missing in the current rotation pass. The list is empty when every file and process is verified to be up to date. */
-export function lacking(view: View): readonly string[] {
+export function rotationWorkLeft(view: View): readonly string[] {
   const { desired, facts } = view;
   const { rotation, members, controlPlanes } = desired;
   if (rotation === undefined) return [];

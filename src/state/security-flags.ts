@@ -11,13 +11,13 @@ import type { FilesFact, View } from '../facts/types.ts';
 import { digestOf } from '../model/canonical-json.ts';
 import type { HostId } from '../model/ids.ts';
 import { firstWith } from '../model/kubernetes/minors.ts';
+import { rememberedByIdentity } from '../model/memoize.ts';
 import { withoutSecretValues } from '../model/redact.ts';
-import { rememberedByIdentity } from '../model/remembered.ts';
 import { asV1beta4, settingIn } from '../render/cluster-configuration.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
 import { flagsIn, manifestCommand } from '../render/manifest.ts';
 import { clusterOf } from './cluster-view.ts';
-import { componentProblem } from './components-at-work.ts';
+import { componentProblem } from './component-health.ts';
 import { appliedSince } from './last-applied.ts';
 
 // A static pod would lose some of its flags if keelson wrote its manifest anew. These functions find such flags for encryption, authentication, authorization

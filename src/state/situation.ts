@@ -1,9 +1,9 @@
 import type { View } from '../facts/types.ts';
+import { rememberedByIdentity } from '../model/memoize.ts';
 import { quorumOf } from '../model/quorum.ts';
-import { rememberedByIdentity } from '../model/remembered.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { hasRepairableCertificates } from './certificates.ts';
-import { isMade } from './cluster-complete.ts';
+import { wasEverComplete } from './cluster-complete.ts';
 import { clusterOf } from './cluster-view.ts';
 import { needsConversion } from './conversion.ts';
 import { lossOf } from './lost-member.ts';
@@ -55,13 +55,13 @@ function goalOf(view: View): Goal {
   const change = versionChangeOf(view);
   if (change !== null) return { goal: 'upgrade', change };
   const { nodes, cluster } = view.desired;
-  const exists = nodes.length === 0 ? isBootstrapped(cluster.phase) : isMade(view);
+  const exists = nodes.length === 0 ? isBootstrapped(cluster.phase) : wasEverComplete(view);
   return { goal: exists ? 'converge' : 'bootstrap', change };
 }
 
 function apiOf(view: View): Situation['api'] {
   if (clusterOf(view) !== null) return 'answers';
-  return view.desired.nodes.length > 0 && isMade(view) ? 'silent' : 'absent';
+  return view.desired.nodes.length > 0 && wasEverComplete(view) ? 'silent' : 'absent';
 }
 
 function etcdOf(view: View): Situation['etcd'] {

@@ -6,8 +6,8 @@ import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { compareVersions, isSameMinor, minorOf, parseVersion } from '../model/version.ts';
 import { manifestImage } from '../render/manifest.ts';
-import { isAwaited } from './awaited-programs.ts';
-import { isMade } from './cluster-complete.ts';
+import { needsManualInstall } from './awaited-programs.ts';
+import { wasEverComplete } from './cluster-complete.ts';
 import { clusterOf, nodeFactOf } from './cluster-view.ts';
 import { isControlPlane } from './control-plane.ts';
 
@@ -24,7 +24,7 @@ export interface VersionChange {
 export function versionChangeOf(view: View): VersionChange | null {
   const recorded = inventoryIn(view)?.kubernetesVersion;
   const { phase } = view.desired.cluster;
-  if (recorded === undefined || phase !== 'handed-over' || !(view.desired.nodes.length === 0 || isMade(view)))
+  if (recorded === undefined || phase !== 'handed-over' || !(view.desired.nodes.length === 0 || wasEverComplete(view)))
     return null;
   const to = view.desired.config.spec.kubernetesVersion;
   return changeFrom([recorded, ...versionsOfServers(view)], to) ?? changeFrom(versionsOfSettings(view), to);
@@ -37,7 +37,7 @@ export function versionChangeOf(view: View): VersionChange | null {
  */
 function versionsOfSettings(view: View): readonly string[] {
   const image = clusterOf(view)?.kubeProxy?.image;
-  return standingControlPlanes(view).flatMap(({ host }) => {
+  return joinedControlPlanes(view).flatMap(({ host }) => {
     const files = view.facts.hosts.get(host)?.files;
     const settled = files?.is === 'known' ? files.value.text.get(paths.upgradeSettled)?.trim() : undefined;
     return settled !== undefined && image?.endsWith(`:${settled}`) === true ? [settled] : [];
@@ -50,7 +50,7 @@ function versionsOfSettings(view: View): readonly string[] {
  */
 export function versionsOfServers(view: View): readonly string[] {
   const recorded = inventoryIn(view)?.kubernetesVersion;
-  return standingControlPlanes(view).flatMap(({ host }) => {
+  return joinedControlPlanes(view).flatMap(({ host }) => {
     const versions = versionsOfManifests(view, host);
     // With preinstalled software, the kubelet's version does not show the control plane's version, because users install the new kubelet before the upgrade.
     if (versions.length > 0 || recorded === undefined || view.desired.software.source === 'preinstalled')
@@ -89,7 +89,7 @@ export function hasToJoinAgain({ facts }: View, on: HostId): boolean {
 }
 
 /** Returns the control planes that kubeadm has already set up. Machines whose state is unknown are left out. */
-export function standingControlPlanes(view: View): readonly Node[] {
+export function joinedControlPlanes(view: View): readonly Node[] {
   return view.desired.nodes.filter(
     ({ host, role }) =>
       role === 'control-plane' && view.facts.hosts.get(host)?.node.is === 'known' && isControlPlane(view, host),
@@ -149,7 +149,7 @@ export function hasReached(version: string, { from, to }: VersionChange): boolea
 }
 
 /** Whether the change leads to an older version. */
-export function isWayBack({ from, to }: VersionChange): boolean {
+export function isDowngrade({ from, to }: VersionChange): boolean {
   return compareVersions(to, from) < 0;
 }
 
@@ -157,7 +157,7 @@ export function isWayBack({ from, to }: VersionChange): boolean {
 export function isControlPlaneAt(view: View, on: HostId, change: VersionChange): boolean {
   const versions = versionsOfManifests(view, on);
   // With preinstalled software, the user installs the new kubelet. Until the user has done so, the old kubelet keeps running, so its version is ignored here.
-  const kubelet = isAwaited(view, on, 'kubelet') ? change.to : kubeletVersion(view, on);
+  const kubelet = needsManualInstall(view, on, 'kubelet') ? change.to : kubeletVersion(view, on);
   return (
     versions.length === components.length &&
     kubelet !== null &&
@@ -183,8 +183,8 @@ export function hasBegun(view: View, change: VersionChange): boolean {
 }
 
 /** Whether the node must be drained before its kubelet changes. Kubernetes does not support changing a kubelet's minor version while pods run on the node. */
-export function isDrained(view: View, on: HostId, to: string): boolean {
-  const present = isAwaited(view, on, 'kubelet') ? null : kubeletVersion(view, on);
+export function needsDrain(view: View, on: HostId, to: string): boolean {
+  const present = needsManualInstall(view, on, 'kubelet') ? null : kubeletVersion(view, on);
   if (view.desired.nodes.length <= 1 || present === null) return false;
   // `spec.upgrade.onDrainedNode` expects a drained node, so with that command even a patch upgrade drains the node.
   return !isSameMinor(present, to) || (present !== to && view.desired.config.spec.upgrade?.onDrainedNode !== undefined);

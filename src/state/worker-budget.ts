@@ -2,13 +2,13 @@ import { ZONE } from '../desired/nodes.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { nodeFactOf } from './cluster-view.ts';
-import { isClosed } from './cordoned.ts';
+import { isInMaintenance } from './cordoned.ts';
 
 /** Returns the workers that are unreachable, not Ready or cordoned, unless keelson itself has cordoned them. */
 export function unavailableWorkers(view: View): readonly HostId[] {
   const down = view.desired.nodes.filter(({ role, name, host }) => {
     const node = role === 'worker' ? nodeFactOf(view, name) : undefined;
-    return node !== undefined && (!node.ready || node.unschedulable) && !isClosed(view, host);
+    return node !== undefined && (!node.ready || node.unschedulable) && !isInMaintenance(view, host);
   });
   return [...view.desired.away.map(({ id }) => id), ...down.map(({ host }) => host)];
 }

@@ -2,13 +2,13 @@ import { paths } from '../desired/paths.ts';
 import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { rememberedByIdentity } from '../model/remembered.ts';
+import { rememberedByIdentity } from '../model/memoize.ts';
 import { compareVersions, isSameMinor, parseVersion } from '../model/version.ts';
-import { isAwaited } from './awaited-programs.ts';
-import { isMade } from './cluster-complete.ts';
+import { needsManualInstall } from './awaited-programs.ts';
+import { wasEverComplete } from './cluster-complete.ts';
 import { clusterOf, nodeFactOf, nodeOf } from './cluster-view.ts';
-import { isClosed } from './cordoned.ts';
-import { isThere } from './fact.ts';
+import { isInMaintenance } from './cordoned.ts';
+import { fileExists } from './fact.ts';
 import {
   changeFrom,
   hasToJoinAgain,
@@ -60,7 +60,7 @@ export function isUnfinished(view: View, on: HostId): boolean {
 /** Whether the worker's upgrade is unfinished because keelson still has to uncordon the Node, or to wait until the Node or its pods are ready. */
 export function isNotBack(view: View, on: HostId): boolean {
   if (!isUnfinished(view, on)) return false;
-  return isClosed(view, on) || nodeFactOf(view, nodeOf(view, on).name)?.ready === false;
+  return isInMaintenance(view, on) || nodeFactOf(view, nodeOf(view, on).name)?.ready === false;
 }
 
 /** Whether a worker still awaits its upgrade, and its installed kubelet differs in minor version from cluster.yaml. Such a kubelet may reject new settings. */
@@ -83,7 +83,7 @@ export function isPreparedFor({ facts }: View, on: HostId, version: string): boo
  */
 function isPreparedByApply({ facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;
-  if (files?.is !== 'known' || !isThere(files.value, paths.upgradePrepared)) return false;
+  if (files?.is !== 'known' || !fileExists(files.value, paths.upgradePrepared)) return false;
   return !/^(?:staged .*\n)+$/.test(files.value.text.get(paths.upgradePrepared) ?? '');
 }
 
@@ -92,7 +92,7 @@ function isPreparedByApply({ facts }: View, on: HostId): boolean {
  * again.
  */
 function joinedWorkers(view: View): readonly HostId[] {
-  if (inventoryIn(view) === undefined || !isMade(view)) return [];
+  if (inventoryIn(view) === undefined || !wasEverComplete(view)) return [];
   return view.desired.nodes
     .filter(
       ({ host, name, role }) =>
@@ -112,6 +112,6 @@ function otherVersions(view: View, on: HostId): readonly string[] {
     .filter((version) => parseVersion(version) !== null && compareVersions(version, to) !== 0);
   // If the user installs the kubelet (`preinstalled`), any patch release of the wanted minor version is accepted. Once an `apply` has begun to upgrade the
   // machine, only the exact version is.
-  const isChoice = isAwaited(view, on, 'kubelet') && !isPreparedByApply(view, on);
+  const isChoice = needsManualInstall(view, on, 'kubelet') && !isPreparedByApply(view, on);
   return isChoice ? others.filter((version) => !isSameMinor(version, to)) : others;
 }

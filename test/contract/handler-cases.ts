@@ -29,7 +29,7 @@ import {
   wholeFiles,
 } from '../../src/ports/commands/files/files.ts';
 import { certificatesIn, setServer } from '../../src/ports/commands/kubeadm/kubeadm.ts';
-import { exchangeComponent, swapManifest } from '../../src/ports/commands/kubeadm/replace-static-pod.ts';
+import { exchangeComponent, replaceEtcdPod } from '../../src/ports/commands/kubeadm/replace-static-pod.ts';
 import {
   checkLoadBalancer,
   disableServers,
@@ -565,7 +565,7 @@ export const contractCases = {
   'backup-copy': { heldBy: 'test/e2e/backup-copy.release.e2e.test.ts' },
   'audit-events': { heldBy: 'test/scenarios/settings/audit.test.ts' },
   'service-log': { heldBy: 'test/e2e/balancers.release.e2e.test.ts' },
-  'node-words': { heldBy: 'src/ports/commands/node/node-words.test.ts' },
+  'node-words': { heldBy: 'src/ports/commands/node/node-logs.test.ts' },
   'found-member': { heldBy: 'test/contract/etcd-starts.release.e2e.test.ts' },
   'exchange-component': {
     play: async (s) => {
@@ -582,7 +582,7 @@ export const contractCases = {
   'swap-manifest': {
     play: async (s) => {
       await tree(s);
-      const swap = swapManifest(`${D}/new.yaml`, `${D}/etcd.yaml`, SOCKET);
+      const swap = replaceEtcdPod(`${D}/new.yaml`, `${D}/etcd.yaml`, SOCKET);
       const without = (await s.run(swap)).exitCode;
       await s.write(`${D}/new.yaml`, 'new\n');
       await s.write(`${D}/etcd.yaml`, 'old\n');
@@ -794,7 +794,7 @@ export async function playEtcdStarts(s: ContractSubject): Promise<unknown> {
   await found();
   await look('started again');
   await s.write(`${D}/etcd.yaml`, await pod(config.running), '600');
-  seen.push((await s.run(swapManifest(`${D}/etcd.yaml`, manifest, SOCKET))).exitCode);
+  seen.push((await s.run(replaceEtcdPod(`${D}/etcd.yaml`, manifest, SOCKET))).exitCode);
   await s.settle(25_000);
   await look('existing, only itself, with data');
   seen.push(await playKubeletRestarts(s));

@@ -5,8 +5,8 @@ import { ensureBundleWithoutStore, ensureControlPlanePrograms, ensurePrograms } 
 import { kubernetesRecipe } from '../../lab/bundle/kubernetes-recipe.ts';
 import { defaultSoftware, defaultKubernetesVersion as VERSION, versionsOf } from '../../lab/bundle/versions.ts';
 import { lockedIn } from '../../src/desired/kubernetes-versions.ts';
+import { exitReason } from '../../src/diagnosis/exit-reason.ts';
 import { failedChecks, preflightFailure } from '../../src/diagnosis/kubeadm-preflight.ts';
-import { lastWords } from '../../src/diagnosis/last-words.ts';
 import { minorOf } from '../../src/model/version.ts';
 import { type KubeadmPart, kubeadmUpgrade, tryKubelet } from '../../src/ports/commands/upgrade/other-version.ts';
 import { DNS_PATCH_FILE, DNS_SERVICE_KEPT, dnsUpgradePatch } from '../../src/render/dns.ts';
@@ -69,7 +69,7 @@ describe('the trial of the kubelet', () => {
   ])('refuses %j: %j with the reason of the simulation, and without the whole file', (path, value) => {
     const { config, exitCode, stderr } = tried(path, value);
     expect(exitCode).not.toBe(0);
-    expect(lastWords(stderr.split('\n'))).toContain(refusedKubeletConfig(VERSION, config));
+    expect(exitReason(stderr.split('\n'))).toContain(refusedKubeletConfig(VERSION, config));
     expect(stderr).not.toContain('/etc/kubernetes/manifests');
   });
 

@@ -1,8 +1,8 @@
 import { hostId } from '../../src/model/ids.ts';
-import { type AdoptionMeans, adoptWith } from '../../src/operations/foreign/adopt.ts';
-import { backUpSurveyed } from '../../src/operations/foreign/backup.ts';
-import { finishAdoption } from '../../src/operations/foreign/end-adoption.ts';
 import { vaultOptions } from '../../src/operations/open/ports.ts';
+import { type AdoptionDeps, adoptWith } from '../../src/operations/unmanaged/adopt.ts';
+import { backUpSurveyed } from '../../src/operations/unmanaged/backup.ts';
+import { finishAdoption } from '../../src/operations/unmanaged/end-adoption.ts';
 import { writeRecovered } from '../../src/vault/recover.ts';
 import { putVault } from '../scenarios/adoption/adopted-as.ts';
 import { editAsUsual, madeByHand, reachOf } from '../scenarios/adoption/by-hand.ts';
@@ -18,7 +18,7 @@ export async function adoptStored(folder: string): Promise<StoredCluster> {
   const sim = await madeByHand(shapeOf('stacked-3+1', 'preinstalled'));
   await editAsUsual(sim);
   const stored = storedIn(folder, sim);
-  const means: AdoptionMeans = {
+  const deps: AdoptionDeps = {
     reach: {
       ...reachOf(sim),
       targetOf: (address) => ({ id: hostId(address), address, user: 'root', port: 22 }),
@@ -37,7 +37,7 @@ export async function adoptStored(folder: string): Promise<StoredCluster> {
   const files = filesIn(folder, 'cluster.yaml');
   // The clients keep the simulation going while real files are written.
   sim.startClients();
-  await sim.clock.drive(adoptWith(means, files, { name: 'lab', confirm, signal: never }));
+  await sim.clock.drive(adoptWith(deps, files, { name: 'lab', confirm, signal: never }));
   await using context = await stored.open('cluster.yaml');
   await using target = targetIn(stored.process(context), context.subject);
   await sim.clock.drive(finishAdoption(target, { file: files.file, confirm, signals: { cancel: never, stop: never } }));

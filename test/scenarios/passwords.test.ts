@@ -12,7 +12,7 @@ import { clusterJsonSchema, etcdClusterJsonSchema, type JsonSchema, schemaAt } f
 import { parseConfig, parseEtcdCluster } from '../../src/config/parse.ts';
 import { ClusterFile } from '../../src/config/schema.ts';
 import { maskOf } from '../../src/desired/chart-mask.ts';
-import { type Chart, type Release, renderedManifests } from '../../src/desired/charts.ts';
+import { type Chart, type HelmRelease, renderedManifests } from '../../src/desired/charts.ts';
 import { withPreviews } from '../../src/facts/release-preview.ts';
 import type { KubeFacts, View } from '../../src/facts/types.ts';
 import { memoryText, nothingRemembered } from '../../src/facts/version-cache.ts';
@@ -325,7 +325,7 @@ it('the plan for a chart shows neither its old values nor its new ones, but the 
     hooks: [],
   };
   const entry = { chart: './web', name: 'web', namespace: 'web' };
-  const release: Release = { id: 'web/web', entry, field: [], isPodNetwork: false, chart };
+  const release: HelmRelease = { id: 'web/web', entry, field: [], isPodNetwork: false, chart };
   // A failed revision has left a third value in the cluster.
   const live = parse(rendered(old, 'info').replace(btoa(old), `${MARK}-failed`));
   const kube = portWith<KubeApi>('kube', {

@@ -4,8 +4,7 @@ import { apply, preview } from '../../src/operations/apply.ts';
 import { restoreIntent } from '../../src/operations/backup/restore.ts';
 import { backUpToTargets } from '../../src/operations/backup/to-targets.ts';
 import { checkCluster } from '../../src/operations/check.ts';
-import { finishAdoption } from '../../src/operations/foreign/end-adoption.ts';
-import type { Means } from '../../src/operations/means.ts';
+import type { OperationDeps } from '../../src/operations/deps.ts';
 import { prepare } from '../../src/operations/prepare.ts';
 import { previewReboot, reboot } from '../../src/operations/reboot.ts';
 import { release } from '../../src/operations/release/release.ts';
@@ -16,6 +15,7 @@ import type { Subject } from '../../src/operations/run/run.ts';
 import { reset } from '../../src/operations/run-reset.ts';
 import { type Safeguard, safeguards } from '../../src/operations/safeguards.ts';
 import type { Target } from '../../src/operations/target.ts';
+import { finishAdoption } from '../../src/operations/unmanaged/end-adoption.ts';
 import type { Intent } from '../../src/plan/types.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { runningCluster } from './sim/founded.ts';
@@ -49,7 +49,7 @@ interface Danger {
   shape: Shape;
   /** Prepares the cluster, and returns cluster.yaml with its pending edit. */
   arrange: (sim: SimCluster) => Subject;
-  means?: Partial<Means>;
+  deps?: Partial<OperationDeps>;
   /** The kinds of step that meet the danger. */
   steps: readonly string[];
   code: string;
@@ -147,7 +147,7 @@ const dangers: Record<Safeguard, Danger> = {
   backup: {
     shape: etcd,
     arrange: () => subjectOf({ ...etcd, etcdTag: 'v3.7.0' }),
-    means: { saveBeforeUpgrade: () => Promise.reject(new KeelsonError('backup.unwritten', 'the disk is full')) },
+    deps: { saveBeforeUpgrade: () => Promise.reject(new KeelsonError('backup.unwritten', 'the disk is full')) },
     steps: ['etcd-member-run'],
     code: 'backup.unwritten',
     stops: ['apply', 'rotate'],
@@ -155,14 +155,14 @@ const dangers: Record<Safeguard, Danger> = {
   podTest: {
     shape: small,
     arrange: () => having(small, { kubeProxy: { mode: 'nftables' } }),
-    means: { testAfterRun: () => Promise.reject(new KeelsonError('node.no-pod', 'no pod starts')) },
+    deps: { testAfterRun: () => Promise.reject(new KeelsonError('node.no-pod', 'no pod starts')) },
     steps: ['kube-proxy-config', 'machine-rebooted', 'control-plane-component'],
     code: 'node.no-pod',
     stops: ['apply', 'rotate', 'reboot', 'restore'],
   },
 };
 
-async function inDanger<T>({ shape, arrange, means }: Danger, use: (target: Target) => Promise<T>): Promise<T> {
+async function inDanger<T>({ shape, arrange, deps }: Danger, use: (target: Target) => Promise<T>): Promise<T> {
   const sim = await runningCluster(shape, 1);
   const subject = arrange(sim);
   await using store = await backups();
@@ -172,7 +172,7 @@ async function inDanger<T>({ shape, arrange, means }: Danger, use: (target: Targ
   const target = targetIn(
     process,
     subject,
-    { ...means, restoreIntent: async () => saved },
+    { ...deps, restoreIntent: async () => saved },
     { reopen: async () => contextOf(process, subject) },
   );
   return await sim.clock.drive(use(target).finally(process.exit), 6 * 3_600_000);

@@ -8,7 +8,7 @@ import { at, parsedFields } from '../../render/fields.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
 import { SYSTEM_NAMESPACE } from '../../state/administrators.ts';
 import type { Symptom } from '../causes.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 
 /** The subjects that stand for a whole class of clients, the widest first. */
 const EVERYBODY: readonly (readonly [who: string, ...subjects: string[]])[] = [
@@ -29,9 +29,9 @@ export function openGrants(grants: readonly LiveGrant[]): readonly Symptom[] {
     const [first] = open;
     if (first === undefined) return [];
     const is = open.some(({ power, namespace }) => power === 'everything' && !namespace) ? 'is' : 'can become';
-    const bindings = list([...new Set(open.map((grant) => said(bindingText(grant))))]);
+    const bindings = list([...new Set(open.map((grant) => sanitizedLine(bindingText(grant))))]);
     const kind = first.namespace === undefined ? 'clusterrolebinding' : `-n ${first.namespace} rolebinding`;
-    const action = `Give the clients that need it their own binding, and remove ${first.subject.name}: kubectl edit ${kind} ${said(first.binding)}`;
+    const action = `Give the clients that need it their own binding, and remove ${first.subject.name}: kubectl edit ${kind} ${sanitizedLine(first.binding)}`;
     const message = `${who} ${is} an administrator, through the binding ${bindings}`;
     return finding('status.open-access', 'error', message, { action });
   });
@@ -66,8 +66,8 @@ export function openKubelets(kubelets: readonly KubeletSettings[]): readonly Sym
 
 export function lastingTokenFindings(ids: readonly string[]): readonly Finding[] {
   if (ids.length === 0) return [];
-  const message = `the bootstrap token ${list(ids.map(said))} never expires: whoever has it can join a machine to the cluster`;
-  const action = `Run kubeadm token delete ${ids.map(said).join(' ')}, and create a token for each join.`;
+  const message = `the bootstrap token ${list(ids.map(sanitizedLine))} never expires: whoever has it can join a machine to the cluster`;
+  const action = `Run kubeadm token delete ${ids.map(sanitizedLine).join(' ')}, and create a token for each join.`;
   return [finding('inspect.credential', 'warning', message, { action })];
 }
 

@@ -3,7 +3,7 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { Symptom } from '../causes.ts';
 import type { ApiServerReport } from '../status/types.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 
 type Readiness = Omit<ApiServerReport, 'host' | 'address'>;
 
@@ -51,6 +51,6 @@ export function serverFindings(servers: readonly Server[], isUp: boolean): reado
 }
 
 function troubleOf({ failing, problem }: Readiness): string {
-  if (problem !== null) return said(problem);
-  return failing.length === 0 ? 'it does not say why' : `${list(failing.map(said))} failed`;
+  if (problem !== null) return sanitizedLine(problem);
+  return failing.length === 0 ? 'it does not say why' : `${list(failing.map(sanitizedLine))} failed`;
 }

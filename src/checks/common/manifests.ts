@@ -3,7 +3,7 @@ import { paths } from '../../desired/paths.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { Symptom } from '../causes.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 
 /** Reports static pods without a manifest, which the kubelet stops at once. Those in `invalid` have a file that holds no pod. */
 export function missingManifests(
@@ -26,8 +26,8 @@ export function copyFindings(
 ): readonly Finding[] {
   return [...byPod].flatMap(([pod, files]) => {
     if (pod === undefined || files.length < 2) return [];
-    const names = said(files.map((path) => posix.basename(path)).join(', '));
-    const message = `${host} has ${files.length} manifests of ${said(pod)}, and the kubelet may run any of them: ${names}`;
+    const names = sanitizedLine(files.map((path) => posix.basename(path)).join(', '));
+    const message = `${host} has ${files.length} manifests of ${sanitizedLine(pod)}, and the kubelet may run any of them: ${names}`;
     const action = `Check which one runs, and move the others out of ${paths.manifestDirectory}. The pod may restart then.`;
     return finding('status.manifest-copy', 'warning', message, { host, action });
   });

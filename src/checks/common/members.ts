@@ -2,7 +2,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import type { Symptom } from '../causes.ts';
-import { list, plural, said } from '../text.ts';
+import { list, plural, sanitizedLine } from '../text.ts';
 import type { Answered } from './etcd.ts';
 
 /** The answers of etcd's members. */
@@ -32,7 +32,7 @@ export function memberDown(
   // This member only waits for the others.
   if (!heard.quorum.held && silent.length > 0) return { ...down(heard.withoutQuorum), part: 'sight', on: silent };
   const peers = `Check the network and the firewalls between the members: each must reach the others on TCP port ${heard.peerPort}.`;
-  if (complaint) return down(peers, `etcd on ${host} cannot reach its peers: ${said(complaint)}`);
+  if (complaint) return down(peers, `etcd on ${host} cannot reach its peers: ${sanitizedLine(complaint)}`);
   const isCutOff = heard.quorum.held === true;
   const cutOff = `member ${host} is cut off from its peers (TCP port ${heard.peerPort}): they have a leader, and it sees none`;
   return down(peers, isCutOff ? cutOff : undefined);
@@ -79,7 +79,7 @@ export function learnerFinding(
   all: readonly Answered[],
   details: { host?: HostId; action?: string },
 ): Finding {
-  const who = name === '' ? `at ${said(peerUrls.join(', '))}` : said(name);
+  const who = name === '' ? `at ${sanitizedLine(peerUrls.join(', '))}` : sanitizedLine(name);
   const own = all.find(({ memberId, host }) => memberId === id || host === details.host);
   if (own === undefined) {
     const message = `the learner ${who} does not answer; it blocks every other change of members`;

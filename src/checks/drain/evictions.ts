@@ -3,8 +3,8 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { selects } from '../../model/label-selector.ts';
 import { isDnsBudget } from '../../render/dns.ts';
 import { nodeFactOf } from '../../state/cluster-view.ts';
-import { isClosed } from '../../state/cordoned.ts';
-import { isAccepted, isAlone, mayBeBound, podName } from '../../state/leaving-pods.ts';
+import { isInMaintenance } from '../../state/cordoned.ts';
+import { hasNoController, isAccepted, mayBeBound, podName } from '../../state/leaving-pods.ts';
 import { list, plural } from '../text.ts';
 import type { DrainInput, LeavingPod } from './types.ts';
 
@@ -17,7 +17,7 @@ export function evictions(input: DrainInput): readonly Finding[] {
 }
 
 function alone(leaving: readonly LeavingPod[]): Finding[] {
-  return [...Map.groupBy(leaving.filter(isAlone), ({ host }) => host)].map(([host, pods]) =>
+  return [...Map.groupBy(leaving.filter(hasNoController), ({ host }) => host)].map(([host, pods]) =>
     finding('drain.alone', 'error', `no controller would recreate these pods of ${host}: ${list(pods.map(podName))}`, {
       host,
     }),
@@ -79,7 +79,7 @@ function pinnedToCordoned({ view, purpose, leaving }: DrainInput): Finding[] {
       purpose !== 'removal' &&
       mayBeBound(pod) &&
       nodeFactOf(view, pod.node)?.unschedulable === true &&
-      !isClosed(view, pod.host),
+      !isInMaintenance(view, pod.host),
   );
   return [...Map.groupBy(pinned, ({ host }) => host)].map(([host, pods]) => {
     const message = `${host} was cordoned by somebody else, so keelson will not uncordon it after the drain. These pods may be unable to run on another node, and would then stay down: ${list(pods.map(podName))}`;
@@ -91,7 +91,7 @@ function pinnedToCordoned({ view, purpose, leaving }: DrainInput): Finding[] {
 }
 
 function localData(leaving: readonly LeavingPod[]): Finding[] {
-  const pods = leaving.filter((pod) => pod.hasEmptyDir && !isAlone(pod));
+  const pods = leaving.filter((pod) => pod.hasEmptyDir && !hasNoController(pod));
   if (pods.length === 0) return [];
   const places = list(pods.map((pod) => `${podName(pod)} on ${pod.host}`));
   const lose = pods.length === 1 ? 'loses' : 'lose';

@@ -1,10 +1,10 @@
 import { kubeadmConfigIn } from '../../adoption/draft.ts';
-import { textOf } from '../../adoption/kubeadm-gives.ts';
+import { textOf } from '../../adoption/kubeadm-defaults.ts';
 import { manifestCopies } from '../../adoption/refusals.ts';
 import { components } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import { nodeFact } from '../../facts/kube.ts';
-import { flagsOn, isLoopback, manifestPaths, placesIn, type Seen, seenIn } from '../../facts/survey/cluster.ts';
+import { flagsOn, isLoopback, manifestPaths, parseHostPorts, type Seen, seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey, SurveyedMachine } from '../../facts/survey/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { flagValue } from '../../render/flags.ts';
@@ -15,7 +15,7 @@ import { readinessOf, serverFindings } from '../common/api-servers.ts';
 import { copyFindings, missingManifests } from '../common/manifests.ts';
 import { nodeFindings } from '../common/nodes.ts';
 import { unloadedNetwork } from '../status/cni-files.ts';
-import { quoted, said } from '../text.ts';
+import { quoted, sanitizedLine } from '../text.ts';
 import { LOGS } from './advice.ts';
 import { asWarning, hostsOf, isUnchecked, unseenIn } from './common.ts';
 import { etcd } from './etcd.ts';
@@ -65,7 +65,7 @@ function apiServers({ survey: { api, machines: all }, servers }: InspectInput): 
   // keelson has no client certificate, or the API servers do not let it read.
   const renew = 'If the control planes’ certificates have expired, renew them first: see Certificates in this report.';
   const [action, part] = servers.size === 0 ? ([renew, 'sight'] as const) : ([LOGS, 'api'] as const);
-  const message = `keelson cannot read the API: ${said(api.because)}`;
+  const message = `keelson cannot read the API: ${sanitizedLine(api.because)}`;
   return [{ ...finding('status.no-api-server', 'error', message, { action }), part }];
 }
 
@@ -74,7 +74,7 @@ function unseen(survey: Survey): readonly Symptom[] {
   return survey.machines.flatMap(({ id: host, role, seen }) => {
     if (role === 'worker' || seen.is === 'known') return [];
     const action = 'Check that the machine runs. If it needs another login, name it too, as you do for ssh.';
-    const found = finding('status.out-of-reach', 'error', `${host} was not seen: ${said(seen.because)}`, {
+    const found = finding('status.out-of-reach', 'error', `${host} was not seen: ${sanitizedLine(seen.because)}`, {
       host,
       action,
     });
@@ -114,7 +114,7 @@ function manifests(survey: Survey): readonly Symptom[] {
 
 /** Whether kubeadm has set up a stacked etcd on the machine, and none runs. */
 function lacksStackedEtcd(seen: Seen['seen']): boolean {
-  const [server] = placesIn(flagValue(flagsOn(seen, 'kube-apiserver'), 'etcd-servers'));
+  const [server] = parseHostPorts(flagValue(flagsOn(seen, 'kube-apiserver'), 'etcd-servers'));
   const hasCertificate = seen.certificates.has(`${paths.etcdPkiDirectory}/server.crt`);
   return seen.etcd === null && hasCertificate && isLoopback(server?.address ?? '');
 }
@@ -144,7 +144,7 @@ function processes(survey: Survey): readonly Symptom[] {
 function endpoint({ survey, managed }: InspectInput): readonly Finding[] {
   const servers = survey.machines.filter(({ role }) => role === 'control-plane');
   const machineAt = (url: string | undefined): SurveyedMachine | undefined =>
-    servers.find(({ id, address }) => [id, address].includes(placesIn(url)[0]?.address ?? ''));
+    servers.find(({ id, address }) => [id, address].includes(parseHostPorts(url)[0]?.address ?? ''));
   const { kind, controlPlaneEndpoint } = kubeadmConfigIn(survey);
   const name = textOf(controlPlaneEndpoint);
   const fragile = (message: string, action: string): Finding =>
@@ -158,11 +158,11 @@ function endpoint({ survey, managed }: InspectInput): readonly Finding[] {
       ),
     ];
   }
-  const [place] = placesIn(`https://${name}`);
+  const [place] = parseHostPorts(`https://${name}`);
   const pinnedTo = ({ id, seen }: Seen): SurveyedMachine | undefined => {
     const traits = 'unread' in managed ? undefined : managed.view.facts.hosts.get(id)?.traits;
     const [address, ...others] = new Set(traits?.is === 'known' ? traits.value?.endpointInHosts : []);
-    const usesName = placesIn(seen.servers.get('kubelet'))[0]?.address === place?.address;
+    const usesName = parseHostPorts(seen.servers.get('kubelet'))[0]?.address === place?.address;
     return usesName && others.length === 0 ? servers.find((one) => one.address === address) : undefined;
   };
   const cutOff = (serverOf: (worker: Seen) => SurveyedMachine | undefined, because: string, action: string) =>
@@ -186,11 +186,11 @@ function endpoint({ survey, managed }: InspectInput): readonly Finding[] {
   if (place === undefined || bound.length > 0) return bound;
   const own = machineAt(`https://${name}`);
   if (own !== undefined) {
-    const message = `the endpoint ${said(place.address)} is the machine ${own.id}: without it, no node can join, and kubeconfigs with that address stop working`;
+    const message = `the endpoint ${sanitizedLine(place.address)} is the machine ${own.id}: without it, no node can join, and kubeconfigs with that address stop working`;
     return [fragile(message, 'Give your clients an address that leads to all API servers.')];
   }
   if (servers.length < 2) return [];
-  const where = isLoopback(place.address) ? 'a load balancer on each machine' : said(place.address);
+  const where = isLoopback(place.address) ? 'a load balancer on each machine' : sanitizedLine(place.address);
   const action = 'Make sure that the endpoint forwards to every API server, and does not depend on one machine.';
   return [
     finding('inspect.fragile', 'info', `clients reach the API through ${where}; keelson has not tested this endpoint`, {

@@ -1,6 +1,6 @@
 import { seenIn } from '../../facts/survey/cluster.ts';
 import { finding } from '../../model/finding.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { hostsOf, unseenIn } from './common.ts';
 import type { Answer, InspectInput } from './types.ts';
 
@@ -13,7 +13,7 @@ const TRY = 'Find the job’s newest backup file, check that a copy is on anothe
 export function backups({ survey, cronJobs, login }: InspectInput): Answer {
   const onMachines = Map.groupBy(
     seenIn(survey).flatMap(({ id, seen }) => seen.jobs.flatMap((job) => (job.does === 'backup' ? { id, ...job } : []))),
-    ({ name }) => said(name),
+    ({ name }) => sanitizedLine(name),
   );
   const inCluster = cronJobs.is === 'known' ? cronJobs.value : [];
   const names = [...onMachines.keys(), ...inCluster.flatMap(({ name, isSuspended }) => (isSuspended ? [] : name))];
@@ -47,7 +47,7 @@ export function backups({ survey, cronJobs, login }: InspectInput): Answer {
     unchecked: [
       ...(names.length === 0 ? [] : ['whether these backups exist and can be restored']),
       ...unseenIn(survey, 'control-plane', 'etcd'),
-      ...(cronJobs.is === 'unknown' ? [`CronJobs: ${said(cronJobs.because)}`] : []),
+      ...(cronJobs.is === 'unknown' ? [`CronJobs: ${sanitizedLine(cronJobs.because)}`] : []),
     ],
   };
 }

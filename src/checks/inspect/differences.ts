@@ -10,7 +10,7 @@ import {
   ownProbes,
   ownRequests,
   sectionOf,
-} from '../../adoption/kubeadm-gives.ts';
+} from '../../adoption/kubeadm-defaults.ts';
 import { paths } from '../../desired/paths.ts';
 import { flagsOn, manifestPaths, type Seen, type StaticPod } from '../../facts/survey/cluster.ts';
 import { type Fields, isMap } from '../../model/fields.ts';
@@ -22,7 +22,7 @@ import { flagValue } from '../../render/flags.ts';
 import { hostPathIn } from '../../render/manifest.ts';
 import { addedFlags } from '../../state/adopted-kubelet.ts';
 import { isOpenKubelet } from '../common/access.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import { kubeletOn } from './access.ts';
 
 /** A setting on a machine that differs from what kubeadm would generate from its ConfigMaps. Values that may be secrets are replaced by `(hidden)`. */
@@ -50,7 +50,7 @@ function flagShown(pod: StaticPod, name: string, values: readonly string[]): str
   const isFile = (value: string): boolean => /-(?:file|key)$/.test(name) && value.startsWith('/');
   // The query of a URL may contain a token.
   const shown = (value: string): string => withoutPasswords(value).replace(/\?.*/s, `?${HIDDEN}`);
-  return said(values.map((value) => (isKnown && isHarmless(value) ? shown(value) : HIDDEN)).join(' and '));
+  return sanitizedLine(values.map((value) => (isKnown && isHarmless(value) ? shown(value) : HIDDEN)).join(' and '));
 }
 
 function flagDifferences(config: Fields, { address, seen }: Seen, pod: StaticPod): readonly Difference[] {
@@ -77,7 +77,7 @@ export function manifestDifferences(config: Fields, machine: Seen, pod: StaticPo
   const own = containers.find(({ name }) => name === pod) ?? containers[0];
   if (own === undefined) return [];
   const named = (kind: Difference['kind'], names: readonly unknown[]): Difference[] =>
-    names.map((name) => ({ kind, name: said(String(name)) }));
+    names.map((name) => ({ kind, name: sanitizedLine(String(name)) }));
   const keysOf = (fields: unknown): string[] => (isMap(fields) ? Object.keys(fields) : []);
   const others = [...containers.filter((one) => one !== own), ...mapsIn(at(manifest, ['spec', 'initContainers']))];
   const extraEnvs = mapsIn(sectionOf(config, pod, 'extraEnvs'));
@@ -119,7 +119,7 @@ function movedData(config: Fields, { seen, address }: Seen): readonly Difference
   const given = flagValue(extraArgsIn(config, 'etcd'), 'data-dir') ?? ownFlags(config, 'etcd', address)['data-dir'];
   const now = posix.resolve('/', hostPathIn(seen.manifests.get(manifestPaths.etcd) ?? '', flag) ?? flag);
   const then = posix.resolve('/', String(given));
-  return now === then ? [] : [{ kind: 'volume', name: said(now), becomes: said(then) }];
+  return now === then ? [] : [{ kind: 'volume', name: sanitizedLine(now), becomes: sanitizedLine(then) }];
 }
 
 function lostMounts(config: Fields, pod: StaticPod, container: Fields, volumes: readonly Fields[]): readonly unknown[] {
@@ -137,7 +137,9 @@ export function resourceDifferences(resources: unknown, ofKubeadm: Fields): read
     const [value, usual] = [at(resources, path), at(ofKubeadm, path)];
     if (value === usual || path.length !== 2) return [];
     const becomes = typeof usual === 'string' && { becomes: usual };
-    return [{ kind: 'resources', name: said(path.join('.')), value: said(String(value)), ...becomes }];
+    return [
+      { kind: 'resources', name: sanitizedLine(path.join('.')), value: sanitizedLine(String(value)), ...becomes },
+    ];
   });
 }
 
@@ -164,7 +166,7 @@ function imageDifferences(config: Fields, machine: Seen, pod: StaticPod): readon
   const { repository = becomes } = imageOf(machine.seen.manifests.get(manifestPaths[pod]));
   return present(repository) === becomes
     ? []
-    : [{ kind: 'image', name: 'repository', value: said(repository), becomes: said(becomes) }];
+    : [{ kind: 'image', name: 'repository', value: sanitizedLine(repository), becomes: sanitizedLine(becomes) }];
 }
 
 /** Kubelet settings that kubeadm itself adds to a node's configuration file. They are not a difference if the shared ConfigMap lacks them. */
@@ -192,13 +194,13 @@ export function kubeletDifferences(shared: Fields, machine: Seen): readonly Diff
     if (sameValue(value, gets) || isOfNode || (isOpen && /^auth(?:entic|oriz)ation\./.test(name))) return [];
     const isKnown = isRecorded(({ kubeletFields }) => kubeletFields, path[0] ?? '') && !name.startsWith('staticPodURL');
     const shown = (one: unknown): string =>
-      isKnown ? said(typeof one === 'string' ? one : JSON.stringify(one)) : HIDDEN;
+      isKnown ? sanitizedLine(typeof one === 'string' ? one : JSON.stringify(one)) : HIDDEN;
     const becomes = gets !== undefined && { becomes: shown(gets) };
-    return [{ kind: 'field', name: said(name), value: value === undefined ? null : shown(value), ...becomes }];
+    return [{ kind: 'field', name: sanitizedLine(name), value: value === undefined ? null : shown(value), ...becomes }];
   });
 }
 
 /** Returns the kubelet's flags in the package's 10-kubeadm.conf, which the next package replaces. */
 export function dropInDifferences({ seen }: Seen): readonly Difference[] {
-  return addedFlags(seen.packagedDropIn).map((name) => ({ kind: 'flag', name: said(name) }));
+  return addedFlags(seen.packagedDropIn).map((name) => ({ kind: 'flag', name: sanitizedLine(name) }));
 }

@@ -1,5 +1,5 @@
 import { kubeadmConfigIn } from '../../adoption/draft.ts';
-import { addonResources, mapsIn } from '../../adoption/kubeadm-gives.ts';
+import { addonResources, mapsIn } from '../../adoption/kubeadm-defaults.ts';
 import { extraNames } from '../../adoption/names.ts';
 import { installerOf } from '../../adoption/refusals.ts';
 import { components } from '../../desired/components.ts';
@@ -9,7 +9,7 @@ import type { Fields } from '../../model/fields.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { at, parsedFields } from '../../render/fields.ts';
-import { list, plural, said } from '../text.ts';
+import { list, plural, sanitizedLine } from '../text.ts';
 import { notChecked, unseenIn } from './common.ts';
 import {
   type Difference,
@@ -125,7 +125,7 @@ function lostNames(survey: Survey, config: Fields): readonly InspectedFinding[] 
   const names = extraNames(seenIn(survey, 'control-plane'), 'apiserver.crt', [String(config.controlPlaneEndpoint)]);
   const lost = names.filter((name) => !(Array.isArray(given) && given.includes(name)));
   if (lost.length === 0) return [];
-  const message = `only the API servers’ certificates have the SANs ${list(lost.map(said), 10)}. Renewals and upgrades keep them, but a new control plane would lack them, because kubeadm-config does not list them`;
+  const message = `only the API servers’ certificates have the SANs ${list(lost.map(sanitizedLine), 10)}. Renewals and upgrades keep them, but a new control plane would lack them, because kubeadm-config does not list them`;
   const action = 'Add them to apiServer.certSANs in the ConfigMap kubeadm-config.';
   return [finding('inspect.dropped', 'info', message, { action })];
 }

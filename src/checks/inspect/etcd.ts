@@ -1,4 +1,4 @@
-import { flagsOn, isLoopback, placesIn, seenIn } from '../../facts/survey/cluster.ts';
+import { flagsOn, isLoopback, parseHostPorts, seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey, SurveyedMember } from '../../facts/survey/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -7,7 +7,7 @@ import { flagValue } from '../../render/flags.ts';
 import { spaceBounds } from '../../state/etcd-space.ts';
 import { alarmFindings, databaseFindings } from '../common/etcd.ts';
 import { type Heard, learnerFinding, memberDown, quorumFindings, splitFindings } from '../common/members.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { hostsOf } from './common.ts';
 import type { Answer } from './types.ts';
 
@@ -36,13 +36,13 @@ function votersOf(survey: Survey): readonly Voter[] {
     // does not forward the connection. Its state is then unknown.
     const runs = seenIn(survey).some((one) => one.id === host && one.seen.etcd !== null);
     const isUnsure = ['tls', 'permission'].includes(status.reason) || (runs && status.reason === 'unreachable');
-    return { id: host, is: isUnsure ? 'unknown' : 'down', why: said(status.message) };
+    return { id: host, is: isUnsure ? 'unknown' : 'down', why: sanitizedLine(status.message) };
   };
   if (listed.length > 0)
     return listed.map(({ id, name, clientUrls }) => {
       const isIt = ({ status, clientUrl }: SurveyedMember): boolean =>
         status.is === 'ok' ? status.value.memberId === id : clientUrls.includes(clientUrl);
-      return stateOf(said(name) || id, survey.members.find(isIt));
+      return stateOf(sanitizedLine(name) || id, survey.members.find(isIt));
     });
   const running = seenIn(survey).filter(({ seen }) => flagsOn(seen, 'etcd').length > 0);
   const isStacked = running.some(({ role }) => role === 'control-plane');
@@ -74,7 +74,7 @@ export function etcd(survey: Survey): Answer {
       healthy: up.length,
       held: up.length > 0 || survey.api.is === 'known' || (isLost ? false : null),
     },
-    peerPort: placesIn(listedMembers(survey)[0]?.peerUrls[0])[0]?.port ?? 2380,
+    peerPort: parseHostPorts(listedMembers(survey)[0]?.peerUrls[0])[0]?.port ?? 2380,
     withoutQuorum: 'Bring the members back first. Copy each data directory before you change anything in it.',
   };
   const findings = [
@@ -128,14 +128,14 @@ function databases(survey: Survey): readonly Finding[] {
 
 function oddMembers(survey: Survey): readonly Finding[] {
   return listedMembers(survey).flatMap(({ id, name, isLearner, peerUrls }): Finding[] => {
-    const member = `the etcd member ${said(name) || id}`;
+    const member = `the etcd member ${sanitizedLine(name) || id}`;
     if (isLearner) {
       const action = `Run etcdctl member promote ${id}, or remove the member if it is permanently lost.`;
       // A learner that does not answer may only have refused the borrowed certificate.
       return [{ ...learnerFinding({ id, name, peerUrls }, answersIn(survey), { action }), severity: 'warning' }];
     }
-    if (!isLoopback(placesIn(peerUrls[0])[0]?.address ?? '')) return [];
-    const message = `${member} has a loopback address in its peer URL ${said(list(peerUrls))}, so no other member can join`;
+    if (!isLoopback(parseHostPorts(peerUrls[0])[0]?.address ?? '')) return [];
+    const message = `${member} has a loopback address in its peer URL ${sanitizedLine(list(peerUrls))}, so no other member can join`;
     const action = `Run etcdctl member update ${id} --peer-urls=URL. If the member’s certificates or static pod manifest lack the machine’s address, put it there first.`;
     return [finding('inspect.fragile', 'warning', message, { action })];
   });

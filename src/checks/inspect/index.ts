@@ -7,7 +7,7 @@ import type { Survey, SurveyedMachine } from '../../facts/survey/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { rankByCause } from '../causes.ts';
 import { sortFindings } from '../finding.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import { access } from './access.ts';
 import { adoption } from './adoption.ts';
 import { withAdviceByHand } from './advice.ts';
@@ -101,7 +101,7 @@ export function inspectionOf(input: InspectInput): Inspection {
   };
   const { clusterName } = kubeadmConfigIn(survey);
   return {
-    cluster: typeof clusterName === 'string' ? said(clusterName) : null,
+    cluster: typeof clusterName === 'string' ? sanitizedLine(clusterName) : null,
     at: survey.at,
     healthy,
     versions: serverVersions(survey),
@@ -128,7 +128,7 @@ function machineOf({ id, address, role, node, seen }: SurveyedMachine): Inspecte
     isMember: seen.is === 'known' ? flagsOn(seen.value, 'etcd').length > 0 : null,
     zone: (labels as Readonly<Record<string, string>>)[ZONE] ?? null,
     kubelet: kubeletVersion || null,
-    os: seen.is === 'known' ? said(seen.value.machine.os.name) : null,
-    unseen: seen.is === 'unknown' ? said(seen.because) : null,
+    os: seen.is === 'known' ? sanitizedLine(seen.value.machine.os.name) : null,
+    unseen: seen.is === 'unknown' ? sanitizedLine(seen.because) : null,
   };
 }

@@ -1,5 +1,5 @@
 import { kubeadmConfigIn } from '../../adoption/draft.ts';
-import { extraArgsIn, textOf } from '../../adoption/kubeadm-gives.ts';
+import { extraArgsIn, textOf } from '../../adoption/kubeadm-defaults.ts';
 import { components } from '../../desired/components.ts';
 import { nodeFact } from '../../facts/kube.ts';
 import { flagsOn, type Seen, seenIn } from '../../facts/survey/cluster.ts';

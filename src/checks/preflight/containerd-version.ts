@@ -6,7 +6,7 @@ import type { HostId } from '../../model/ids.ts';
 import { compareVersions } from '../../model/version.ts';
 import { keepsRuntime } from '../../state/adopted-software.ts';
 import { versionChangeOf } from '../../state/upgrade.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import { ofEachKubelet } from './types.ts';
 
 const ADVICE = {
@@ -40,9 +40,14 @@ export function oldContainerd(view: View, host: HostId): readonly Finding[] {
     : `the kubelet of ${kubernetesVersion} needs ${OLDEST_CONTAINERD} or later`;
   const action = ADVICE[bundle === undefined ? software.source : 'bundle'];
   return [
-    finding('check.runtime', starts ? 'warning' : 'error', `containerd on ${host} is ${said(version)}, and ${why}`, {
-      host,
-      action,
-    }),
+    finding(
+      'check.runtime',
+      starts ? 'warning' : 'error',
+      `containerd on ${host} is ${sanitizedLine(version)}, and ${why}`,
+      {
+        host,
+        action,
+      },
+    ),
   ];
 }

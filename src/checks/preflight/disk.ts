@@ -14,7 +14,7 @@ import { imagesOf } from '../../state/bundle-images.ts';
 import { etcdQuota } from '../../state/etcd-space.ts';
 import { intermediateMinors } from '../../state/upgrade.ts';
 import { changeOn, isPreparedFor } from '../../state/workers-behind.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { ofEachHost, ofEachKubelet, type Subject } from './types.ts';
 
 const MiB = 2 ** 20;
@@ -211,7 +211,7 @@ export const fileSystem = ofEachHost('check.file-system', ({ id, view, member, p
         )
       : null,
     data !== undefined && NETWORK.includes(data.type)
-      ? say('warning', `${dataDir} on ${id} is on ${said(data.type)}: etcd needs a local disk`)
+      ? say('warning', `${dataDir} on ${id} is on ${sanitizedLine(data.type)}: etcd needs a local disk`)
       : null,
   ];
 });

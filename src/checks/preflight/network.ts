@@ -11,8 +11,8 @@ import type { Listener, PeersFact } from '../../facts/preflight/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { parseIp } from '../../model/ip.ts';
-import { isThere } from '../../state/fact.ts';
-import { list, said } from '../text.ts';
+import { fileExists } from '../../state/fact.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { type Check, isOurs, ofEachHost, type Say, type Subject, subjects } from './types.ts';
 
 type EtcdPorts = ClusterConfig['spec']['etcd']['ports'];
@@ -87,7 +87,7 @@ export function overlaps(listener: Listener, needed: { address: string; port: nu
 }
 
 function hasSockets({ facts: { files } }: Subject): boolean {
-  return files !== undefined && metricsUnits.some(({ socketPath }) => isThere(files, socketPath));
+  return files !== undefined && metricsUnits.some(({ socketPath }) => fileExists(files, socketPath));
 }
 
 export const ports = ofEachHost('check.port', (subject, say) => {
@@ -107,7 +107,7 @@ export const ports = ofEachHost('check.port', (subject, say) => {
     const who =
       taken.process === null
         ? 'an unknown program'
-        : `${said(taken.process)}${taken.pid === null ? '' : ` (pid ${taken.pid})`}`;
+        : `${sanitizedLine(taken.process)}${taken.pid === null ? '' : ` (pid ${taken.pid})`}`;
     return say('error', `port ${needed.port} on ${id}, for ${needed.what}, is taken by ${who}`);
   });
 });
@@ -120,7 +120,9 @@ export const address = ofEachHost('check.address', (subject, say) => {
   const peer = { address: machine.address, port: view.desired.config.spec.etcd.ports.peer };
   if (preflight.listeners?.some((l) => overlaps(l, peer)) !== false) return [];
   if (cannotListen(subject)) return [];
-  return [say('error', `${id} cannot listen on ${machine.address}, its address in cluster.yaml (${said(self.why)})`)];
+  return [
+    say('error', `${id} cannot listen on ${machine.address}, its address in cluster.yaml (${sanitizedLine(self.why)})`),
+  ];
 });
 
 /** Reports a node whose network interfaces do not have the address that cluster.yaml gives it, or have it only as a DHCP lease. */
@@ -176,7 +178,9 @@ function unreachable(
       const reach = factOf(from)?.others.get(target.machine.address);
       return reach === undefined ? [] : [{ from, reach }];
     });
-    const failed = asked.flatMap(({ from, reach }) => (reach.is === 'failed' ? [{ from, why: said(reach.why) }] : []));
+    const failed = asked.flatMap(({ from, reach }) =>
+      reach.is === 'failed' ? [{ from, why: sanitizedLine(reach.why) }] : [],
+    );
     const { loadBalancer } = target.view.desired;
     // Clients use the virtual IP, which does not exist yet. A router may admit the port only for that address.
     const mayPass = (from: Subject): boolean =>
@@ -211,7 +215,7 @@ function unheard(all: readonly Subject[], { id: host, view, preflight: { overlay
     return [finding('check.peers', 'error', `no other machine reaches ${place}`, { host })];
   return silent.map((address) => {
     const from = all.find(({ machine }) => machine.address === address)?.id ?? address;
-    return finding('check.peers', 'error', `${said(from)} does not reach ${place}`, { host });
+    return finding('check.peers', 'error', `${sanitizedLine(from)} does not reach ${place}`, { host });
   });
 }
 
@@ -219,7 +223,7 @@ export const forwarding = ofEachHost('check.forwarding', ({ id, member, prefligh
   const to = member === null ? 'the API server' : 'etcd';
   return [
     preflight.forwarding?.is === 'refused'
-      ? say('error', `sshd on ${id} does not forward connections to ${to} (${said(preflight.forwarding.why)})`)
+      ? say('error', `sshd on ${id} does not forward connections to ${to} (${sanitizedLine(preflight.forwarding.why)})`)
       : null,
   ];
 });
@@ -267,7 +271,7 @@ export const hostKeys: Check = {
           finding(
             'check.host-key',
             'error',
-            `${one.id} and ${other.id} have the same ${said(type)} host key: SSH cannot tell them apart`,
+            `${one.id} and ${other.id} have the same ${sanitizedLine(type)} host key: SSH cannot tell them apart`,
             { host: other.id },
           ),
         ];

@@ -4,7 +4,7 @@ import type { FitnessFact } from '../../facts/preflight/types.ts';
 import type { View } from '../../facts/types.ts';
 import { parseIp } from '../../model/ip.ts';
 import { size } from '../../model/text.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { hasJoined, isIgnored, ofEachHost } from './types.ts';
 
 // The minimum values that kubeadm requires: https://github.com/kubernetes/kubernetes/blob/v1.36.3/cmd/kubeadm/app/constants/constants.go
@@ -64,7 +64,7 @@ export const networks = ofEachHost('check.networks', (subject, say) => {
       const wanted = parsePrefix(one.trim());
       const hits = wanted === null ? [] : taken.filter((way) => conflictsWith(wanted, way));
       if (wanted === null || hits.length === 0) return [];
-      const message = `spec.network.${field} ${one} overlaps ${list(hits.map((hit) => said(hit.text)))} of ${id}`;
+      const message = `spec.network.${field} ${one} overlaps ${list(hits.map((hit) => sanitizedLine(hit.text)))} of ${id}`;
       const running = inventoryIn(view)?.hosts;
       if (running === undefined) return say('error', message);
       if (!running.some(({ address }) => contains(wanted, parseIp(address) ?? new Uint8Array())))

@@ -8,7 +8,7 @@ import { keyExpiry } from '../../model/openpgp.ts';
 import { compareVersions } from '../../model/version.ts';
 import { lackingPrograms, packageManagerOf, toInstallByHand } from '../../state/lacking-programs.ts';
 import { ownDnfSource } from '../../state/package-source.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import { type Check, ofEachHost, type Subject, subjects } from './types.ts';
 
 /** Reports the packages that `apply` would fail to install, with the error that it would give. */
@@ -45,7 +45,7 @@ export const curlVersion = ofEachHost('backup.program', ({ id, member, facts }, 
   return [
     say(
       'error',
-      `curl on ${id} is ${said(curl.version)}, but backups to S3 need 7.88 or newer`,
+      `curl on ${id} is ${sanitizedLine(curl.version)}, but backups to S3 need 7.88 or newer`,
       'Install a newer curl as /usr/local/bin/curl, or choose a target of another kind in spec.backup.to.',
     ),
   ];

@@ -7,7 +7,7 @@ import { size } from '../../model/text.ts';
 import { minorOf } from '../../model/version.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { nextBoot } from '../../state/next-boot.ts';
-import { list, said, span } from '../text.ts';
+import { list, sanitizedLine, span } from '../text.ts';
 import {
   type Check,
   hasJoined,
@@ -31,7 +31,7 @@ export const architecture = ofEachHost('check.architecture', ({ id, view, facts 
   const bundle = bundleIn(view.desired.software);
   const own = ARCHITECTURES[facts.machine.architecture];
   if (own === undefined)
-    return [say('error', `${id} is ${said(facts.machine.architecture)}; keelson supports amd64 and arm64`)];
+    return [say('error', `${id} is ${sanitizedLine(facts.machine.architecture)}; keelson supports amd64 and arm64`)];
   if (bundle === undefined || lacksBundle(view.desired.files) || bundle.manifest.architecture === own) return [];
   return [say('error', `${id} is ${own}; the bundle is for ${bundle.manifest.architecture}`)];
 });
@@ -57,7 +57,7 @@ const STARTS_RUNC: Readonly<Record<string, number>> = {
 export const operatingSystem = ofEachHost('check.os', ({ id, view, facts }, say) => {
   if (facts.machine === undefined) return [];
   const { os, missingTools } = facts.machine;
-  const name = said(os.name) || 'a system without a name';
+  const name = sanitizedLine(os.name) || 'a system without a name';
   if (view.desired.software.source === 'packages' && ONLY_FOR_PACKAGES.every((tool) => missingTools.includes(tool))) {
     return [
       say('error', `${id} runs ${name}, which has neither apt-get nor dnf, but spec.software.source is packages`),
@@ -188,7 +188,7 @@ export const hostname: Check = {
         finding(
           'check.hostname',
           'info',
-          `the host name of ${id} is ${said(facts.machine.hostname) || 'empty'}, which differs from its name in cluster.yaml`,
+          `the host name of ${id} is ${sanitizedLine(facts.machine.hostname) || 'empty'}, which differs from its name in cluster.yaml`,
           { host: id },
         ),
       ];

@@ -1,6 +1,6 @@
 import { hostIn } from '../../desired/registries.ts';
 import { imagePulls, type Pull } from '../../state/image-pulls.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { ofEachKubelet } from './types.ts';
 
 /** Reports the images that a new machine lacks, and gets from none of its servers. */
@@ -9,7 +9,10 @@ export const pullable = ofEachKubelet('check.images', ({ id, view, preflight: { 
   const failed = imagePulls(view, id).filter(({ urls }) => urls.every((url) => registries.has(url)));
   const whyOf = ({ urls }: Pull): string =>
     urls
-      .map((url) => `${said(hostIn(url))} ${registries.get(url) === 'lacks' ? 'has no such image' : 'does not answer'}`)
+      .map(
+        (url) =>
+          `${sanitizedLine(hostIn(url))} ${registries.get(url) === 'lacks' ? 'has no such image' : 'does not answer'}`,
+      )
       .join(', and ');
   return [...Map.groupBy(failed, whyOf)].map(([why, pulls]) => {
     const sandbox = pulls.some(({ isSandbox }) => isSandbox)
@@ -17,7 +20,7 @@ export const pullable = ofEachKubelet('check.images', ({ id, view, preflight: { 
       : '';
     return say(
       'error',
-      `${id} cannot pull ${list(pulls.map(({ image }) => said(image)))}: ${why}`,
+      `${id} cannot pull ${list(pulls.map(({ image }) => sanitizedLine(image)))}: ${why}`,
       `Name a mirror that has the images in spec.registries, or a proxy in spec.proxy, or use a bundle.${sandbox}`,
     );
   });

@@ -11,7 +11,7 @@ import { isKeelsonsToWrite, isSomebodysConfig } from '../../state/containerd-own
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { isMarked } from '../../state/owner.ts';
 import { changeOn } from '../../state/workers-behind.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { ofEachKubelet, type Say, type Subject } from './types.ts';
 
 export const runtime = ofEachKubelet('check.runtime', (subject, say) => {
@@ -37,7 +37,7 @@ export const runtime = ofEachKubelet('check.runtime', (subject, say) => {
     return [
       say(
         'warning',
-        `${id} already has containerd ${said(program.version)} at ${said(program.path)}; the one in the bundle will run instead`,
+        `${id} already has containerd ${sanitizedLine(program.version)} at ${sanitizedLine(program.path)}; the one in the bundle will run instead`,
         'Remove the other containerd, or set spec.software.source to preinstalled to keep it.',
       ),
     ];
@@ -132,7 +132,7 @@ export const versions = ofEachKubelet('check.versions', (subject, say) => {
       if (found === undefined || found.path === own || lacksBundle(view.desired.files)) return null;
       return say(
         'warning',
-        `${id} already has ${name} ${said(found.version)} at ${said(found.path)}; the bundle’s will be used, at ${own ?? 'its own place'}`,
+        `${id} already has ${name} ${sanitizedLine(found.version)} at ${sanitizedLine(found.path)}; the bundle’s will be used, at ${own ?? 'its own place'}`,
         `Remove the other ${name}, so that nobody runs the wrong version.`,
       );
     });
@@ -144,7 +144,7 @@ export const versions = ofEachKubelet('check.versions', (subject, say) => {
       if (found === undefined || compareVersions(found.version, wanted) <= 0) return null;
       return say(
         'error',
-        `${said(found.path)} on ${id} is ${said(found.version)}; ${facts.machine?.missingTools.includes('apt-get') ? 'dnf' : 'apt'} does not replace it with the older ${wanted}`,
+        `${sanitizedLine(found.path)} on ${id} is ${sanitizedLine(found.version)}; ${facts.machine?.missingTools.includes('apt-get') ? 'dnf' : 'apt'} does not replace it with the older ${wanted}`,
         'Remove the newer packages first, or change spec.kubernetesVersion.',
       );
     });
@@ -157,7 +157,7 @@ export const versions = ofEachKubelet('check.versions', (subject, say) => {
       ? say('error', `${id} has no ${missing.join(' and no ')}, but spec.software.source is preinstalled`)
       : null,
     kubelet !== undefined && kubelet.version !== wanted
-      ? say('error', `the kubelet on ${id} is ${said(kubelet.version)}; spec.kubernetesVersion is ${wanted}`)
+      ? say('error', `the kubelet on ${id} is ${sanitizedLine(kubelet.version)}; spec.kubernetesVersion is ${wanted}`)
       : null,
     kubeadm === undefined ? null : kubeadmFinding(subject, kubeadm.version, wanted, say),
   ];
@@ -173,11 +173,14 @@ function kubeadmFinding(
   if (version === wanted) return null;
   const ahead = minorOf(version) - minorOf(wanted);
   if (ahead === 0 || ahead === 1) {
-    return say('warning', `kubeadm on ${id} is ${said(version)}; its manifest may differ from that of ${wanted}`);
+    return say(
+      'warning',
+      `kubeadm on ${id} is ${sanitizedLine(version)}; its manifest may differ from that of ${wanted}`,
+    );
   }
   return say(
     'error',
-    `kubeadm on ${id} is ${said(version)}; it cannot manage ${wanted}, only its own minor version and the one below`,
+    `kubeadm on ${id} is ${sanitizedLine(version)}; it cannot manage ${wanted}, only its own minor version and the one below`,
   );
 }
 
@@ -207,7 +210,7 @@ function ofNode(subject: Subject, say: Say): (Finding | null)[] {
     say(
       'info',
       `${id} does not have the images of ${list(missing, 8)} yet: its runtime will pull them`,
-      `Check that the machine reaches ${said(registry)}, or load the images with ctr -n k8s.io images import.`,
+      `Check that the machine reaches ${sanitizedLine(registry)}, or load the images with ctr -n k8s.io images import.`,
     ),
   ];
 }
@@ -225,7 +228,7 @@ export const images = ofEachKubelet('check.images', (subject, say) => {
     const names = manifest.images.map((image) => image.name);
     return [
       etcd !== null && !names.includes(etcd)
-        ? say('error', `kubeadm on ${id} asks for ${said(etcd)}; the bundle holds ${list(names)}`)
+        ? say('error', `kubeadm on ${id} asks for ${sanitizedLine(etcd)}; the bundle holds ${list(names)}`)
         : null,
       sandboxImageOf(manifest) === undefined
         ? say('error', 'the bundle holds no pause image, which every pod needs')
@@ -241,8 +244,8 @@ export const images = ofEachKubelet('check.images', (subject, say) => {
   return [
     say(
       'info',
-      `${id} does not have ${list(missing.map(said))} yet: its runtime will pull ${missing.length === 1 ? 'it' : 'them'}`,
-      `Check that the machine reaches ${list(registries.map(said))}, or load the images with ctr -n k8s.io images import.`,
+      `${id} does not have ${list(missing.map(sanitizedLine))} yet: its runtime will pull ${missing.length === 1 ? 'it' : 'them'}`,
+      `Check that the machine reaches ${list(registries.map(sanitizedLine))}, or load the images with ctr -n k8s.io images import.`,
     ),
   ];
 });

@@ -9,7 +9,7 @@ import { bypassesProxy } from '../../desired/proxy.ts';
 import type { FitnessFact } from '../../facts/preflight/types.ts';
 import type { Finding, Severity } from '../../model/finding.ts';
 import { foreignNetwork } from '../../state/foreign-networks.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import { hasJoined, ofEachHost, type Say, type Subject } from './types.ts';
 
 /** Returns `error` for a new node, and `warning` for a node that has already joined. On a working node the setting may be intentional. */
@@ -35,8 +35,8 @@ export const kubeletArguments = ofEachHost('check.kubelet-arguments', (subject, 
     if (given === undefined || given.split(',').includes(machine.address)) return null;
     return say(
       graveIfNew(subject),
-      `${said(file)} on ${id} gives the kubelet the address ${said(given)}; cluster.yaml says ${machine.address}`,
-      `Remove --node-ip from ${said(file)}.`,
+      `${sanitizedLine(file)} on ${id} gives the kubelet the address ${sanitizedLine(given)}; cluster.yaml says ${machine.address}`,
+      `Remove --node-ip from ${sanitizedLine(file)}.`,
     );
   });
 });
@@ -72,7 +72,7 @@ export const resolver = ofEachHost('check.resolver', (subject, say) => {
   return [
     say(
       graveIfNew(subject),
-      `${said(own.file)} on ${id} names ${said(own.address)}, which only the machine itself can reach: CoreDNS would forward queries to itself`,
+      `${sanitizedLine(own.file)} on ${id} names ${sanitizedLine(own.address)}, which only the machine itself can reach: CoreDNS would forward queries to itself`,
     ),
   ];
 });
@@ -93,7 +93,7 @@ export const proxies = ofEachHost('check.proxy', (subject, say) => {
     own,
     say(
       'warning',
-      `${said(first.file)} on ${id} sets ${said(first.name)}, but no_proxy does not contain the addresses of the cluster: the plug-in of a pod network may use that proxy to reach the API server`,
+      `${sanitizedLine(first.file)} on ${id} sets ${sanitizedLine(first.name)}, but no_proxy does not contain the addresses of the cluster: the plug-in of a pod network may use that proxy to reach the API server`,
     ),
   ];
 });
@@ -110,7 +110,7 @@ function kubeletProxy(subject: Subject, say: Say): Finding | null {
       : 'its requests to the API server may go to the proxy';
   return say(
     'warning',
-    `${said(found.file)} on ${subject.id} sets HTTPS_PROXY for the kubelet, and its NO_PROXY lacks ${endpoint}: ${effect}`,
+    `${sanitizedLine(found.file)} on ${subject.id} sets HTTPS_PROXY for the kubelet, and its NO_PROXY lacks ${endpoint}: ${effect}`,
     `Remove the proxy from that file, or add ${endpoint} to NO_PROXY there.`,
   );
 }
@@ -131,8 +131,8 @@ export const bootSettings = ofEachHost('check.sysctl', (subject, say) => {
     if (wins === undefined || wins.value === wanted) return null;
     return say(
       graveIfNew(subject),
-      `${said(wins.file)} on ${id} sets ${name} = ${said(wins.value)} at each boot, which overrides ${own} from keelson`,
-      `Remove ${name} from ${said(wins.file)}, or from the file that this path links to.`,
+      `${sanitizedLine(wins.file)} on ${id} sets ${name} = ${sanitizedLine(wins.value)} at each boot, which overrides ${own} from keelson`,
+      `Remove ${name} from ${sanitizedLine(wins.file)}, or from the file that this path links to.`,
     );
   });
 });

@@ -6,7 +6,7 @@ import type { ErrorCode } from '../../model/codes.ts';
 import type { Finding, Severity } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { rememberedByIdentity } from '../../model/remembered.ts';
+import { rememberedByIdentity } from '../../model/memoize.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { trustsOurs } from '../../state/node-remains.ts';
 

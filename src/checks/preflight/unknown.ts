@@ -1,7 +1,7 @@
 import { NOT_ASKED } from '../../facts/preflight/gather.ts';
 import type { Fact } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import type { Check } from './types.ts';
 
 /** Names of the preflight facts, for messages. Other facts need no name here: if one of them is unknown, the planner refuses and gives the reason. */
@@ -37,7 +37,9 @@ export const unknown: Check = {
       const reasons = Map.groupBy(missing, ([, fact]) => fact.because);
       return [...reasons].map(([because, names]) => {
         const what = names.map(([name]) => NAMES[name] ?? name).join(', ');
-        return finding('check.unknown', 'warning', `not checked on ${host}: ${what} (${said(because)})`, { host });
+        return finding('check.unknown', 'warning', `not checked on ${host}: ${what} (${sanitizedLine(because)})`, {
+          host,
+        });
       });
     }),
 };

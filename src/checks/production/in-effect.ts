@@ -10,11 +10,11 @@ import { grantedBy, grantsIn } from '../../model/rbac.ts';
 import { manifestCommand } from '../../render/manifest.ts';
 import { argumentsDigest } from '../../state/arguments-digest.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { componentProblem } from '../../state/components-at-work.ts';
+import { componentProblem } from '../../state/component-health.ts';
 import { encryptionLacks, noteIn, recordedEncryption } from '../../state/encryption.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { backups, lastBackup } from '../status/backups.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { NO_API } from './live.ts';
 import type { ProductionInput, Verdict } from './types.ts';
 
@@ -122,7 +122,7 @@ const backedUp: Doubt = ({ view, now }) => {
   if (last === null) return unseen('the first backup is not complete yet');
   if (last.targets.length === 0)
     return lacks('the last backup went to no target', 'keelson backup create --to-targets');
-  const targets = list(last.targets.map(({ target }) => said(target)));
+  const targets = list(last.targets.map(({ target }) => sanitizedLine(target)));
   return { is: 'met', found: `the last backup is from ${last.at}, and has reached ${targets}` };
 };
 

@@ -13,7 +13,7 @@ import {
   madeBackup,
   missedTargets,
 } from '../made-backup.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import type { StatusInput } from './types.ts';
 
 interface Failure {
@@ -68,11 +68,11 @@ export function backups({ view, now }: Pick<StatusInput, 'view' | 'now'>): reado
   return [
     ...lateBackup({ schedule, last, since: scheduledSince(view), now }),
     ...failures.map(({ host, why, targets }) => {
-      const each = targets.map((target) => `${target.target}: ${said(target.why ?? '')}`);
+      const each = targets.map((target) => `${target.target}: ${sanitizedLine(target.why ?? '')}`);
       return finding(
         'backup.failed',
         made ? 'warning' : 'error',
-        `${host} could make no backup: ${said([why, ...each].join('; '))}`,
+        `${host} could make no backup: ${sanitizedLine([why, ...each].join('; '))}`,
         {
           host,
           ...actionFor(each.join(' ')),

@@ -2,7 +2,7 @@ import { finding } from '../../model/finding.ts';
 import { hostId } from '../../model/ids.ts';
 import { compareVersions, parseVersion } from '../../model/version.ts';
 import { isPreparedFor } from '../../state/workers-behind.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { ofCluster } from './nodes.ts';
 
 const MOST_NAMES = 8;
@@ -22,7 +22,7 @@ export const behind = ofCluster(({ view }, { servers, nodes }) => {
     return finding(
       'status.behind',
       'info',
-      `${who} Kubernetes ${said(version)}; cluster.yaml names ${wanted}${progress}`,
+      `${who} Kubernetes ${sanitizedLine(version)}; cluster.yaml names ${wanted}${progress}`,
     );
   });
 });

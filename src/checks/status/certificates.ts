@@ -15,9 +15,9 @@ import { kindOfKey, type ParsedCertificate, publicKeyAlgorithm, tryParseCertific
 import type { Reply } from '../../ports/etcd-admin.ts';
 import { type ClusterKeyName, isBootstrapped } from '../../ports/vault.ts';
 import { type CertificateFault, certificateFaults, ofMember } from '../../state/certificates.ts';
-import { isService } from '../../state/conversion.ts';
+import { isEtcdSystemdUnit } from '../../state/conversion.ts';
 import { expiryFindings, urgencyOf } from '../common/certificates.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { severityBefore } from './company-cas.ts';
 import { lostData } from './data.ts';
 import { insteadOfApply } from './refused.ts';
@@ -49,7 +49,7 @@ function etcdCertificates(
 ): CertificateReport[] {
   const host = view.desired.hosts.get(id);
   const files = view.facts.hosts.get(id)?.files;
-  if (host === undefined || files?.is !== 'known' || isService(view, id)) return [];
+  if (host === undefined || files?.is !== 'known' || isEtcdSystemdUnit(view, id)) return [];
   return [etcdCa, ...host.certificates].flatMap(({ name, certPath }): CertificateReport[] => {
     const parsed = tryParseCertificate(files.value.text.get(certPath) ?? '');
     if (parsed === null) return [];
@@ -231,7 +231,7 @@ export const certificatesDamaged: StatusCheck = ({ view, plan }) => {
 function unusable(host: HostId, faults: readonly CertificateFault[]): string {
   const parts = [...Map.groupBy(faults, ({ why }) => why)].map(
     ([why, same]) =>
-      `${list(same.map(({ path }) => path.slice(path.lastIndexOf('/') + 1)))} on ${host} cannot be used: ${said(why)}`,
+      `${list(same.map(({ path }) => path.slice(path.lastIndexOf('/') + 1)))} on ${host} cannot be used: ${sanitizedLine(why)}`,
   );
   return parts.join('; ');
 }
@@ -251,7 +251,7 @@ export const certificatesServed: StatusCheck = ({ view, certificates }) => {
       finding(
         'status.certificate-served',
         'error',
-        `${host} serves a certificate that differs from ${list(files.map((f) => said(f.path)))}`,
+        `${host} serves a certificate that differs from ${list(files.map((f) => sanitizedLine(f.path)))}`,
         { host, ...(isOfApiServer ? { action: READ_AGAIN } : {}) },
       ),
     ),

@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { nodeOf } from '../../state/cluster-view.ts';
 import { CNI_FOLDER, foreignNetwork } from '../../state/foreign-networks.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import { nodeStateOf } from './kubernetes.ts';
 import type { StatusCheck } from './types.ts';
 
@@ -19,7 +19,7 @@ export function unloadedNetwork(view: View, host: HostId, complaint: string): Ca
   const [first] = [...(state.cniFiles ?? [])].toSorted();
   if (first === undefined) return { message: `${CNI_FOLDER} on ${host} has no CNI configuration`, action: rewrite };
   return {
-    message: `its container runtime has not loaded ${CNI_FOLDER}/${said(first)}`,
+    message: `its container runtime has not loaded ${CNI_FOLDER}/${sanitizedLine(first)}`,
     action: `journalctl -u containerd on ${host} shows why. Move the file away if it is damaged. ${rewrite}`,
   };
 }

@@ -3,7 +3,7 @@ import type { HostId } from '../../model/ids.ts';
 import type { Symptom } from '../causes.ts';
 import { diskSpace, fileSystem } from '../preflight/disk.ts';
 import { unknown } from '../preflight/unknown.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import type { StatusCheck, StatusInput } from './types.ts';
 
 /**
@@ -50,13 +50,13 @@ export function brokenDisks({ view, room: all }: StatusInput, host: HostId): rea
       const then = mount === ofEtcd ? ' etcd then starts by itself, within five minutes.' : '';
       if (!writable) {
         const action = `Read dmesg on ${host}: after errors of a disk, the kernel allows no more writes. Repair it, and mount it writable.${then}`;
-        const message = `the disk of ${host} is read-only (${said(mount)})`;
+        const message = `the disk of ${host} is read-only (${sanitizedLine(mount)})`;
         return [{ ...finding('check.file-system', 'error', message, { host, action }), part: 'disk' }];
       }
       const lacksInodes = inodes > 0 && freeInodes < FEWEST_INODES;
       if (!lacksInodes && availableBytes >= (mount === ofEtcd ? FOR_ETCD : FOR_OTHERS)) return [];
       const free = lacksInodes ? `${freeInodes} inodes` : `${Math.floor(availableBytes / MiB)} MiB`;
-      const message = `the disk of ${host} is full (${said(mount)}, ${free} free)`;
+      const message = `the disk of ${host} is full (${sanitizedLine(mount)}, ${free} free)`;
       const action = `Free space on ${host}${mount === ofEtcd ? ', but delete none of etcd’s files' : ''}.${then}`;
       return [
         {

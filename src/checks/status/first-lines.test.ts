@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { kubeletExit } from '../../diagnosis/component-cause.ts';
-import { lastWords } from '../../diagnosis/last-words.ts';
-import { nodeWordsIn } from '../../diagnosis/node-words.ts';
+import { exitReason } from '../../diagnosis/exit-reason.ts';
+import { nodeLogsIn } from '../../diagnosis/node-logs.ts';
 import { gatherNewPods } from '../../facts/new-pods.ts';
 import { hostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
@@ -52,14 +52,14 @@ it('a file that differs on a failing machine is named with the failure', () => {
 
 it('a program is quoted by its error, also if a line of its standard output comes after it', () => {
   const error = "/etc/coredns/Corefile:12 - Error during parsing: Unknown directive 'proxy'";
-  expect(lastWords([error, 'maxprocs: Leaving GOMAXPROCS=2: CPU quota undefined'])).toBe(error);
+  expect(exitReason([error, 'maxprocs: Leaving GOMAXPROCS=2: CPU quota undefined'])).toBe(error);
 });
 
 it('a kubelet that cannot use kubelet.conf is quoted by that error', () => {
   const why = 'unable to read existing bootstrap client config from /etc/kubernetes/kubelet.conf: yaml: line 3';
   const log = `kubelet|E0102 08:00:00.1 1 bootstrap.go:242] "Unhandled Error" err="${why}" logger="UnhandledError"
 kubelet|E0102 08:00:00.2 1 run.go:72] "command failed" err="failed to run Kubelet: unable to load bootstrap kubeconfig: stat"`;
-  expect(kubeletExit(nodeWordsIn(log))).toBe(why);
+  expect(kubeletExit(nodeLogsIn(log))).toBe(why);
 });
 
 /** Returns the first finding for a pod that has lacked a condition for some seconds, and has these events. */

@@ -2,7 +2,7 @@ import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { type EtcdPhase, isBootstrapped } from '../../ports/vault.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { GO_ON, lostData, recordOf, traces } from './data.ts';
 import { withoutQuorum } from './members.ts';
 import type { StatusCheck } from './types.ts';
@@ -10,7 +10,7 @@ import type { StatusCheck } from './types.ts';
 /** Returns the clusters that the machines belong to, according to the host record on each machine. */
 function owners(view: View): string[] {
   const records = view.desired.members.map((m) => recordOf(view, m.host)).filter((record) => record !== null);
-  return [...new Set(records.map((r) => `cluster ${said(r.clusterName)} (${said(r.clusterUid)})`))];
+  return [...new Set(records.map((r) => `cluster ${sanitizedLine(r.clusterName)} (${sanitizedLine(r.clusterUid)})`))];
 }
 
 /** Finds problems of the vault. keelson cannot query the members without the vault, so the message also says on which machines etcd runs or has data. */
@@ -21,11 +21,11 @@ export const vault: StatusCheck = ({ view }) => {
     const { code = 'vault.unreadable', because } = fact;
     // The message says "opened" if only the age identity that decrypts the vault is unreadable. The vault itself may be fine.
     const what = code === 'vault.identity-unreadable' ? 'opened' : 'read';
-    return [finding(code, 'error', `the vault cannot be ${what}: ${said(because)}; ${shown}`)];
+    return [finding(code, 'error', `the vault cannot be ${what}: ${sanitizedLine(because)}; ${shown}`)];
   }
   if (fact.value.is === 'sealed') {
     const { code, because } = fact.value;
-    return [finding(code, 'error', `the vault cannot be opened: ${said(because)}; ${shown}`)];
+    return [finding(code, 'error', `the vault cannot be opened: ${sanitizedLine(because)}; ${shown}`)];
   }
   if (fact.value.is === 'absent') {
     const whose = owners(view);
@@ -145,9 +145,14 @@ export const unopened: StatusCheck = ({ view }) => {
     const record = recordOf(view, host);
     if (inventory === undefined || record === null || record.clusterUid === inventory.clusterUid) return [];
     return [
-      finding('safety.foreign-host', 'error', `${host} belongs to another cluster, ${said(record.clusterName)}`, {
-        host,
-      }),
+      finding(
+        'safety.foreign-host',
+        'error',
+        `${host} belongs to another cluster, ${sanitizedLine(record.clusterName)}`,
+        {
+          host,
+        },
+      ),
     ];
   });
   return [...gone, ...foreign];

@@ -1,6 +1,6 @@
 import { finding } from '../../model/finding.ts';
 import type { RunId } from '../../model/ids.ts';
-import { list, plural, said, span } from '../text.ts';
+import { list, plural, sanitizedLine, span } from '../text.ts';
 import type { HeldLock, StatusCheck } from './types.ts';
 
 /** A cluster lock of this age is stale, because no run lasts a day. The scheduled renewals on the machines also stop waiting for a lock after a day. */
@@ -19,7 +19,7 @@ export const leftLock: StatusCheck = ({ locks, now }) => {
     const [{ holder, isDead }] = held as [HeldLock];
     const age = now - Date.parse(holder.since);
     const days = Math.floor(age / DAY_MS);
-    const who = said(`${holder.command} by ${holder.user}@${holder.operator}`);
+    const who = sanitizedLine(`${holder.command} by ${holder.user}@${holder.operator}`);
     const ended = isDead ? ', and the process of that run has ended' : '';
     return finding(
       'status.lock-left',

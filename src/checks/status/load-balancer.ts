@@ -7,7 +7,7 @@ import type { HostId } from '../../model/ids.ts';
 import { endpointWord } from '../../state/endpoint.ts';
 import { hasAddress } from '../../state/virtual-ip.ts';
 import type { Symptom } from '../causes.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import type { EndpointReport, StatusCheck, StatusInput } from './types.ts';
 
 /** Returns the state of the API's endpoint. null when clients use the address of the only control plane. */
@@ -91,7 +91,7 @@ function balancerFindings({ desired, facts }: View, logs: StatusInput['logs']): 
     const idle = [HAPROXY, KEEPALIVED].filter((name) => units.value.get(name)?.active !== 'active');
     if (idle.length === 0) return [];
     const [error] = idle.flatMap((name) => logs.get(host)?.errors.get(name) ?? []);
-    const message = `${list(idle)} on ${host} ${idle.length === 1 ? 'does' : 'do'} not run: ${error === undefined ? 'this machine cannot hold the virtual IP' : said(error)}`;
+    const message = `${list(idle)} on ${host} ${idle.length === 1 ? 'does' : 'do'} not run: ${error === undefined ? 'this machine cannot hold the virtual IP' : sanitizedLine(error)}`;
     return [finding('status.load-balancer', 'warning', message, { host })];
   });
 }

@@ -1,4 +1,4 @@
-import { lastWords } from '../../diagnosis/last-words.ts';
+import { exitReason } from '../../diagnosis/exit-reason.ts';
 import type { EtcdEndpointFacts, View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
@@ -16,7 +16,7 @@ import {
   silentMembers,
   splitFindings,
 } from '../common/members.ts';
-import { list, plural, said } from '../text.ts';
+import { list, plural, sanitizedLine } from '../text.ts';
 import { GO_ON, lostData } from './data.ts';
 import { causeFinding } from './nodes.ts';
 import { insteadOfApply } from './refused.ts';
@@ -51,7 +51,7 @@ function illMember(input: StatusInput, host: HostId, problems: readonly string[]
   const { view, cluster, plan, logs } = input;
   const damage = damageOf(view, host);
   if (damage !== null || lossOf(view, host) === 'corrupt') {
-    const why = damage === null ? 'it differs from that of the others' : said(lastWords([damage]));
+    const why = damage === null ? 'it differs from that of the others' : sanitizedLine(exitReason([damage]));
     const action = cluster.quorumSeen ? (insteadOfApply(plan).action ?? REJOIN) : withoutQuorum(input);
     const message = `etcd’s data on ${host} is damaged: ${why}`;
     return { ...finding('status.member-down', 'error', message, { host, action }), part: 'data' };
@@ -136,7 +136,10 @@ export const membership: StatusCheck = ({ view, cluster, plan }) => {
         const message = `${member.name} is still a member of etcd, but cluster.yaml no longer lists it`;
         return [finding('status.member-leaving', 'warning', message, insteadOfApply(plan))];
       }
-      const name = member.name === '' ? `without a name (${said(member.peerUrls.join(', '))})` : said(member.name);
+      const name =
+        member.name === ''
+          ? `without a name (${sanitizedLine(member.peerUrls.join(', '))})`
+          : sanitizedLine(member.name);
       return [
         finding(
           'status.member-unknown',
@@ -206,7 +209,7 @@ export const versionSkew: StatusCheck = ({ cluster }) => {
   );
   if (versions.size < 2) return [];
   const parts = [...versions].map(
-    ([version, members]) => `${said(version)} on ${list(members.map((m) => said(m.name)))}`,
+    ([version, members]) => `${sanitizedLine(version)} on ${list(members.map((m) => sanitizedLine(m.name)))}`,
   );
   return [finding('status.version-skew', 'warning', `members run different versions of etcd: ${list(parts)}`)];
 };

@@ -1,6 +1,6 @@
 import { metricsOn } from '../../desired/metrics.ts';
 import { finding } from '../../model/finding.ts';
-import { isThere } from '../../state/fact.ts';
+import { fileExists } from '../../state/fact.ts';
 import { list } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
@@ -10,7 +10,7 @@ export const metrics: StatusCheck = ({ view }) =>
     const { files, units } = view.facts.hosts.get(id) ?? {};
     if (files?.is !== 'known' || units?.is !== 'known') return [];
     const stopped = metricsOn(view.desired, id).filter(
-      ({ socket, socketPath }) => isThere(files.value, socketPath) && units.value.get(socket)?.active !== 'active',
+      ({ socket, socketPath }) => fileExists(files.value, socketPath) && units.value.get(socket)?.active !== 'active',
     );
     if (stopped.length === 0) return [];
     const [sources, sockets] = [list(stopped.map(({ source }) => source)), list(stopped.map(({ socket }) => socket))];

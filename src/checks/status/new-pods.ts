@@ -2,7 +2,7 @@ import type { Desired } from '../../desired/types.ts';
 import { type DeadWebhook, type NewPods, NO_ADDRESS_LEFT } from '../../facts/new-pods.ts';
 import { finding } from '../../model/finding.ts';
 import type { Symptom } from '../causes.ts';
-import { list, quoted, said } from '../text.ts';
+import { list, quoted, sanitizedLine } from '../text.ts';
 import { hostsOf, ofCluster } from './nodes.ts';
 
 /** The CNI plug-in host-local keeps a file for each address here, with the id of the pod's sandbox in it. */
@@ -24,7 +24,7 @@ export const newPods = ofCluster(({ view, newPods: found }, { nodes }) => {
   const cordoned = finding('node.no-pod', 'warning', 'all workers are cordoned, so new pods stay Pending', {
     action: `When their maintenance is over: kubectl uncordon ${workers
       .slice(0, 5)
-      .map(({ name }) => said(name))
+      .map(({ name }) => sanitizedLine(name))
       .join(' ')}`,
   });
   return [
@@ -52,7 +52,7 @@ function unscheduled({ unscheduled: pods }: NewPods): Symptom[] {
   const [first] = pods;
   if (first === undefined) return [];
   const names = list(
-    pods.map(({ pod }) => said(pod)),
+    pods.map(({ pod }) => sanitizedLine(pod)),
     2,
   );
   const action = 'Remove the taint, free resources or add a node. kubectl describe nodes shows taints and requests.';
@@ -62,11 +62,11 @@ function unscheduled({ unscheduled: pods }: NewPods): Symptom[] {
 
 function webhookFinding({ name, why, namespaces, configuration }: DeadWebhook): Symptom {
   const where = list(namespaces);
-  const message = `the admission webhook ${said(name)} does not answer (${said(why)}), so no pod can be created in ${where}`;
+  const message = `the admission webhook ${sanitizedLine(name)} does not answer (${sanitizedLine(why)}), so no pod can be created in ${where}`;
   const action =
     configuration === null
       ? undefined
-      : `Repair the webhook’s pods and Service. If you have removed that program: kubectl delete ${configuration.kind.toLowerCase()} ${said(configuration.name)}`;
+      : `Repair the webhook’s pods and Service. If you have removed that program: kubectl delete ${configuration.kind.toLowerCase()} ${sanitizedLine(configuration.name)}`;
   // A webhook that has pods may be down because of their nodes.
   const isOwn = /not found|x509/.test(why);
   return { ...finding('status.admission', 'error', message, { action }), ...(isOwn && { isOwn }) };

@@ -3,7 +3,7 @@ import type { DiskFact } from '../../facts/preflight/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { size } from '../../model/text.ts';
 import { nodeFactOf } from '../../state/cluster-view.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { brokenDisks } from './disk-space.ts';
 import { ofCluster } from './nodes.ts';
 
@@ -12,8 +12,10 @@ export const nodeConditions = ofCluster(({ view }, { nodes }) =>
   nodes.flatMap(({ name, host }): Finding[] => {
     const troubles = nodeFactOf(view, name)?.troubles ?? [];
     if (troubles.length === 0) return [];
-    const each = troubles.map(({ type, message }) => `${said(type)}${message === '' ? '' : ` (${said(message)})`}`);
-    const message = `node ${said(name)} reports ${list(each)}`;
+    const each = troubles.map(
+      ({ type, message }) => `${sanitizedLine(type)}${message === '' ? '' : ` (${sanitizedLine(message)})`}`,
+    );
+    const message = `node ${sanitizedLine(name)} reports ${list(each)}`;
     return [finding('status.node-condition', 'warning', message, host === null ? {} : { host })];
   }),
 );
@@ -34,7 +36,7 @@ export const nodeDisks = ofCluster((input) => {
       const disk = disks.value.get(path);
       const lack = disk === undefined ? null : lackOf(disk);
       if (disk === undefined || lack === null) return [];
-      return [finding('status.disk-full', 'warning', `${said(disk.mount)} on ${host} ${lack}`, { host })];
+      return [finding('status.disk-full', 'warning', `${sanitizedLine(disk.mount)} on ${host} ${lack}`, { host })];
     });
   });
 });

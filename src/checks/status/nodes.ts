@@ -9,7 +9,7 @@ import type { HostId } from '../../model/ids.ts';
 import { minorOf } from '../../model/version.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
-import { isService } from '../../state/conversion.ts';
+import { isEtcdSystemdUnit } from '../../state/conversion.ts';
 import { isNetworkSeen } from '../../state/network-seen.ts';
 import { notJoined } from '../../state/new-member.ts';
 import { formerSubnet } from '../../state/pod-subnet.ts';
@@ -18,7 +18,7 @@ import type { Symptom } from '../causes.ts';
 import { serverFindings } from '../common/api-servers.ts';
 import { missingManifests } from '../common/manifests.ts';
 import { nodeFindings } from '../common/nodes.ts';
-import { list, quoted, said } from '../text.ts';
+import { list, quoted, sanitizedLine } from '../text.ts';
 import { unloadedNetwork } from './cni-files.ts';
 import { MISSING, nodeStateOf } from './kubernetes.ts';
 import { insteadOfApply } from './refused.ts';
@@ -97,7 +97,7 @@ export const staticPods = ofCluster(({ view, plan }) => {
     const state = role === 'control-plane' ? nodeStateOf(view, host) : null;
     // kubeadm writes admin.conf before the manifests. A machine without admin.conf is not a control plane yet.
     if (state === null || !state.kubeconfigs.has('admin') || state.kubeadmPids.length > 0) return [];
-    const pods = [...components, ...(stacked && !isService(view, host) ? ['etcd'] : [])];
+    const pods = [...components, ...(stacked && !isEtcdSystemdUnit(view, host) ? ['etcd'] : [])];
     const missing = pods.filter((name) => !state.manifests.has(name));
     return missingManifests(missing, { host, ...insteadOfApply(plan) });
   });
@@ -194,7 +194,7 @@ export const nodes = ofCluster((input, kubernetes) => {
         finding(
           'status.node-unknown',
           'warning',
-          `the cluster has a node ${said(name)} that cluster.yaml does not list`,
+          `the cluster has a node ${sanitizedLine(name)} that cluster.yaml does not list`,
           role === 'control-plane' ? { action: STRANGE_CONTROL_PLANE } : {},
         ),
       ];
@@ -234,7 +234,7 @@ export const nodes = ofCluster((input, kubernetes) => {
 function blockingPod({ troubles }: StatusInput, node: string): Cause | undefined {
   const own = troubles.filter((trouble) => trouble.node === node && trouble.owned && !trouble.waits);
   const pod = own.find(({ lasting }) => lasting) ?? own[0];
-  return pod && { message: `the pod ${said(pod.pod)}: ${pod.why}`, action: podAdvice(pod) };
+  return pod && { message: `the pod ${sanitizedLine(pod.pod)}: ${pod.why}`, action: podAdvice(pod) };
 }
 
 export const leases = ofCluster((_input, { leases: found, servers }) =>
@@ -243,7 +243,7 @@ export const leases = ofCluster((_input, { leases: found, servers }) =>
     const last =
       holder === null
         ? 'its lease in kube-system has no holder'
-        : `${said(holder)} has not renewed its lease since ${said(renewedAt ?? 'it took it')}`;
+        : `${sanitizedLine(holder)} has not renewed its lease since ${sanitizedLine(renewedAt ?? 'it took it')}`;
     const on = servers.map(({ host }) => host);
     return [{ ...finding('status.no-lease-holder', 'error', `no ${name} is active: ${last}`), on }];
   }),
@@ -268,7 +268,7 @@ export const kubernetesSkew = ofCluster((_input, { servers, nodes: all }) => {
       const behind = kubeletVersion === null ? 0 : oldest.minor - minorOf(kubeletVersion);
       if (Number.isNaN(behind) || (behind >= 0 && behind <= KUBELET_BEHIND)) return [];
       const how = behind < 0 ? 'newer than' : `more than ${KUBELET_BEHIND} minor versions older than`;
-      const message = `the kubelet of ${said(name)} is ${said(kubeletVersion ?? '')}, ${how} the API server on ${oldest.host} (${oldest.version})`;
+      const message = `the kubelet of ${sanitizedLine(name)} is ${sanitizedLine(kubeletVersion ?? '')}, ${how} the API server on ${oldest.host} (${oldest.version})`;
       return [finding('status.kubernetes-skew', 'error', message, host === null ? {} : { host })];
     }),
   ];

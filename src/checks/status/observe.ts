@@ -1,5 +1,5 @@
 import type { Member } from '../../desired/types.ts';
-import { lastWords } from '../../diagnosis/last-words.ts';
+import { exitReason } from '../../diagnosis/exit-reason.ts';
 import type { EtcdEndpointFacts, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
@@ -8,7 +8,7 @@ import { isBootstrapped } from '../../ports/vault.ts';
 import { damageOf } from '../../state/lost-member.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { isMember, isToJoin } from '../../state/new-member.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import { alarmsOf } from './alarms.ts';
 import { lostData, neverStarted } from './data.ts';
 import type { MemberHealth, MemberReport, ObservedCluster } from './types.ts';
@@ -151,7 +151,7 @@ function problemsOf(
   const gone = lostData(view, member.host);
   if (gone !== null) found.push(gone);
   const damage = damageOf(view, member.host);
-  if (gone === null && damage !== null) found.push(`its data cannot be used: ${said(lastWords([damage]))}`);
+  if (gone === null && damage !== null) found.push(`its data cannot be used: ${sanitizedLine(exitReason([damage]))}`);
   const process = facts?.etcdProcess.is === 'known' ? facts.etcdProcess.value.is : undefined;
   const runs = process === 'running';
   if (process === 'absent') found.push('no etcd runs on the machine');
@@ -160,7 +160,7 @@ function problemsOf(
     return found.length === 0 ? ['it was not asked'] : found;
   }
   const health = memberHealth(view, member.host);
-  if (health !== null) found.push(said(health));
+  if (health !== null) found.push(sanitizedLine(health));
   if (endpoint.status.is === 'failed') return found;
   if (endpoint.members.is === 'ok' && entry === null) found.push('it is not in etcd’s member list');
   if (entry !== null) found.push(...differences(member, entry));
@@ -171,11 +171,11 @@ function problemsOf(
 function differences(member: Member, entry: EtcdMember): string[] {
   const found: string[] = [];
   if (entry.name === '') found.push('it has never started');
-  else if (entry.name !== member.name) found.push(`it is called ${said(entry.name)} in etcd`);
+  else if (entry.name !== member.name) found.push(`it is called ${sanitizedLine(entry.name)} in etcd`);
   if (!entry.peerUrls.includes(member.peerUrl))
-    found.push(`its peer URL in etcd is ${said(entry.peerUrls.join(', ')) || 'none'}`);
+    found.push(`its peer URL in etcd is ${sanitizedLine(entry.peerUrls.join(', ')) || 'none'}`);
   if (entry.name !== '' && !entry.clientUrls.includes(member.clientUrl)) {
-    found.push(`its client URL in etcd is ${said(entry.clientUrls.join(', ')) || 'none'}`);
+    found.push(`its client URL in etcd is ${sanitizedLine(entry.clientUrls.join(', ')) || 'none'}`);
   }
   return found;
 }

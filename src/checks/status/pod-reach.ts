@@ -6,7 +6,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { nodeOf } from '../../state/cluster-view.ts';
 import type { Symptom } from '../causes.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { dnsHosts, ofCluster } from './nodes.ts';
 
 type Tested = readonly (readonly [HostId, PodReach])[];
@@ -39,7 +39,7 @@ function noResolver(host: HostId, file: string): Finding {
   return finding(
     'node.network',
     'error',
-    `no new pod starts on ${host}: the kubelet’s resolvConf ${said(file)} is missing`,
+    `no new pod starts on ${host}: the kubelet’s resolvConf ${sanitizedLine(file)} is missing`,
     {
       host,
       action: `Start the service that writes the file, such as systemd-resolved. Or set spec.kubelet.resolvConf to a file that every node has, such as /etc/resolv.conf, and run keelson apply.`,
@@ -57,7 +57,7 @@ function unreachedKubelets({ desired }: View, tested: Tested): readonly Finding[
       : verifiesKubelets(desired.config) && why.includes('x509')
         ? 'Run keelson apply, which signs the kubelet’s serving certificate.'
         : 'Check that the control planes reach the kubelet’s port, by default TCP 10250, and that they accept its certificate.';
-    const message = `kubectl logs and exec fail on ${host}, because the API server does not reach its kubelet: ${said(why)}`;
+    const message = `kubectl logs and exec fail on ${host}, because the API server does not reach its kubelet: ${sanitizedLine(why)}`;
     // A timeout is only a warning, because a busy API server can cause it.
     return [finding('node.network', why === TIMED_OUT ? 'warning' : 'error', message, { host, action })];
   });
@@ -89,10 +89,12 @@ function brokenPaths(view: View, tested: Tested): readonly Finding[] {
     });
   };
   return [
-    ...unreached.map((name) => found(name, `no other node reaches the CoreDNS pod on ${said(name)}`)),
+    ...unreached.map((name) => found(name, `no other node reaches the CoreDNS pod on ${sanitizedLine(name)}`)),
     ...tested.flatMap(([host, { peers }]) => {
       const { name } = nodeOf(view, host);
-      const lost = [...peers].flatMap(([peer, answers]) => (answers || unreached.includes(peer) ? [] : [said(peer)]));
+      const lost = [...peers].flatMap(([peer, answers]) =>
+        answers || unreached.includes(peer) ? [] : [sanitizedLine(peer)],
+      );
       if (lost.length === 0 || unreached.includes(name)) return [];
       return [found(name, `${name} does not reach the pods on ${list(lost)}`)];
     }),
@@ -101,8 +103,8 @@ function brokenPaths(view: View, tested: Tested): readonly Finding[] {
 
 function pathAdvice(view: View, node: string): string {
   if (!view.desired.podNetwork.isFlannel)
-    return `Check that the firewall of ${said(node)} allows the pod network’s traffic, and restart the pod network’s pod there. If a NetworkPolicy blocks traffic from nodes to CoreDNS, you can ignore this finding.`;
-  return `Check that the firewall of ${said(node)} allows UDP port 8472. A new flannel pod restores lost routes: kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${said(node)}`;
+    return `Check that the firewall of ${sanitizedLine(node)} allows the pod network’s traffic, and restart the pod network’s pod there. If a NetworkPolicy blocks traffic from nodes to CoreDNS, you can ignore this finding.`;
+  return `Check that the firewall of ${sanitizedLine(node)} allows UDP port 8472. A new flannel pod restores lost routes: kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${sanitizedLine(node)}`;
 }
 
 function silentDns(view: View, tested: Tested): readonly Finding[] {

@@ -1,7 +1,7 @@
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { machineFacts, rebootInProgress, requestAge, unknownReboots } from '../../state/reboot.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
 /** Finds machines whose operating system requests a reboot. Also reports an interrupted `keelson reboot`. */
@@ -9,7 +9,7 @@ export const reboots: StatusCheck = ({ view, locks }) => {
   const asking = view.desired.machines.flatMap(({ id: host }): Finding[] => {
     const packages = machineFacts(view, host)?.rebootFor;
     if (packages === undefined) return [];
-    const why = packages.length === 0 ? '' : ` for ${list(packages.map(said))}`;
+    const why = packages.length === 0 ? '' : ` for ${list(packages.map(sanitizedLine))}`;
     return [finding('status.reboot-asked', 'info', `${host} asks for a reboot${why}`, { host })];
   });
   asking.push(...unknownReboots(view, 'info'));

@@ -1,6 +1,6 @@
 import { commandOf, keyTitles } from '../../desired/key-rotation.ts';
 import type { View } from '../../facts/types.ts';
-import { hasEnded } from '../../model/authority.ts';
+import { hasExpired } from '../../model/authority.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { list } from '../../model/text.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
@@ -52,7 +52,7 @@ export function ofEtcdCa(rotation: Rotation, caCertificate: string | null, now: 
   const end = former === null ? '' : `; the old CA expires on ${former.notAfter.slice(0, 10)}`;
   const number = NUMBERS[pass];
   const message = `the rotation of etcd’s CA has been in progress ${since}: pass ${number} of 3 has begun${end}`;
-  const endsSoon = now !== null && hasEnded(rotation.other, new Date(now.getTime() + WARNS_MS));
+  const endsSoon = now !== null && hasExpired(rotation.other, new Date(now.getTime() + WARNS_MS));
   if (chainIn(rotation) === '' || !endsSoon) return [finding('status.rotation', 'info', message)];
   return [
     finding(

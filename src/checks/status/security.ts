@@ -7,7 +7,7 @@ import { bindingText, grantedBy, subjectText } from '../../model/rbac.ts';
 import { bindingNames } from '../../render/rights.ts';
 import { otherAdministrators } from '../../state/administrators.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { isThere } from '../../state/fact.ts';
+import { fileExists } from '../../state/fact.ts';
 import { historyOf, namesOf } from '../../state/history.ts';
 import {
   etcdKeysOnWorkers,
@@ -17,7 +17,7 @@ import {
   openGrants,
   openKubelets,
 } from '../common/access.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { nodeStateOf } from './kubernetes.ts';
 import type { StatusCheck } from './types.ts';
 
@@ -40,7 +40,7 @@ export const administrators: StatusCheck = ({ view: { desired }, grants = [] }) 
       (grant.subject.kind !== 'ServiceAccount' || bindingNames.includes(grant.binding)),
   );
   const unnamed = others.filter((grant) => !isOfKubespray(grant));
-  const names = list(unnamed.map((grant) => said(`${subjectText(grant)} (${bindingText(grant)})`)));
+  const names = list(unnamed.map((grant) => sanitizedLine(`${subjectText(grant)} (${bindingText(grant)})`)));
   const message = `cluster.yaml does not name these administrators: ${names}`;
   return [
     ...(unnamed.length === 0 ? [] : [finding('status.other-administrators', 'warning', message)]),
@@ -84,7 +84,7 @@ export const credentials: StatusCheck = ({ view }) => {
       {
         host,
         files: files.value.entries.map(({ path }) => path),
-        hasEtcdKey: isThere(files.value, etcdClientKeyOf(host)),
+        hasEtcdKey: fileExists(files.value, etcdClientKeyOf(host)),
       },
     ];
   });
@@ -103,7 +103,7 @@ export const credentials: StatusCheck = ({ view }) => {
 export const networkPolicies: StatusCheck = ({ ignoredPolicies = [] }) => {
   if (ignoredPolicies === null) return [notListed('the NetworkPolicies')];
   if (ignoredPolicies.length === 0) return [];
-  const names = list(ignoredPolicies.slice(0, 3).map(said));
+  const names = list(ignoredPolicies.slice(0, 3).map(sanitizedLine));
   const message = `flannel enforces no NetworkPolicy, so ${ignoredPolicies.length > 3 ? 'policies such as ' : ''}${names} ${ignoredPolicies.length === 1 ? 'has' : 'have'} no effect`;
   return [finding('status.policies-ignored', 'warning', message)];
 };

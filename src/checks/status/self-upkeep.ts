@@ -2,7 +2,7 @@ import { paths } from '../../desired/paths.ts';
 import { dutiesOf } from '../../desired/upkeep.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
 const FAILED = { maintenance: paths.maintenanceFailed, renewal: paths.renewalFailed };
@@ -18,6 +18,8 @@ export const selfUpkeep: StatusCheck = ({ view }) =>
       if (text === undefined) return [];
       const [, at = ''] = /"at":"([^"]*)"/.exec(text) ?? [];
       const [, why = ''] = /"why":"([^"]*)"/.exec(text) ?? [];
-      return [finding('status.upkeep-failed', 'warning', `${id} ${WHAT[name]} at ${at}: ${said(why)}`, { host: id })];
+      return [
+        finding('status.upkeep-failed', 'warning', `${id} ${WHAT[name]} at ${at}: ${sanitizedLine(why)}`, { host: id }),
+      ];
     });
   });

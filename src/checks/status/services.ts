@@ -11,7 +11,7 @@ import { hasLostKubeletCertificate } from '../../state/lost-kubelet-certificate.
 import { presentMembers } from '../../state/new-member.ts';
 import { lackedFiles, nextBoot, notEnabled } from '../../state/next-boot.ts';
 import type { Symptom } from '../causes.ts';
-import { quoted, said } from '../text.ts';
+import { quoted, sanitizedLine } from '../text.ts';
 import { lostData } from './data.ts';
 import { nodeStateOf } from './kubernetes.ts';
 import { insteadOfApply } from './refused.ts';
@@ -58,13 +58,13 @@ export function stoppedServices({ view, plan, logs }: StatusInput, host: HostId)
     const action = KUBELET_ADVICE.find(([form]) => form.test(error))?.[1];
     found.push(finding('status.kubelet', 'warning', message, { host, action }));
   } else if (wrongName !== null) {
-    const message = `the host name of ${host} has changed to ${said(wrongName)}, and its kubelet uses the new name as the node’s name`;
+    const message = `the host name of ${host} has changed to ${sanitizedLine(wrongName)}, and its kubelet uses the new name as the node’s name`;
     const action = 'Run keelson apply, which sets the kubelet’s --hostname-override and restarts it.';
     found.push(finding('status.kubelet', 'warning', message, { host, action, ...insteadOfApply(plan) }));
   } else if (!isUp(kubelet)) {
     const state = kubelet?.crashLoops ? 'in a crash loop' : (kubelet?.active ?? 'not installed');
     const pods = view.desired.members.some((m) => m.host === host) ? 'etcd' : 'a pod';
-    const message = `the kubelet on ${host} is ${said(state)}: nothing would restart ${pods} there`;
+    const message = `the kubelet on ${host} is ${sanitizedLine(state)}: nothing would restart ${pods} there`;
     found.push(finding('status.kubelet', 'warning', message, { host, ...insteadOfApply(plan) }));
   }
   const containerd = units.value.get(CONTAINERD);
@@ -81,7 +81,7 @@ export function stoppedServices({ view, plan, logs }: StatusInput, host: HostId)
     const action = 'Fix what the message names. Then start it there: systemctl restart containerd.';
     found.push(runtime(`containerd on ${host} exits after each start: ${quoted(exit)}`, action));
   } else if (containerd.active !== 'active') {
-    const message = `containerd on ${host} is ${said(containerd.active)}: no pod can be started there`;
+    const message = `containerd on ${host} is ${sanitizedLine(containerd.active)}: no pod can be started there`;
     found.push(runtime(message, 'Start it there: systemctl start containerd.'));
   } else if (disabled.length > 0) {
     const { message, action } = unfitContainerd(host, disabled);

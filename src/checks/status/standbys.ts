@@ -2,7 +2,7 @@ import type { Node } from '../../desired/nodes.ts';
 import { PROGRAMS } from '../../desired/units.ts';
 import { LEADERS } from '../../facts/kube.ts';
 import { finding } from '../../model/finding.ts';
-import { notAtWork } from '../../state/components-at-work.ts';
+import { unhealthyInstances } from '../../state/component-health.ts';
 import type { Symptom } from '../causes.ts';
 import { nodeStateOf } from './kubernetes.ts';
 import { causeFinding, ofCluster, podAdvice } from './nodes.ts';
@@ -61,7 +61,9 @@ function problemOf({ view, staticPods, now }: StatusInput, { host, name }: Node,
   if (pods === undefined || machine?.is !== 'known') return null;
   const [own, server] = [pods.get(`${pod}-${name}`), pods.get(`kube-apiserver-${name}`)];
   if (own === undefined) {
-    const idle = LEADERS.some((leader) => leader === pod && notAtWork(view, leader).some((one) => one.host === host));
+    const idle = LEADERS.some(
+      (leader) => leader === pod && unhealthyInstances(view, leader).some((one) => one.host === host),
+    );
     return idle ? 'its kubelet has not created the pod from its manifest' : null;
   }
   // Nothing is reported while the machine's API server pod is not ready either. After an outage, all pods of a machine appear as not ready until its kubelet

@@ -5,7 +5,7 @@ import { type Drift, driftIn } from '../../plan/drift.ts';
 import type { PlanResult } from '../../plan/types.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { versionChangeOf } from '../../state/upgrade.ts';
-import { list, plural, said } from '../text.ts';
+import { list, plural, sanitizedLine } from '../text.ts';
 import { behind } from './behind.ts';
 import { insteadOfApply } from './refused.ts';
 import type { StatusCheck } from './types.ts';
@@ -25,7 +25,7 @@ export const drift: StatusCheck = (input) => {
 };
 
 function findingOf({ in: place, steps }: Drift, plan: PlanResult): Finding {
-  const changes = steps.flatMap((step) => step.changes.map((change) => said(change.summary)));
+  const changes = steps.flatMap((step) => step.changes.map((change) => sanitizedLine(change.summary)));
   const what = list(changes, 3);
   if (place !== 'machine')
     return finding(
@@ -60,7 +60,7 @@ export function withDrift(found: Finding, plan: PlanResult): Finding {
   if (found.cause !== undefined || found.host === undefined || !OF_SETTINGS.has(found.code)) return found;
   const changes = driftIn(plan, false, true)
     .flatMap(({ steps }) => steps.filter(({ on }) => on === found.host))
-    .flatMap((step) => step.changes.map(({ summary }) => said(summary)))
+    .flatMap((step) => step.changes.map(({ summary }) => sanitizedLine(summary)))
     .filter((summary) => !found.message.includes(SUBJECT.exec(summary)?.[1] ?? ''));
   if (changes.length === 0) return found;
   return { ...found, message: `${found.message}. On ${found.host}, apply would ${list(changes, 3)}` };

@@ -1,6 +1,6 @@
 import type { DeadApiService, Waiting, WaitingClaim, WaitingNamespace } from '../../facts/waiting-objects.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { list, said, span } from '../text.ts';
+import { list, sanitizedLine, span } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
 /** A pending or terminating object is reported only after this time. Until then, a controller may still be working on it. */
@@ -31,7 +31,7 @@ export const waiting: StatusCheck = ({ waiting: objects, now }) => {
 
 /** Returns `the Service shop/web has waited 5 min`, or `the Services a and b have waited up to 3 h`. */
 function waited(noun: string, all: readonly Waiting[], now: number): string {
-  const names = list(all.map(({ name }) => said(name)));
+  const names = list(all.map(({ name }) => sanitizedLine(name)));
   const longest = span(now - Math.min(...all.map(({ since }) => since)));
   return all.length === 1
     ? `the ${noun} ${names} has waited ${longest}`
@@ -47,7 +47,7 @@ function services(all: readonly Waiting[], now: number): Finding[] {
 function claims(all: readonly WaitingClaim[], now: number): Finding[] {
   const byClass = Map.groupBy(all, ({ className }) => className !== null);
   return [...byClass].map(([isNamed, same]) => {
-    const classes = list([...new Set(same.map(({ className }) => said(className ?? '')))]);
+    const classes = list([...new Set(same.map(({ className }) => sanitizedLine(className ?? '')))]);
     const why = isNamed ? `there is no StorageClass ${classes}` : 'the cluster has no default StorageClass';
     return finding('status.claim-waits', 'warning', `${waited('claim', same, now)} for a volume: ${why}`);
   });
@@ -80,27 +80,30 @@ const describe = (name: string): string => `Run kubectl describe namespace ${nam
 function causeOf(namespace: WaitingNamespace, dead: readonly DeadApiService[]): Cause {
   const { name, discovery, contentFinalizers, content, finalizers } = namespace;
   if (discovery !== null && dead.length > 0) {
-    const names = dead.map((one) => said(one.name));
+    const names = dead.map((one) => sanitizedLine(one.name));
     return {
       why:
         dead.length === 1
           ? `the API service ${names[0]} does not answer`
           : `the API services ${list(names)} do not answer`,
-      action: `Repair the pods behind the Service ${list(dead.map(({ service }) => said(service)))}. If you have removed that program: kubectl delete apiservice ${names.join(' ')}`,
+      action: `Repair the pods behind the Service ${list(dead.map(({ service }) => sanitizedLine(service)))}. If you have removed that program: kubectl delete apiservice ${names.join(' ')}`,
     };
   }
   if (discovery !== null)
-    return { why: said(discovery), action: 'Run kubectl get apiservices, and repair those that are not available.' };
+    return {
+      why: sanitizedLine(discovery),
+      action: 'Run kubectl get apiservices, and repair those that are not available.',
+    };
   const start = 'Start the program that owns the finalizer, so that it can clean up. If that program was uninstalled';
   if (contentFinalizers !== null)
     return {
-      why: `objects in it have finalizers: ${said(contentFinalizers.slice(contentFinalizers.indexOf(':') + 1))}`,
+      why: `objects in it have finalizers: ${sanitizedLine(contentFinalizers.slice(contentFinalizers.indexOf(':') + 1))}`,
       action: `${start}, remove the finalizer from the objects with kubectl edit. kubectl describe namespace ${name} names their kinds.`,
     };
   if (content === null && finalizers.length > 0)
     return {
-      why: `it has the finalizer ${list(finalizers.map(said))}`,
+      why: `it has the finalizer ${list(finalizers.map(sanitizedLine))}`,
       action: `${start}, remove the finalizer from the namespace.`,
     };
-  return { why: said(content ?? 'the controller manager gives no reason'), action: describe(name) };
+  return { why: sanitizedLine(content ?? 'the controller manager gives no reason'), action: describe(name) };
 }

@@ -2,7 +2,7 @@ import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { Part, Symptom } from '../causes.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { dnsHosts, hostsOf, podAdvice } from './nodes.ts';
 import type { KubernetesReport, StatusCheck, WorkloadReport } from './types.ts';
 
@@ -32,7 +32,7 @@ export const workloads: StatusCheck = ({ view, troubles, kubernetes }) =>
           const { name, wanted, ready } = workload;
           const pod = troubles.find((trouble) => trouble.lasting && isOf(trouble, workload));
           if (pod === undefined) return [];
-          const message = `${ready} of ${wanted} pods of ${said(name)} ${ready === 1 ? 'is' : 'are'} ready. The pod ${said(pod.pod)} on ${said(pod.node)}: ${pod.why}`;
+          const message = `${ready} of ${wanted} pods of ${sanitizedLine(name)} ${ready === 1 ? 'is' : 'are'} ready. The pod ${sanitizedLine(pod.pod)} on ${sanitizedLine(pod.node)}: ${pod.why}`;
           const found = finding('status.workload', severityOf(workload), message, { action: podAdvice(pod) });
           return [{ ...found, part: 'workload', on: hostsOf(view, [pod.node]) }];
         }),
@@ -54,17 +54,19 @@ export const workloads: StatusCheck = ({ view, troubles, kubernetes }) =>
 function failure(workload: WorkloadReport, [first, ...others]: readonly PodTrouble[]): Finding {
   const { kind, namespace, name, wanted, ready } = workload;
   const none =
-    wanted === 1 ? `the pod of ${said(name)} is not ready` : `none of the ${wanted} pods of ${said(name)} is ready`;
-  const what = kind === 'Deployment' ? none : `${said(name)} is ready on ${ready} of ${wanted} nodes`;
+    wanted === 1
+      ? `the pod of ${sanitizedLine(name)} is not ready`
+      : `none of the ${wanted} pods of ${sanitizedLine(name)} is ready`;
+  const what = kind === 'Deployment' ? none : `${sanitizedLine(name)} is ready on ${ready} of ${wanted} nodes`;
   if (first === undefined)
     return finding('status.workload', severityOf(workload), what, {
       action: `Look at its pods: kubectl -n ${namespace} get pods -o wide, and kubectl describe of those that are not ready.`,
     });
   const alike = list(
-    others.map(({ pod }) => said(pod)),
+    others.map(({ pod }) => sanitizedLine(pod)),
     3,
   );
-  const message = `${what}. The pod ${said(first.pod)}: ${first.why}${alike && `; alike with ${alike}`}`;
+  const message = `${what}. The pod ${sanitizedLine(first.pod)}: ${first.why}${alike && `; alike with ${alike}`}`;
   return finding('status.workload', severityOf(workload), message, { action: podAdvice(first) });
 }
 

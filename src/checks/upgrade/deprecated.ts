@@ -1,7 +1,7 @@
 import { finding } from '../../model/finding.ts';
 import { minorOf } from '../../model/version.ts';
 import type { KubeWritten } from '../../ports/kube-api.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /** Finds APIs that clients use, and that the new version no longer serves. */
@@ -16,7 +16,7 @@ export const deprecated: UpgradeCheck = ({ facts, change }) => {
   // Groups the reports by API, because several API servers may report the same one.
   const found = new Map<string, readonly KubeWritten[]>();
   for (const { apiVersion, resource, removedIn, written = [] } of gone) {
-    const name = `${said(resource)} of ${said(apiVersion)}, which v${said(removedIn)} no longer serves`;
+    const name = `${sanitizedLine(resource)} of ${sanitizedLine(apiVersion)}, which v${sanitizedLine(removedIn)} no longer serves`;
     found.set(name, [...(found.get(name) ?? []), ...written]);
   }
   return [...found.keys()]
@@ -27,8 +27,10 @@ export const deprecated: UpgradeCheck = ({ facts, change }) => {
 /** Returns the end of the message: which client has written which objects. */
 function writers(written: readonly KubeWritten[]): string {
   const told = [...new Set(written.map(({ manager }) => manager))].map((name) => {
-    const objects = new Set(written.filter(({ manager }) => manager === name).map(({ object }) => said(object)));
-    return `${said(name)} has written ${list([...objects])}`;
+    const objects = new Set(
+      written.filter(({ manager }) => manager === name).map(({ object }) => sanitizedLine(object)),
+    );
+    return `${sanitizedLine(name)} has written ${list([...objects])}`;
   });
   return told.length === 0 ? '' : `: ${told.join('; ')}`;
 }

@@ -17,7 +17,7 @@ import {
 import { replacements } from '../../state/lost-control-plane.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { isToJoin } from '../../state/new-member.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import { mustGoOn } from './health.ts';
 import type { UpgradeCheck } from './types.ts';
 
@@ -95,7 +95,7 @@ function goneFlags(view: View, wanted: string): readonly Finding[] {
       finding(
         'upgrade.setting',
         'error',
-        `${formatPath(path.slice(0, -1))} has the flag ${said(name)}, which etcd 3.7 no longer knows`,
+        `${formatPath(path.slice(0, -1))} has the flag ${sanitizedLine(name)}, which etcd 3.7 no longer knows`,
         {
           action:
             'In cluster.yaml, replace the flag with its successor: a flag or feature gate that etcd 3.6 already accepts. Then run the same command again.',

@@ -2,7 +2,7 @@ import { components } from '../../desired/components.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
-import { notAtWork } from '../../state/components-at-work.ts';
+import { unhealthyInstances } from '../../state/component-health.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import { restoredOn } from '../../state/restored-on.ts';
@@ -29,7 +29,7 @@ export const health: UpgradeCheck = ({ view, change }) => {
     ];
   });
   const servers = components.flatMap((component) =>
-    notAtWork(view, component).map(({ host, why }) =>
+    unhealthyInstances(view, component).map(({ host, why }) =>
       finding('upgrade.unhealthy', severity, `${component} on ${host} does not work: ${why}`, { host, action }),
     ),
   );

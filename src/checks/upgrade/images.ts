@@ -1,9 +1,9 @@
 import { etcdTagOf } from '../../desired/etcd-versions.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { isAwaited } from '../../state/awaited-programs.ts';
+import { needsManualInstall } from '../../state/awaited-programs.ts';
 import { imageName, runsOn } from '../../state/bundle-images.ts';
-import { list, said } from '../text.ts';
+import { list, sanitizedLine } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /** Names the images of the new version that nodes must pull. This is no error, because keelson cannot tell whether a node reaches a registry. */
@@ -14,7 +14,8 @@ export const images: UpgradeCheck = ({ view, change: { to }, facts }) => {
   const bundled = software.source === 'bundle' ? software.bundle.manifest.images.map(({ name }) => name) : [];
   // Only the new kubeadm knows the tags that cluster.yaml does not give.
   const isNew =
-    software.source === 'preinstalled' && ![...controlPlanes.keys()].some((on) => isAwaited(view, on, 'kubeadm'));
+    software.source === 'preinstalled' &&
+    ![...controlPlanes.keys()].some((on) => needsManualInstall(view, on, 'kubeadm'));
   const known = facts.images.filter((image) => isNew || image.endsWith(`:${to}`) || image.endsWith(`:${imageTag}`));
   const lacking = new Map<string, readonly HostId[]>();
   for (const { host, role } of nodes) {
@@ -22,7 +23,7 @@ export const images: UpgradeCheck = ({ view, change: { to }, facts }) => {
     if (present?.is !== 'known' || present.value === null) continue;
     const there = [...present.value, ...bundled];
     const missing = known.filter((image) => runsOn(imageName(image), role, topology) && !there.includes(image));
-    const names = list(missing.map(said), missing.length);
+    const names = list(missing.map(sanitizedLine), missing.length);
     if (names !== '') lacking.set(names, [...(lacking.get(names) ?? []), host]);
   }
   const action = 'Without a registry, load these images first: ctr -n k8s.io images import FILE.';

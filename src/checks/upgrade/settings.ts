@@ -16,7 +16,7 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { minorOf } from '../../model/version.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { said } from '../text.ts';
+import { sanitizedLine } from '../text.ts';
 import type { UpgradeCheck, UpgradeInput } from './types.ts';
 
 /** A file, ConfigMap or section of cluster.yaml with settings for programs that will be upgraded. */
@@ -52,10 +52,10 @@ function unknownIn({ where, text, host, kinds }: Place, gone: readonly Gone[]): 
       finding(
         'upgrade.setting',
         'error',
-        `${said(where)} has the ${WORDS[kind] ?? 'flag'} ${name}, which v1.${since} no longer knows`,
+        `${sanitizedLine(where)} has the ${WORDS[kind] ?? 'flag'} ${name}, which v1.${since} no longer knows`,
         {
           ...(host === undefined ? {} : { host }),
-          action: `Take ${name} out of ${said(where)}. Then run the same command again.`,
+          action: `Take ${name} out of ${sanitizedLine(where)}. Then run the same command again.`,
         },
       ),
     );
@@ -68,8 +68,8 @@ function lockedGatesIn({ where, text, host, kinds }: Place, to: string): readonl
   return lockedIn(to)
     .filter(({ name, value }) => new RegExp(`\\b${name}["']?\\s*[=:]\\s*["']?${!value}`, 'i').test(text))
     .map(({ name, value, since }) => {
-      const message = `${said(where)} sets the feature gate ${name} to ${!value}, but v1.${since} has locked it to ${value}`;
-      const action = `Take ${name} out of ${said(where)}. Then run the same command again.`;
+      const message = `${sanitizedLine(where)} sets the feature gate ${name} to ${!value}, but v1.${since} has locked it to ${value}`;
+      const action = `Take ${name} out of ${sanitizedLine(where)}. Then run the same command again.`;
       return finding('upgrade.setting', 'error', message, { ...(host === undefined ? {} : { host }), action });
     });
 }
@@ -81,7 +81,7 @@ function lockedGatesIn({ where, text, host, kinds }: Place, to: string): readonl
 function allAlphaIn({ where, text, host, kinds }: Place, to: string): readonly Finding[] {
   const isOn = /\bAllAlpha["']?\s*[=:]\s*["']?true/i.test(text);
   if (!isOn || !kinds.includes('gate') || minorOf(to) < FIRST_WITH_GATE_DEPENDENCIES) return [];
-  const message = `${said(where)} has AllAlpha=true, with which a component of ${to} may fail to start: since v1.${FIRST_WITH_GATE_DEPENDENCIES} a component exits if an enabled feature gate depends on a disabled one`;
+  const message = `${sanitizedLine(where)} has AllAlpha=true, with which a component of ${to} may fail to start: since v1.${FIRST_WITH_GATE_DEPENDENCIES} a component exits if an enabled feature gate depends on a disabled one`;
   const action = 'Name the feature gates that you need, instead of AllAlpha.';
   return [finding('upgrade.setting', 'warning', message, { ...(host === undefined ? {} : { host }), action })];
 }

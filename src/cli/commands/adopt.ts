@@ -1,10 +1,10 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
-import { loginOf } from '../foreign.ts';
 import { openOptions, withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
+import { loginOf } from '../unmanaged.ts';
 import { adoptedLines, proposalLines, shortPath } from '../views/human/adoption.ts';
 
 export const adopt: Handler = async (session, [named], options) => {
@@ -16,7 +16,7 @@ export const adopt: Handler = async (session, [named], options) => {
       action: 'Begin with a control plane: keelson adopt admin@10.0.0.11.',
     });
   if (!begins) return ends[0] === 'finish' ? finish(session) : undo(session);
-  const operations = await import('../../operations/foreign/adopt.ts');
+  const operations = await import('../../operations/unmanaged/adopt.ts');
   const report = await operations.adopt(await openOptions(session, ''), loginOf(session, hosts, options), {
     ...(typeof options.name === 'string' && { name: options.name }),
     note: session.tell,
@@ -33,7 +33,7 @@ export const adopt: Handler = async (session, [named], options) => {
 
 function finish(session: Session): Promise<number> {
   return withTarget(session, async (target) => {
-    const { finishAdoption } = await import('../../operations/foreign/end-adoption.ts');
+    const { finishAdoption } = await import('../../operations/unmanaged/end-adoption.ts');
     const report = await finishAdoption(target, {
       ...shownBy(session, target),
       file: session.options.file,
@@ -45,7 +45,7 @@ function finish(session: Session): Promise<number> {
 }
 
 async function undo(session: Session): Promise<number> {
-  const { undoAdoption } = await import('../../operations/foreign/end-adoption.ts');
+  const { undoAdoption } = await import('../../operations/unmanaged/end-adoption.ts');
   const removed = await undoAdoption(await openOptions(session, ''), (paths) => {
     session.tell(['The adoption has written:', ...paths.map((path) => `  ${shortPath(path)}`)].join('\n'));
     return session.confirm('Remove them, with your edits and the backup?');

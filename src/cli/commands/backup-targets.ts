@@ -6,7 +6,7 @@ import { nextCommand } from '../next-command.ts';
 import { openOptions } from '../open.ts';
 import type { Session } from '../session.ts';
 import { table } from '../views/human/table.ts';
-import { bytes, harmless, moment } from '../views/human/text.ts';
+import { bytes, escapeControls, moment } from '../views/human/text.ts';
 
 const BECAUSE = {
   'other-cluster': 'it belongs to another cluster with this name',
@@ -49,7 +49,7 @@ export const backupList: Handler = async (session) => {
         ]),
   ]);
   for (const { target, why, action } of report.unseen) {
-    session.tell(`${session.err.yellow('!')} ${target} cannot be seen from here: ${harmless(why)}`);
+    session.tell(`${session.err.yellow('!')} ${target} cannot be seen from here: ${escapeControls(why)}`);
     if (action !== undefined) session.tell(`  ${action}`);
   }
   return report.unseen.length > 0 && report.backups.length === 0 ? 1 : 0;
@@ -57,7 +57,7 @@ export const backupList: Handler = async (session) => {
 
 /** Returns a function that prints a warning. The warning says that a newer backup may exist on a target that keelson cannot read. */
 export function tellDoubt(session: Session): (doubt: string) => void {
-  return (doubt) => session.tell(`${session.err.yellow('!')} ${harmless(doubt)}`);
+  return (doubt) => session.tell(`${session.err.yellow('!')} ${escapeControls(doubt)}`);
 }
 
 export const backupFetch: Handler = async (session, [name], { out, force }) => {

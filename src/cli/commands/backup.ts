@@ -6,11 +6,11 @@ import type { Unpacked } from '../../operations/backup/unpack.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Target } from '../../operations/target.ts';
 import type { Handler } from '../define.ts';
-import { loginOf } from '../foreign.ts';
 import { DEFAULT_FILE, nextCommand } from '../next-command.ts';
 import { withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
+import { loginOf } from '../unmanaged.ts';
 import { count, harmlessReport, list, bytes as size } from '../views/human/text.ts';
 
 const TELL_MS = 10_000;
@@ -68,8 +68,8 @@ async function backUpHosts(
   options: Readonly<Record<string, unknown>>,
 ): Promise<number> {
   const [{ openReach }, { backUpForeign }, { identityFileOf }] = await Promise.all([
-    import('../../operations/foreign/reach.ts'),
-    import('../../operations/foreign/backup.ts'),
+    import('../../operations/unmanaged/reach.ts'),
+    import('../../operations/unmanaged/backup.ts'),
     import('../../operations/open/identity-file.ts'),
   ]);
   await using reach = await openReach(loginOf(session, hosts, options));

@@ -1,8 +1,8 @@
-import { inspect as inspectCluster } from '../../operations/foreign/inspect.ts';
 import { document } from '../../operations/reports/document.ts';
+import { inspect as inspectCluster } from '../../operations/unmanaged/inspect.ts';
 import type { Handler } from '../define.ts';
-import { loginOf } from '../foreign.ts';
 import { pageWriter } from '../page-writer.ts';
+import { loginOf } from '../unmanaged.ts';
 import { inspectionLines } from '../views/human/inspection.ts';
 
 const UNHEALTHY = 3;

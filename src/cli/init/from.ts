@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import type { Imported } from '../../operations/init-from.ts';
 import type { Session } from '../session.ts';
-import { count, harmless, wrap } from '../views/human/text.ts';
+import { count, escapeControls, wrap } from '../views/human/text.ts';
 import { checkBundle, checkVirtualIp, entrance, type Given, hostsOf, source, word } from './given.ts';
 
 /** Converts another tool's file, given with `--from`, into a cluster.yaml. Asks no questions: the flags supply what the file lacks. */
@@ -44,13 +44,13 @@ export function importLines(
     [...Map.groupBy(settings, ({ reason }) => reason)].flatMap(([reason, same]) => {
       const names = same.map(({ setting }) => setting).join(', ');
       if (!verbose)
-        return wrap(harmless(`${names}: ${reason}`), columns, '    ').map((line, n) =>
+        return wrap(escapeControls(`${names}: ${reason}`), columns, '    ').map((line, n) =>
           n === 0 ? line.slice(2) : line,
         );
       return [
-        ...wrap(harmless(`${same.length === 1 ? 'This' : 'Each of these'} ${reason}:`), columns, '  '),
+        ...wrap(escapeControls(`${same.length === 1 ? 'This' : 'Each of these'} ${reason}:`), columns, '  '),
         ...same.map(
-          ({ file, line, setting }) => `    ${harmless(`${file}${line === 0 ? '' : `:${line}`}: ${setting}`)}`,
+          ({ file, line, setting }) => `    ${escapeControls(`${file}${line === 0 ? '' : `:${line}`}: ${setting}`)}`,
         ),
       ];
     });

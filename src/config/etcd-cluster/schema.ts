@@ -17,7 +17,7 @@ import {
   wholeNumber,
 } from '../fields/grammar.ts';
 import { API_VERSION } from '../schema.ts';
-import { said } from '../yaml/problem-text.ts';
+import { withAdvice } from '../yaml/problem-text.ts';
 
 // The configuration of an etcd on Kubernetes. The JSON Schema and docs/reference/etcd-cluster.md are generated from the descriptions, defaults and examples
 // here, as in ../schema.ts.
@@ -66,14 +66,19 @@ const Issuer = z.union(
       name: dnsDomain.meta({ description: 'Its name.', examples: ['company-ca'] }),
     }),
   ],
-  { error: said('is not a valid issuer', 'write certManager, keelson, or kind and name of an issuer of cert-manager') },
+  {
+    error: withAdvice(
+      'is not a valid issuer',
+      'write certManager, keelson, or kind and name of an issuer of cert-manager',
+    ),
+  },
 );
 
 const Tls = z
   .strictObject({
     clients: z
       .union([z.boolean(), z.literal('both')], {
-        error: said('says nothing about clients', 'write true, false, or both: with TLS and without'),
+        error: withAdvice('says nothing about clients', 'write true, false, or both: with TLS and without'),
       })
       .default(true)
       .meta({
@@ -129,7 +134,7 @@ const Compaction = z
       .string()
       .regex(
         /^(?:[1-9]\d{0,8}|(?:\d{1,6}[hms])+)$/,
-        said('is not a valid retention', 'write a duration such as 10m, or a number'),
+        withAdvice('is not a valid retention', 'write a duration such as 10m, or a number'),
       )
       .default('10m')
       .meta({
@@ -249,7 +254,7 @@ const Spec = z
   .strictObject({
     replicas: z
       .union([z.literal(1), z.literal(3), z.literal(5), z.literal(7)], {
-        error: said(
+        error: withAdvice(
           'is not an allowed number of members',
           'choose 1, 3, 5 or 7; an even number tolerates no more failures than one less',
         ),
@@ -329,8 +334,8 @@ export const EtcdClusterFile = z
     metadata: z
       .strictObject({
         name: dnsLabel
-          .regex(/^(?!\d)/, said('begins with a digit', 'begin with a letter: it is the name of a Service, too'))
-          .max(MAX_NAME, said(`is longer than ${MAX_NAME} characters`, 'shorten it: Kubernetes adds to it'))
+          .regex(/^(?!\d)/, withAdvice('begins with a digit', 'begin with a letter: it is the name of a Service, too'))
+          .max(MAX_NAME, withAdvice(`is longer than ${MAX_NAME} characters`, 'shorten it: Kubernetes adds to it'))
           .meta({
             description: 'Name of the StatefulSet and of its Service; the names of other objects begin with it.',
             examples: ['etcd'],

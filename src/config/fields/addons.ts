@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { said } from '../yaml/problem-text.ts';
+import { withAdvice } from '../yaml/problem-text.ts';
 import { ChartEntry } from './chart.ts';
 import { dnsLabel, operatorPath } from './grammar.ts';
 
@@ -16,7 +16,7 @@ export function isAddonName(entry: string): entry is AddonName {
 
 const FileInNamespace = z.strictObject({
   file: operatorPath
-    .refine((path) => !isAddonName(path), { error: said('is no file', 'write the name of the add-on alone') })
+    .refine((path) => !isAddonName(path), { error: withAdvice('is no file', 'write the name of the add-on alone') })
     .meta({ description: 'A file of manifests, relative to this file.', examples: ['./argocd/install.yaml'] }),
   namespace: dnsLabel.meta({
     description: 'Namespace of the objects that state none, as with `kubectl apply -n`.',
@@ -30,7 +30,7 @@ export const Addons = z
       [
         // A path must contain a slash or a dot, so that a misspelt add-on name is not taken for a file.
         operatorPath.refine((entry) => isAddonName(entry) || /[./]/.test(entry), {
-          error: said(
+          error: withAdvice(
             'is no add-on that keelson knows',
             `write ${addonNames.join(', ')}, or a path such as ./flux.yaml`,
           ),
@@ -39,7 +39,7 @@ export const Addons = z
         ChartEntry,
       ],
       {
-        error: said(
+        error: withAdvice(
           'is not a valid add-on',
           'write a name, a path, { file: PATH, namespace: NAME } or { chart: PATH, name: NAME, namespace: NAME }',
         ),

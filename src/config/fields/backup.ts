@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { said } from '../yaml/problem-text.ts';
+import { withAdvice } from '../yaml/problem-text.ts';
 import {
   backupBucket,
   backupEndpoint,
@@ -85,7 +85,7 @@ const IMAGE =
 const TargetOfPods = z.strictObject({
   kind: z
     .enum(['ssh', 's3'], {
-      error: said(
+      error: withAdvice(
         'is not a target to which pods can send backups',
         'choose ssh or s3; a volume of the cluster would be lost together with the cluster, and could not be read from outside',
       ),
@@ -102,8 +102,11 @@ export const BackupByPods = z
   .strictObject({
     image: z
       .string()
-      .max(512, said('is longer than 512 characters', 'shorten it'))
-      .regex(IMAGE, said('is not an image', 'write a name and a tag, such as registry.example.com/backup-tools:1'))
+      .max(512, withAdvice('is longer than 512 characters', 'shorten it'))
+      .regex(
+        IMAGE,
+        withAdvice('is not an image', 'write a name and a tag, such as registry.example.com/backup-tools:1'),
+      )
       .meta({
         description:
           'An image with a shell, GNU tar, age and curl, and with sftp for `kind: ssh`. etcd’s own image has none of them.',

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { said } from '../yaml/problem-text.ts';
+import { withAdvice } from '../yaml/problem-text.ts';
 import { dnsLabel, operatorPath } from './grammar.ts';
 
 /** Matches the URL of a remote Helm chart. A URL with a password does not match, because plans and backups show cluster.yaml and would reveal the password. */
@@ -15,7 +15,7 @@ export const ChartEntry = z.strictObject({
   chart: z
     .string()
     .refine((chart) => ADDRESS.test(chart) || (!chart.includes('://') && operatorPath.safeParse(chart).success), {
-      error: said(
+      error: withAdvice(
         'is no chart',
         'write the path of a directory or a .tgz file, the URL of a .tgz file, or oci://HOST/NAME',
       ),
@@ -29,7 +29,7 @@ export const ChartEntry = z.strictObject({
     .string()
     .regex(
       REPOSITORY,
-      said('is no chart repository', 'write its URL without a password, such as https://charts.jetstack.io'),
+      withAdvice('is no chart repository', 'write its URL without a password, such as https://charts.jetstack.io'),
     )
     .optional()
     .meta({
@@ -38,8 +38,8 @@ export const ChartEntry = z.strictObject({
       examples: ['https://helm.cilium.io'],
     }),
   version: z
-    .string({ error: said('is not text', 'write a whole version, such as 1.20.5') })
-    .regex(/^v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/, said('is no exact version', 'write it like 1.20.5'))
+    .string({ error: withAdvice('is not text', 'write a whole version, such as 1.20.5') })
+    .regex(/^v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/, withAdvice('is no exact version', 'write it like 1.20.5'))
     .optional()
     .meta({
       description:
@@ -48,7 +48,7 @@ export const ChartEntry = z.strictObject({
     }),
   name: dnsLabel
     .refine((name) => name.length <= 53, {
-      error: said('is longer than the 53 characters that Helm allows', 'shorten it'),
+      error: withAdvice('is longer than the 53 characters that Helm allows', 'shorten it'),
     })
     .meta({ description: 'Name of the Helm release.', examples: ['cilium'] }),
   namespace: dnsLabel.meta({

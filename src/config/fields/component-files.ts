@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { said } from '../yaml/problem-text.ts';
+import { withAdvice } from '../yaml/problem-text.ts';
 import { byteQuantity, operatorPath } from './grammar.ts';
 
 /** The volume in which a component finds the files of `controlPlane.files`. */
@@ -11,9 +11,15 @@ const fileName = z
   .string()
   .regex(
     /^[A-Za-z0-9][A-Za-z0-9_.-]{0,99}$/,
-    said('is not the name of a file', 'use letters, digits, dots, dashes and underscores, such as admission.yaml'),
+    withAdvice(
+      'is not the name of a file',
+      'use letters, digits, dots, dashes and underscores, such as admission.yaml',
+    ),
   )
-  .refine((name) => !name.startsWith('keelson-'), said('begins like the names of keelson’s own files', 'rename it'));
+  .refine(
+    (name) => !name.startsWith('keelson-'),
+    withAdvice('begins like the names of keelson’s own files', 'rename it'),
+  );
 
 export const ComponentFiles = z.record(fileName, operatorPath).meta({
   description: `Files for the control plane’s components, each by a name and its path on your computer. A flag in \`extraArgs\` names one as \`${FILES_VOLUME.mountPath}/NAME\`. They may hold secrets.`,

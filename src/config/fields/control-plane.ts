@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { defaultImages } from '../../model/components.ts';
-import { said } from '../yaml/problem-text.ts';
+import { withAdvice } from '../yaml/problem-text.ts';
 import { ComponentFiles } from './component-files.ts';
 import { extraArgsOf } from './extra-args.ts';
 import {
@@ -36,16 +36,16 @@ const extraVolumes = (of: ControlPlaneComponentName) =>
           .string()
           .regex(
             /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/,
-            said('is not the name of a volume', 'use a DNS label, such as audit'),
+            withAdvice('is not the name of a volume', 'use a DNS label, such as audit'),
           )
           .refine((name) => !isReservedVolume(of, 'name', name), {
-            error: said('is the name of a volume that kubeadm makes', 'choose another name'),
+            error: withAdvice('is the name of a volume that kubeadm makes', 'choose another name'),
           })
           .meta({ description: 'Name of the volume within the pod.', examples: ['audit'] }),
         hostPath: hostPath.meta({ description: 'Path on the machine.', examples: ['/etc/kubernetes/audit'] }),
         mountPath: hostPath
           .refine((path) => !isReservedVolume(of, 'mountPath', path), {
-            error: said('is where kubeadm mounts a volume of its own', 'choose another path'),
+            error: withAdvice('is where kubeadm mounts a volume of its own', 'choose another path'),
           })
           .meta({ description: 'Path inside the container.', examples: ['/etc/kubernetes/audit'] }),
         readOnly: z

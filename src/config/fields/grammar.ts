@@ -3,7 +3,7 @@ import { formatIp, parseIp } from '../../model/ip.ts';
 import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
 import { nearest } from '../../model/nearest.ts';
 import type { ConfigCode } from '../yaml/problem.ts';
-import { said } from '../yaml/problem-text.ts';
+import { withAdvice } from '../yaml/problem-text.ts';
 import { normalizeAddress, parseEndpoint, unusableAddress } from './address.ts';
 import type { FieldProblem } from './component-fields.ts';
 import { goDurationPattern, parseGoDuration } from './duration.ts';
@@ -24,8 +24,8 @@ import { parseSchedule } from './schedule.ts';
 export function text(pattern: RegExp, wrong: string, action: string, max = 255) {
   return z
     .string()
-    .max(max, said(`is longer than ${max} characters`, 'shorten it'))
-    .regex(pattern, said(wrong, action));
+    .max(max, withAdvice(`is longer than ${max} characters`, 'shorten it'))
+    .regex(pattern, withAdvice(wrong, action));
 }
 
 export function refuse(
@@ -35,7 +35,7 @@ export function refuse(
   action: string,
   path: string[] = [],
 ): void {
-  ctx.addIssue({ code: 'custom', message: said(wrong, action), params: { code }, path });
+  ctx.addIssue({ code: 'custom', message: withAdvice(wrong, action), params: { code }, path });
 }
 
 const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
@@ -134,7 +134,7 @@ export const hostPath = text(
 );
 
 export const dataDirectory = hostPath.refine(mayHoldData, {
-  error: said('belongs to the system or to another program', 'use a directory of its own, such as /var/lib/etcd'),
+  error: withAdvice('belongs to the system or to another program', 'use a directory of its own, such as /var/lib/etcd'),
 });
 
 export const criSocket = text(
@@ -168,7 +168,7 @@ export const repositoryUrl = text(
 export const backupSchedule = text(/^[\x20-\x7e]+$/, 'is not a schedule', 'write it on one line', 200).refine(
   (value) => parseSchedule(value) !== null,
   {
-    error: said(
+    error: withAdvice(
       'is not a schedule',
       'write five fields as cron has them, such as 0 */6 * * *, or an interval that divides an hour or a day, such as 6h',
     ),
@@ -265,7 +265,10 @@ function etcdFlag(on: 'machines' | 'kubernetes') {
     })
     .regex(
       /^[a-z][a-z0-9-]{0,63}$/,
-      said('is not the name of a flag', 'write it without dashes in front and without a value, such as snapshot-count'),
+      withAdvice(
+        'is not the name of a flag',
+        'write it without dashes in front and without a value, such as snapshot-count',
+      ),
     );
 }
 export const flagName = etcdFlag('machines');
@@ -401,11 +404,11 @@ export const imageReference = text(
 
 const featureGateName = z
   .string()
-  .regex(/^[A-Z][A-Za-z0-9]{0,63}$/, said('is not a feature gate', 'write its name as the documentation does'))
+  .regex(/^[A-Z][A-Za-z0-9]{0,63}$/, withAdvice('is not a feature gate', 'write its name as the documentation does'))
   // RootlessControlPlane is refused because kubeadm ignores it in a dry run. keelson relies on dry runs to learn how kubeadm configures the components.
   .refine(
     (name) => name !== 'RootlessControlPlane',
-    said('cannot be used', 'kubeadm will soon remove this feature gate: remove it here'),
+    withAdvice('cannot be used', 'kubeadm will soon remove this feature gate: remove it here'),
   );
 
 /** The feature gates of kubeadm itself. */
@@ -426,7 +429,10 @@ export function argumentName(component: ControlPlaneComponentName) {
     })
     .regex(
       /^[a-z][a-z0-9-]{0,63}$/,
-      said('is not the name of a flag', 'write it without dashes in front and without a value, such as profiling'),
+      withAdvice(
+        'is not the name of a flag',
+        'write it without dashes in front and without a value, such as profiling',
+      ),
     );
 }
 
@@ -495,7 +501,7 @@ export function duration(range: { min: string; max: string }) {
     'write it as Go does, with the units h, m, s and ms, such as 8760h or 1m30s',
     64,
   ).refine((value) => inRange(value, range), {
-    error: said(`is not between ${range.min} and ${range.max}`, 'choose a duration in this range'),
+    error: withAdvice(`is not between ${range.min} and ${range.max}`, 'choose a duration in this range'),
   });
 }
 
@@ -531,7 +537,7 @@ function refuseFields(
 /** An amount of CPU, memory or another resource in the notation of Kubernetes: `500m`, `1Gi`. */
 export const quantity = z
   .union([z.string(), z.number()], {
-    error: said('is not a quantity', 'write a number, or one with a unit, such as 500m or 1Gi'),
+    error: withAdvice('is not a quantity', 'write a number, or one with a unit, such as 500m or 1Gi'),
   })
   .transform(String)
   .pipe(
@@ -545,7 +551,7 @@ export const quantity = z
 
 /** A size in whole bytes, as a number or as a Kubernetes quantity. It is stored as a number. */
 export function byteQuantity(range: { min: string; max: string }) {
-  const wrong = said('is not a size in bytes', 'write a whole number, or one with Mi or Gi, such as 8Gi');
+  const wrong = withAdvice('is not a size in bytes', 'write a whole number, or one with Mi or Gi, such as 8Gi');
   return z.union([z.int(), z.string().regex(quantityPattern, wrong)], { error: wrong }).transform((value, ctx) => {
     const bytes = parseQuantity(String(value));
     if (bytes !== null && bytes >= (parseQuantity(range.min) ?? 0) && bytes <= (parseQuantity(range.max) ?? 0))
@@ -556,7 +562,7 @@ export function byteQuantity(range: { min: string; max: string }) {
 }
 
 export function wholeNumber(min: number, max: number) {
-  const wrong = said(`is not between ${min} and ${max}`, 'choose a whole number in this range');
+  const wrong = withAdvice(`is not between ${min} and ${max}`, 'choose a whole number in this range');
   // The custom message also covers numbers that are too large to be exact, which zod refuses before it checks the range.
   return z
     .int({ error: ({ code }) => (code === 'invalid_type' ? undefined : wrong) })
@@ -564,7 +570,10 @@ export function wholeNumber(min: number, max: number) {
     .max(max, wrong);
 }
 
-const wrongPart = said('is neither a number from 1 on nor a percentage from 1% to 100%', 'write one such as 5 or 10%');
+const wrongPart = withAdvice(
+  'is neither a number from 1 on nor a percentage from 1% to 100%',
+  'write one such as 5 or 10%',
+);
 
 /** An amount given as a whole number or as a percentage, such as `2` or `25%`. */
 export const numberOrPercentage = z.union(
@@ -611,7 +620,7 @@ export const issuerTerm = text(
   'use letters, digits and _ . : / @ -',
 );
 
-const notProcessors = said('is not a number of CPUs', 'write 40, 0.5 or 500m');
+const notProcessors = withAdvice('is not a number of CPUs', 'write 40, 0.5 or 500m');
 
 /** A number of CPUs in the notation of Kubernetes: `40`, `0.5`, `500m`. */
 export const processors = z

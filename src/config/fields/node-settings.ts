@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { said } from '../yaml/problem-text.ts';
+import { withAdvice } from '../yaml/problem-text.ts';
 import { dnsLabel, kubeletFields, labelKey, labelValue, operatorPath, refuse, text } from './grammar.ts';
 import { clusterWideKubeletFields, requiredSysctls, reservedKubeletFlags } from './reserved-fields.ts';
 import { Taint } from './taint.ts';
@@ -8,7 +8,7 @@ import { Taint } from './taint.ts';
 function scalar(pattern: RegExp, action: string) {
   const wrong = 'is not a plain value';
   return z
-    .union([z.string(), z.number(), z.boolean()], { error: said(wrong, action) })
+    .union([z.string(), z.number(), z.boolean()], { error: withAdvice(wrong, action) })
     .transform(String)
     .pipe(text(pattern, wrong, action, 1024));
 }

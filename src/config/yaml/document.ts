@@ -16,7 +16,7 @@ import { joinedFields } from './pasted-text.ts';
 import { type Path, quote } from './path.ts';
 import type { Place } from './place.ts';
 import type { ConfigCode } from './problem.ts';
-import { said } from './problem-text.ts';
+import { withAdvice } from './problem-text.ts';
 
 export interface DocumentProblem {
   code: ConfigCode;
@@ -51,7 +51,7 @@ export function readDocument(text: string): ConfigDocument {
   }
   const { contents } = composed.document;
   if (contents === null || (isScalar(contents) && contents.value === null)) {
-    const empty = said('is empty', 'write one with keelson init');
+    const empty = withAdvice('is empty', 'write one with keelson init');
     return { value: undefined, place: { value: 0 }, problems: [problem('config.syntax', 0, empty)] };
   }
   const walk = new Walk();
@@ -62,7 +62,7 @@ export function readDocument(text: string): ConfigDocument {
 
 function compose(text: string): { document: Document | null; problems: DocumentProblem[] } {
   if (hasTooManyTokens(text)) {
-    const large = said(
+    const large = withAdvice(
       `has more than ${MAX_TOKENS} YAML tokens, which is keelson’s limit`,
       'check that this is the right file',
     );
@@ -81,7 +81,7 @@ function compose(text: string): { document: Document | null; problems: DocumentP
   try {
     for (const next of composer.compose(new Parser().parse(text), true, text.length)) {
       if (document !== null) {
-        const several = said('a second document begins here', 'keep one cluster in one file');
+        const several = withAdvice('a second document begins here', 'keep one cluster in one file');
         return { document, problems: [problem('config.syntax', next.range[0], several)] };
       }
       document = next;
@@ -94,7 +94,7 @@ function compose(text: string): { document: Document | null; problems: DocumentP
   return { document, problems: document === null ? [] : syntaxProblems(document, text) };
 }
 
-const tooDeep = said('is nested too deeply', 'check that this is the right file');
+const tooDeep = withAdvice('is nested too deeply', 'check that this is the right file');
 
 function hasTooManyTokens(text: string): boolean {
   let count = 0;
@@ -120,15 +120,18 @@ function syntaxProblems(document: Document, text: string): DocumentProblem[] {
   const stars = found.filter(({ message }) => BARE_STAR.test(message));
   const problems = found.flatMap((error) => {
     if (stars.includes(error)) {
-      const text = said('text that begins with * has no quotes', 'write it in quotes');
+      const text = withAdvice('text that begins with * has no quotes', 'write it in quotes');
       return error === stars[0] ? [problem('config.syntax', error.pos[0], text)] : [];
     }
     if (UNEVEN.test(error.message)) {
-      const uneven = said('is not indented like the lines next to it', 'indent it with as many spaces as they have');
+      const uneven = withAdvice(
+        'is not indented like the lines next to it',
+        'indent it with as many spaces as they have',
+      );
       return [problem('config.syntax', error.pos[0], uneven)];
     }
     if (DEEPER.test(error.message)) {
-      const deeper = said(
+      const deeper = withAdvice(
         'is followed by a line that is indented further',
         'indent both with the same number of spaces',
       );
@@ -137,10 +140,10 @@ function syntaxProblems(document: Document, text: string): DocumentProblem[] {
     // This error is dropped if the parser has reported a more precise one at the same position.
     if (found.some((other) => DEEPER.test(other.message) && other.pos[0] === error.pos[0])) return [];
     const wrong = /^[\x20-\x7e]{1,200}$/.test(error.message) ? lowerFirst(error.message) : 'is not valid YAML';
-    return [problem('config.syntax', error.pos[0], said(wrong, 'correct the YAML here'))];
+    return [problem('config.syntax', error.pos[0], withAdvice(wrong, 'correct the YAML here'))];
   });
   if (document.directives?.yaml.explicit === true && document.directives.yaml.version !== '1.2') {
-    problems.push(problem('config.syntax', 0, said('asks for an old version of YAML', 'remove the line %YAML')));
+    problems.push(problem('config.syntax', 0, withAdvice('asks for an old version of YAML', 'remove the line %YAML')));
   }
   return problems;
 }
@@ -176,18 +179,28 @@ class Walk {
     const start = startOf(node);
     if (++this.#values > MAX_VALUES) {
       if (this.#values === MAX_VALUES + 1) {
-        this.#add('config.too-large', path, start, said(`holds more than ${MAX_VALUES} values`, 'use fewer aliases'));
+        this.#add(
+          'config.too-large',
+          path,
+          start,
+          withAdvice(`holds more than ${MAX_VALUES} values`, 'use fewer aliases'),
+        );
       }
       return nothing(start);
     }
     if (depth > MAX_DEPTH) {
-      this.#add('config.too-large', path, start, said(`is nested more than ${MAX_DEPTH} deep`, 'use fewer levels'));
+      this.#add(
+        'config.too-large',
+        path,
+        start,
+        withAdvice(`is nested more than ${MAX_DEPTH} deep`, 'use fewer levels'),
+      );
       return nothing(start);
     }
     if (isAlias(node)) return this.#readAlias(node.source, start, path, depth);
     if (!isMap(node) && !isSeq(node) && !isScalar(node)) return this.#empty(path, start);
     if (node.tag !== undefined && !coreTags.has(node.tag)) {
-      this.#add('config.syntax', path, start, said(`has the tag ${quote(node.tag)}`, 'write the plain value'));
+      this.#add('config.syntax', path, start, withAdvice(`has the tag ${quote(node.tag)}`, 'write the plain value'));
       return nothing(start);
     }
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, node);
@@ -204,7 +217,7 @@ class Walk {
     const target = this.#anchors.get(name);
     if (target !== undefined && !this.#open.has(target)) return this.read(target, path, depth);
     const wrong = target === undefined ? `refers to ${quote(name)}, which is not defined above` : 'refers to itself';
-    this.#add('config.alias', path, start, said(wrong, 'write the value itself'));
+    this.#add('config.alias', path, start, withAdvice(wrong, 'write the value itself'));
     return nothing(start);
   }
 
@@ -212,11 +225,16 @@ class Walk {
     const place = { value: start };
     if (value === null || value === undefined) return this.#empty(path, start);
     if (typeof value === 'string' && value.length > MAX_SCALAR) {
-      this.#add('config.invalid-value', path, start, said(`is longer than ${MAX_SCALAR} characters`, 'shorten it'));
+      this.#add(
+        'config.invalid-value',
+        path,
+        start,
+        withAdvice(`is longer than ${MAX_SCALAR} characters`, 'shorten it'),
+      );
       return nothing(start);
     }
     if (typeof value === 'number' && !Number.isFinite(value)) {
-      this.#add('config.invalid-value', path, start, said('is not a finite number', 'write a number'));
+      this.#add('config.invalid-value', path, start, withAdvice('is not a finite number', 'write a number'));
       return nothing(start);
     }
     return { value, place };
@@ -243,7 +261,8 @@ class Walk {
       if (key === null) continue;
       const here = [...path, key];
       const read = pair.value === null ? this.#empty(here, at) : this.read(pair.value, here, depth + 1);
-      if (children.has(key)) this.#add('config.duplicate-key', here, at, said('is given twice', 'keep one of them'));
+      if (children.has(key))
+        this.#add('config.duplicate-key', here, at, withAdvice('is given twice', 'keep one of them'));
       children.set(key, { ...read.place, key: at });
       value[key] = read.value;
       if (this.stoppedEarly()) break;
@@ -253,19 +272,19 @@ class Walk {
 
   #readKey(node: unknown, path: Path, at: number): string | null {
     if (!isScalar(node)) {
-      this.#add('config.syntax', path, at, said('has a key that is not a word', 'write keys as plain words'));
+      this.#add('config.syntax', path, at, withAdvice('has a key that is not a word', 'write keys as plain words'));
       return null;
     }
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, node);
     const key = typeof node.value === 'string' ? node.value : (node.source ?? '');
     // The key `__proto__` is refused, because copying an object with this key would change the copy's prototype.
     if (key.length <= MAX_KEY && key !== '__proto__') return key;
-    this.#add('config.unknown-key', path, at, said(`has the key ${quote(key)}`, 'remove it'));
+    this.#add('config.unknown-key', path, at, withAdvice(`has the key ${quote(key)}`, 'remove it'));
     return null;
   }
 
   #empty(path: Path, start: number): Read {
-    this.#add('config.wrong-type', path, start, said('is empty', 'give a value, or remove the line'));
+    this.#add('config.wrong-type', path, start, withAdvice('is empty', 'give a value, or remove the line'));
     return nothing(start);
   }
 

@@ -1,4 +1,4 @@
-import { said } from './problem-text.ts';
+import { withAdvice } from './problem-text.ts';
 import type { TextProblem } from './text.ts';
 
 const MAX_SLIPS = 10;
@@ -12,14 +12,17 @@ const STRANGE_BLANK = /[\u00a0\u2000-\u200a\u202f\u3000]/u;
 export function pastedProblems(text: string): TextProblem[] {
   const fence = /^\s*(?:```|~~~)/.exec(text);
   if (fence !== null) {
-    const marks = said('begins with a Markdown fence', 'remove this line and the one at the end');
+    const marks = withAdvice('begins with a Markdown fence', 'remove this line and the one at the end');
     return [{ code: 'config.syntax', offset: fence[0].length - 3, said: marks }];
   }
   const found: TextProblem[] = [];
   for (const line of text.matchAll(/^[^#"'\n]+/gm)) {
     const at = STRANGE_BLANK.exec(line[0])?.index;
     if (at === undefined) continue;
-    const blank = said('contains a no-break space, which looks like an ordinary space', 'write an ordinary space');
+    const blank = withAdvice(
+      'contains a no-break space, which looks like an ordinary space',
+      'write an ordinary space',
+    );
     found.push({ code: 'config.syntax', offset: line.index + at, said: blank });
     if (found.length === MAX_SLIPS) break;
   }
@@ -33,7 +36,7 @@ const JOINED = /^ *(?:- +)?([A-Za-z]\w*):([^\s:/{}[\]][^\s:{}[\]]*) *$/gm;
 export function joinedFields(text: string): TextProblem[] {
   return [...text.matchAll(JOINED)].slice(0, MAX_SLIPS).map((found) => {
     const [line, field = '', value = ''] = found;
-    const missing = said('has no space after the colon', `write ${field}: ${value}`);
+    const missing = withAdvice('has no space after the colon', `write ${field}: ${value}`);
     return { code: 'config.syntax', offset: found.index + line.indexOf(field), said: missing };
   });
 }

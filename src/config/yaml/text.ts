@@ -1,6 +1,6 @@
 import { pastedProblems } from './pasted-text.ts';
 import type { ConfigCode } from './problem.ts';
-import { said } from './problem-text.ts';
+import { withAdvice } from './problem-text.ts';
 
 const MAX_BYTES = 1024 * 1024;
 const MAX_TABS = 10;
@@ -19,7 +19,11 @@ export function checkText(text: string): TextProblem[] {
   // `text.length` is checked first, so that an enormous text need not be encoded. The length in UTF-8 is never smaller than `text.length`.
   if (text.length > MAX_BYTES || utf8Length(text) > MAX_BYTES) {
     return [
-      { code: 'config.too-large', offset: 0, said: said('is larger than 1 MiB', 'check that this is the right file') },
+      {
+        code: 'config.too-large',
+        offset: 0,
+        said: withAdvice('is larger than 1 MiB', 'check that this is the right file'),
+      },
     ];
   }
   const found = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffd\ufffe\uffff]|\p{Surrogate}/u.exec(text);
@@ -31,7 +35,7 @@ function tabProblems(text: string): TextProblem[] {
   const found: TextProblem[] = [];
   for (const tab of text.matchAll(/^ *\t/gm)) {
     const offset = tab.index + tab[0].length - 1;
-    found.push({ code: 'config.syntax', offset, said: said('a tab in the indentation', 'indent with spaces') });
+    found.push({ code: 'config.syntax', offset, said: withAdvice('a tab in the indentation', 'indent with spaces') });
     if (found.length === MAX_TABS) break;
   }
   return found;
@@ -39,10 +43,10 @@ function tabProblems(text: string): TextProblem[] {
 
 function encodingProblem(character: string): string {
   if (character === '\ufffd' || /\p{Surrogate}/u.test(character)) {
-    return said('is not UTF-8 text', 'save the file as UTF-8');
+    return withAdvice('is not UTF-8 text', 'save the file as UTF-8');
   }
   const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
-  return said(`holds the control character U+${code}`, 'remove it');
+  return withAdvice(`holds the control character U+${code}`, 'remove it');
 }
 
 function utf8Length(text: string): number {

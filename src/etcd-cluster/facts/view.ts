@@ -96,7 +96,7 @@ export interface SetDesired {
 }
 
 /** The desired state and the facts of an etcd on Kubernetes, at one moment. */
-export interface SetView {
+export interface EtcdClusterView {
   desired: SetDesired;
   facts: { kube: Fact<SetFacts> };
 }
@@ -128,7 +128,7 @@ export async function readSet(
   config: EtcdClusterConfig,
   at: string,
   { isReset = false, tls: given, text = '' }: ReadSetOptions = {},
-): Promise<SetView> {
+): Promise<EtcdClusterView> {
   const { replicas } = config.spec;
   const unread = { config, text, founded: true, standing: replicas, tls: given ?? wantedForm(config), objects: [] };
   try {

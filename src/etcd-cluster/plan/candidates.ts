@@ -4,24 +4,24 @@ import { quorumOf } from '../../model/quorum.ts';
 import { plannedStep, sealPlan } from '../../plan/make-plan.ts';
 import type { Intent, PlannedStep, PlanResult } from '../../plan/types.ts';
 import type { Later, Step, StoredParams } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { isReady, podIn } from '../state/set.ts';
 import { restartedBy, setRules } from './rules.ts';
 
 export interface Candidate {
-  step: Step<StoredParams, SetView>;
+  step: Step<StoredParams, EtcdClusterView>;
   params: StoredParams;
   why: string;
   /** Whether the step may run in parallel with the steps before it. Otherwise it waits for all of them. */
   beside?: true;
   /** The expected state after the earlier steps, against which this step is checked. The default is the current state. */
-  view?: SetView;
+  view?: EtcdClusterView;
 }
 
 /** Makes a plan of the steps that are needed, or returns the reasons why there is no plan. */
 export function sealed(
-  view: SetView,
+  view: EtcdClusterView,
   candidates: readonly Candidate[],
   intent: Intent,
   config: Digest,
@@ -46,7 +46,7 @@ export function sealed(
 /** Returns the step if it is needed, the finding that blocks it, or null. */
 function planned(
   { step, params, why }: Candidate,
-  view: SetView,
+  view: EtcdClusterView,
   needs: readonly StepId[],
 ): PlannedStep | Finding | null {
   const bound = step.bind(params, KUBERNETES);
@@ -59,7 +59,7 @@ function planned(
 }
 
 /** Returns how many members keep running while one is restarted, and how many the quorum needs. */
-function marginWithout(pod: string, view: SetView): { stay: number; need: number } {
+function marginWithout(pod: string, view: EtcdClusterView): { stay: number; need: number } {
   const names = podNames(view.desired.config);
   const stay = names.filter((name) => name !== pod && isReady(podIn(view, name))).length;
   return { stay, need: quorumOf(names.length) };

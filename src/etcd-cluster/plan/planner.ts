@@ -1,16 +1,16 @@
 import type { Digest } from '../../model/ids.ts';
 import type { PlanResult } from '../../plan/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import type { SetLeaf } from '../render/certificates.ts';
 import { podNames } from '../render/names.ts';
 import { sameForm, wantedForm } from '../render/tls-form.ts';
 import { afterBootstrap, bootstrapEndsNow, failedBootstrap } from '../state/bootstrap.ts';
 import { haveFormerCa, isTrustCut, outdatedLeaves, ownLeaves, replacedLeaves } from '../state/certificates.ts';
 import {
-  areTakenAway,
+  areVotersStopped,
   hasNewSettings,
+  hasStalePeerUrl,
   isCurrent,
-  isMissed,
   isRecreated,
   keyOf,
   lacksController,
@@ -54,7 +54,7 @@ const bootstrapEnds: Candidate = {
 };
 
 /** Returns all steps that may be needed, in order. */
-function candidates(view: SetView): Candidate[] {
+function candidates(view: EtcdClusterView): Candidate[] {
   const { config, founded } = view.desired;
   return [
     ...objectSteps(view),
@@ -68,7 +68,7 @@ function candidates(view: SetView): Candidate[] {
 }
 
 /** Returns the steps that apply the StatefulSet and what it needs. They restart no member of a running etcd. */
-function objectSteps(view: SetView): Candidate[] {
+function objectSteps(view: EtcdClusterView): Candidate[] {
   const { desired } = view;
   // The backup CronJob is left out here. It is applied last, because it needs the members' final TLS settings.
   const objects = desired.objects.filter(({ kind }) => kind !== 'CronJob').map(keyOf);
@@ -93,7 +93,7 @@ function objectSteps(view: SetView): Candidate[] {
 }
 
 /** Returns the steps that change the members of a running etcd, one at a time. */
-function memberSteps(view: SetView): Candidate[] {
+function memberSteps(view: EtcdClusterView): Candidate[] {
   const { desired } = view;
   const pods = podNames(desired.config);
   const standing = statefulSetIn(view).live === null ? 0 : desired.standing;
@@ -150,7 +150,7 @@ function memberSteps(view: SetView): Candidate[] {
  * Returns the last step of a plan that only repairs etcd. The step waits until the existing members are ready. If `spec.replicas` asks for more members, a
  * later run adds them.
  */
-function restFollows({ desired: { config, standing } }: SetView): Candidate {
+function restFollows({ desired: { config, standing } }: EtcdClusterView): Candidate {
   const params = standing < config.spec.replicas ? { members: String(standing) } : {};
   return { step: setMembersReady, params, why: 'another run does the rest' };
 }
@@ -159,7 +159,7 @@ function restFollows({ desired: { config, standing } }: SetView): Candidate {
  * Returns the steps that restart the members, so that they trust the CA's new key. These steps must come before any other change, because until the restart the
  * members refuse all new certificates, including keelson's.
  */
-function trustBack(view: SetView): Candidate[] {
+function trustBack(view: EtcdClusterView): Candidate[] {
   const { desired } = view;
   const restarts = podNames(desired.config, desired.standing)
     .filter((pod) => lossOf(view, pod) === null)
@@ -185,7 +185,7 @@ function issued({ name }: SetLeaf): Candidate {
  * Returns the names of the pods to remove in a scale-down, highest ordinal first. A deleted pod is included if an interrupted run has left its volume claim
  * behind.
  */
-function leavingPods(view: SetView): string[] {
+function leavingPods(view: EtcdClusterView): string[] {
   const { config } = view.desired;
   const { claims, pods } = setFacts(view);
   const ordinals = [...claims, ...pods].map(({ metadata }) => ordinalOf(metadata.name) + 1);
@@ -195,9 +195,9 @@ function leavingPods(view: SetView): string[] {
 }
 
 /** Returns repairs that must be finished before any other change; empty when none are needed. The other changes go into a later plan. */
-export function neededFirst(view: SetView): readonly Candidate[] {
+export function neededFirst(view: EtcdClusterView): readonly Candidate[] {
   // Voters whose pods are missing are started first, because etcd may have no quorum without them.
-  if (areTakenAway(view))
+  if (areVotersStopped(view))
     return [
       { step: setMembersBack, params: {}, why: 'they are voting members, and still have their data' },
       restFollows(view),
@@ -210,7 +210,7 @@ export function neededFirst(view: SetView): readonly Candidate[] {
       { step: setMembersRestarted, params: { pods }, why: 'a rolling update would wait for them' },
     ];
   if (isTrustCut(view)) return trustBack(view);
-  const missed = podNames(view.desired.config, view.desired.standing).filter((pod) => isMissed(view, pod));
+  const missed = podNames(view.desired.config, view.desired.standing).filter((pod) => hasStalePeerUrl(view, pod));
   if (missed.length > 0)
     return [
       ...missed.map((pod) => ({ step: setMemberRenewed, params: { pod }, why: 'it has its data' })),
@@ -221,7 +221,7 @@ export function neededFirst(view: SetView): readonly Candidate[] {
 }
 
 /** Plans an apply for an etcd on Kubernetes, or returns the reasons why there is no plan. */
-export function planSet(view: SetView, config: Digest, now: string): PlanResult {
+export function planSet(view: EtcdClusterView, config: Digest, now: string): PlanResult {
   const refusals = setRefusals(view);
   if (refusals.length > 0) return { ok: false, refusals, warnings: [] };
   const ending = bootstrapEndsNow(view) ? [{ ...bootstrapEnds, view }] : [];

@@ -6,7 +6,7 @@ import { compareVersions, minorOf } from '../../model/version.ts';
 import { notNow } from '../../plan/refusals/rotation/rotate-now.ts';
 import { isOfLaterPass } from '../../plan/refusals/vault/old-authority.ts';
 import { DEFAULT_CLASS } from '../facts/storage.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { isOurs } from '../render/names.ts';
 import { VERSION } from '../render/stateful-set.ts';
 import { KEELSON, wantedForm } from '../render/tls-form.ts';
@@ -14,7 +14,7 @@ import { ownLeaves } from '../state/certificates.ts';
 import { nodesForMembers } from '../state/nodes.ts';
 import { isReady, leftByRestore, setFacts, statefulSetIn } from '../state/set.ts';
 
-type Refusal = (view: SetView) => readonly Finding[];
+type Refusal = (view: EtcdClusterView) => readonly Finding[];
 
 /** Refuses when facts could not be read. An unknown fact must never be treated as absent. */
 export const unread: Refusal = ({ facts }) =>
@@ -129,12 +129,12 @@ const rotating: Refusal = (view) => {
   return [notNow('the issuer cannot change while its CA is being rotated', action)];
 };
 
-export function setWarnings(view: SetView): readonly Finding[] {
+export function setWarnings(view: EtcdClusterView): readonly Finding[] {
   return [...noDefaultClass(view), ...tooFewNodes(view)];
 }
 
 /** Warns when the cluster has no default storage class. This is not an error, because volumes that were created by hand need no class. */
-function noDefaultClass(view: SetView): readonly Finding[] {
+function noDefaultClass(view: EtcdClusterView): readonly Finding[] {
   const { missingClasses, claims } = setFacts(view);
   if (claims.length > 0 || !missingClasses.includes(DEFAULT_CLASS)) return [];
   const message =
@@ -143,7 +143,7 @@ function noDefaultClass(view: SetView): readonly Finding[] {
 }
 
 /** Warns when there are fewer usable nodes than members. This is not an error, because the cluster may add nodes automatically. */
-function tooFewNodes(view: SetView): readonly Finding[] {
+function tooFewNodes(view: EtcdClusterView): readonly Finding[] {
   const { replicas } = view.desired.config.spec;
   const nodes = nodesForMembers(view);
   const standing = statefulSetIn(view).live?.spec.replicas ?? 0;
@@ -153,7 +153,7 @@ function tooFewNodes(view: SetView): readonly Finding[] {
 }
 
 /** Returns the reasons to refuse a whole plan. Stops at the first check that has findings, because later findings may only be consequences of it. */
-export function setRefusals(view: SetView): readonly Finding[] {
+export function setRefusals(view: EtcdClusterView): readonly Finding[] {
   const rules = [
     unread,
     foreign,

@@ -1,6 +1,6 @@
 import { type Digest, KUBERNETES } from '../../model/ids.ts';
 import type { PlanResult } from '../../plan/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { keyOf, standingObjects } from '../state/set.ts';
 import { setRemoved } from '../steps/removed.ts';
 import { setVaultRetired } from '../steps/vault-retired.ts';
@@ -8,7 +8,7 @@ import { type Candidate, sealed } from './candidates.ts';
 import { foreign, unread } from './refusals.ts';
 
 /** Plans the removal of all objects of an etcd on Kubernetes: first the StatefulSet with its pods, then the volumes, then the other objects. */
-export function planSetReset(view: SetView, config: Digest, now: string): PlanResult {
+export function planSetReset(view: EtcdClusterView, config: Digest, now: string): PlanResult {
   const refusals = [...unread(view), ...foreign(view)];
   if (refusals.length > 0) return { ok: false, refusals, warnings: [] };
   const turn = (key: string): number =>

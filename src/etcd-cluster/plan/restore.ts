@@ -1,7 +1,7 @@
 import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { Digest } from '../../model/ids.ts';
 import type { BackupToRestore, PlanResult } from '../../plan/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { fullName } from '../render/names.ts';
 import { setFacts, statefulSetIn } from '../state/set.ts';
 import { doubtAboutSettings } from '../state/settings.ts';
@@ -21,7 +21,7 @@ export interface SetRestore {
 }
 
 /** Plans a restore of a verified backup to all members. */
-export function planSetRestore(view: SetView, config: Digest, now: string, restore: SetRestore): PlanResult {
+export function planSetRestore(view: EtcdClusterView, config: Digest, now: string, restore: SetRestore): PlanResult {
   const { backup, at } = restore;
   const refusals = [...unread(view), ...foreign(view)];
   if (refusals.length === 0)
@@ -38,7 +38,7 @@ export function planSetRestore(view: SetView, config: Digest, now: string, resto
 }
 
 /** Refuses the backup of another cluster. Two Kubernetes clusters can have an etcd with the same name, and store backups in the same place. */
-function otherCluster(view: SetView, { backup, retired }: SetRestore): readonly Finding[] {
+function otherCluster(view: EtcdClusterView, { backup, retired }: SetRestore): readonly Finding[] {
   const { file, cluster, clusterUid } = backup;
   const own = fullName(view.desired.config);
   if (cluster !== own) return [refusal('restore.other-cluster', `${file} is a backup of ${cluster}, not of ${own}`)];
@@ -51,7 +51,7 @@ function otherCluster(view: SetView, { backup, retired }: SetRestore): readonly 
   return [finding('restore.other-cluster', 'error', message, { action })];
 }
 
-function unfit(view: SetView, { etcdVersion }: BackupToRestore): readonly Finding[] {
+function unfit(view: EtcdClusterView, { etcdVersion }: BackupToRestore): readonly Finding[] {
   const { config } = view.desired;
   const { backup, version } = config.spec;
   if (minorOf(version) !== minorOf(etcdVersion)) {
@@ -77,7 +77,7 @@ function unfit(view: SetView, { etcdVersion }: BackupToRestore): readonly Findin
 }
 
 /** Refuses a restore if the members might fail to start afterwards. All restored members get the StatefulSet's latest settings. */
-function mayNotStart(view: SetView): readonly Finding[] {
+function mayNotStart(view: EtcdClusterView): readonly Finding[] {
   const doubt = doubtAboutSettings(view);
   if (doubt === null) return [];
   const message = `a restore would give all members the settings of an unfinished update, but ${doubt}`;

@@ -1,4 +1,4 @@
-import { hasEnded } from '../../model/authority.ts';
+import { hasExpired } from '../../model/authority.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { Digest } from '../../model/ids.ts';
 import { wrongDirection } from '../../plan/refusals/rotation/rotate.ts';
@@ -6,9 +6,9 @@ import { notNow } from '../../plan/refusals/rotation/rotate-now.ts';
 import type { IntentOf, PlanResult } from '../../plan/types.ts';
 import { authorityAt } from '../../plan/workflows/rotate.ts';
 import { nextPass, type RotationState } from '../../ports/rotation.ts';
-import { wordOf } from '../../steps/rotation/pass-words.ts';
+import { wordOf } from '../../steps/rotation/pass-names.ts';
 import { laggingIn } from '../facts/rotation.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { sameForm, wantedForm } from '../render/tls-form.ts';
 import { ownLeaves } from '../state/certificates.ts';
@@ -25,7 +25,12 @@ import { setRefusals } from './refusals.ts';
  * Plans one pass (stage) of a rotation of the CA in the vault. A pass changes the list of trusted CAs in the `ca.crt` of each certificate's Secret. The members
  * read the CAs from there, so the StatefulSet needs no change. An interrupted pass is finished before the next one begins.
  */
-export function planSetRotation(view: SetView, config: Digest, now: string, intent: IntentOf<'rotate'>): PlanResult {
+export function planSetRotation(
+  view: EtcdClusterView,
+  config: Digest,
+  now: string,
+  intent: IntentOf<'rotate'>,
+): PlanResult {
   const { rotation, ca } = setFacts(view);
   const reasons = [
     () => setRefusals(view),
@@ -40,14 +45,14 @@ export function planSetRotation(view: SetView, config: Digest, now: string, inte
   return sealed(view, candidates(view, intent.undo === true), intent, config, now);
 }
 
-function candidates(view: SetView, undo: boolean): Candidate[] {
+function candidates(view: EtcdClusterView, undo: boolean): Candidate[] {
   const to = nextPass(setFacts(view).rotation, undo, () => passLacks(view).length === 0);
   if (to === null || typeof to === 'string') return pass(view);
   const why = 'every command then knows which CA signs';
   return [{ step: setRotationMoved, params: { to: wordOf(to) }, why }, ...pass(viewAt(view, to))];
 }
 
-function pass(view: SetView): Candidate[] {
+function pass(view: EtcdClusterView): Candidate[] {
   const { rotation } = setFacts(view);
   const restarted = rotation?.pass === 'issue' ? [] : podNames(view.desired.config).toReversed();
   return [
@@ -63,7 +68,7 @@ function pass(view: SetView): Candidate[] {
 }
 
 /** Predicts the view after the CA rotation has moved to the state `to` and the vault has recorded this. */
-function viewAt(view: SetView, to: RotationState): SetView {
+function viewAt(view: EtcdClusterView, to: RotationState): EtcdClusterView {
   const { kube } = view.facts;
   if (kube.is !== 'known') return view;
   const { ca, rotation: now } = kube.value;
@@ -76,7 +81,7 @@ function viewAt(view: SetView, to: RotationState): SetView {
 }
 
 /** Refuses a CA rotation pass while `apply` has work to do on the members, and refuses to begin a rotation while a member is down. */
-function pending(view: SetView): readonly Finding[] {
+function pending(view: EtcdClusterView): readonly Finding[] {
   const { config, founded, standing, tls } = view.desired;
   const { pods, trust, rotation } = setFacts(view);
   const names = podNames(config);
@@ -96,11 +101,11 @@ function pending(view: SetView): readonly Finding[] {
   return away === undefined ? [] : [notNow(`${notYet}: ${away} is not ready`, 'Run keelson status: it shows why.')];
 }
 
-function withoutCa(view: SetView, now: string): readonly Finding[] {
+function withoutCa(view: EtcdClusterView, now: string): readonly Finding[] {
   const { ca, sealed: closed, rotation } = setFacts(view);
   if (closed !== null) return [refusal(closed.code, closed.because)];
   if (ca === null) return [refusal('vault.absent', 'no vault here has the CA of this etcd')];
-  if (rotation !== null || !hasEnded(ca, new Date(now))) return [];
+  if (rotation !== null || !hasExpired(ca, new Date(now))) return [];
   const action =
     'First make sure that you have a backup that keelson backup verify accepts. Then run keelson reset and keelson apply, and restore it.';
   return [notNow('etcd’s CA has expired: a member that restarts could not reconnect to the others', action)];

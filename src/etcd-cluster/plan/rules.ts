@@ -1,7 +1,7 @@
 import { refusal } from '../../model/finding.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import type { PlannedStep, SafetyRule } from '../../plan/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { refuseOneAnother } from '../state/certificates.ts';
 import { isReady, lostLeavers, memberOf, podIn, setFacts } from '../state/set.ts';
@@ -19,7 +19,7 @@ export function restartedBy({ kind, params }: Pick<PlannedStep, 'kind' | 'params
  * Refuses to change a member while another member is not ready. Exception: a member that has lost its data is replaced while the others have a quorum.
  * Otherwise two members without data would wait for each other for ever.
  */
-const othersReady: SafetyRule<SetView> = ({ kind, params, risk }, view) => {
+const othersReady: SafetyRule<EtcdClusterView> = ({ kind, params, risk }, view) => {
   const { pod } = params as { pod?: string };
   if (risk === 'safe' || pod === undefined) return [];
   const standing = podNames(view.desired.config, view.desired.standing);
@@ -43,4 +43,4 @@ const othersReady: SafetyRule<SetView> = ({ kind, params, risk }, view) => {
   ];
 };
 
-export const setRules: readonly SafetyRule<SetView>[] = [othersReady];
+export const setRules: readonly SafetyRule<EtcdClusterView>[] = [othersReady];

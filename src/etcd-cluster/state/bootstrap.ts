@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../model/kube-object.ts';
-import { hasLatest, isObserved, isReady, type SetView } from '../facts/view.ts';
+import { type EtcdClusterView, hasLatest, isObserved, isReady } from '../facts/view.ts';
 import { namesOf } from '../render/names.ts';
 import { hasNewSettings, isRecreated, keyOf, objectFact, setFacts, statefulSetIn } from './set.ts';
 import { findsItsLog } from './settings.ts';
@@ -15,14 +15,14 @@ interface FailedBootstrap {
 }
 
 /** Whether every member has started at least once. etcd lists the names of its first members from the beginning, but their client URLs only after a start. */
-function haveAllStarted(view: SetView): boolean {
+function haveAllStarted(view: EtcdClusterView): boolean {
   const { members, pods } = setFacts(view);
   const { replicas } = statefulSetIn(view).live?.spec ?? {};
   return members?.every(({ clientUrls }) => clientUrls.length > 0) ?? (pods.length === replicas && pods.every(isReady));
 }
 
 /** Whether etcd has reached a quorum, or all members have started. Such an etcd may have clients, so it is never stopped to repeat the bootstrap. */
-function hasBegun(view: SetView): boolean {
+function hasBegun(view: EtcdClusterView): boolean {
   return setFacts(view).members !== null || haveAllStarted(view);
 }
 
@@ -30,20 +30,20 @@ function hasBegun(view: SetView): boolean {
  * Whether to mark the bootstrap as complete before all other steps. Once it is complete, a member that has never started can no longer start, and must be
  * replaced. So keelson waits for such a member first, unless its node is gone or etcd.yaml has changed.
  */
-export function bootstrapEndsNow(view: SetView): boolean {
+export function bootstrapEndsNow(view: EtcdClusterView): boolean {
   if (view.desired.founded || !hasBegun(view)) return false;
   return haveAllStarted(view) || (setFacts(view).stranded ?? []).length > 0 || isOutdated(view);
 }
 
 /** Whether the StatefulSet or its pods differ from etcd.yaml. */
-function isOutdated(view: SetView): boolean {
+function isOutdated(view: EtcdClusterView): boolean {
   const { live } = statefulSetIn(view);
   const isOld = live !== null && isObserved(live) && setFacts(view).pods.some((pod) => !hasLatest(live, pod));
   return isOld || wantsOthers(view) || hasNewSettings(view) || isRecreated(view);
 }
 
 /** Returns the expected state of the etcd once the bootstrap is marked as complete. */
-export function afterBootstrap(view: SetView): SetView {
+export function afterBootstrap(view: EtcdClusterView): EtcdClusterView {
   const bootstrap = `ConfigMap ${namesOf(view.desired.config).bootstrap}`;
   const objects = view.desired.objects.filter((object) => keyOf(object) !== bootstrap);
   return { ...view, desired: { ...view.desired, founded: true, objects } };
@@ -53,7 +53,7 @@ export function afterBootstrap(view: SetView): SetView {
  * Detects an unfinished bootstrap that cannot finish because etcd.yaml has changed in the meantime. Returns its leftovers; null when there is no such
  * bootstrap.
  */
-export function failedBootstrap(view: SetView): FailedBootstrap | null {
+export function failedBootstrap(view: EtcdClusterView): FailedBootstrap | null {
   const { live } = statefulSetIn(view);
   const { claims, pods } = setFacts(view);
   if (view.desired.founded || hasBegun(view)) return null;
@@ -67,7 +67,7 @@ export function failedBootstrap(view: SetView): FailedBootstrap | null {
 }
 
 /** Whether the number of members, their peer URLs or the location of their write-ahead log have changed in etcd.yaml since the bootstrap began. */
-function wantsOthers(view: SetView): boolean {
+function wantsOthers(view: EtcdClusterView): boolean {
   const { config } = view.desired;
   const fact = objectFact(view, `ConfigMap ${namesOf(config).bootstrap}`);
   if (statefulSetIn(view).live?.spec.replicas !== config.spec.replicas) return true;

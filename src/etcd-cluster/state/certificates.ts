@@ -1,19 +1,19 @@
 import { formatIp, parseIp } from '../../model/ip.ts';
 import { publicKeySha256, tryParseCertificate } from '../../model/x509.ts';
 import { isCaNew, isOtherOutdated } from '../facts/certificates.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { leavesOf, type SetLeaf } from '../render/certificates.ts';
 import { namesOf } from '../render/names.ts';
 import { isSameIssuerTwice, KEELSON } from '../render/tls-form.ts';
 import { keyOf, setFacts } from './set.ts';
 
 /** Returns the certificates that keelson issues itself. */
-export function ownLeaves({ desired: { config, tls } }: SetView): readonly SetLeaf[] {
+export function ownLeaves({ desired: { config, tls } }: EtcdClusterView): readonly SetLeaf[] {
   return leavesOf(config, tls).filter(({ issuer }) => issuer === KEELSON);
 }
 
 /** Returns why keelson must issue a certificate again; null when the existing one is still good. */
-export function leafProblem(view: SetView, { secret, dnsNames, ipAddresses = [] }: SetLeaf): string | null {
+export function leafProblem(view: EtcdClusterView, { secret, dnsNames, ipAddresses = [] }: SetLeaf): string | null {
   const { secrets, ca, rotation } = setFacts(view);
   const known = secrets.get(secret);
   const leaf = tryParseCertificate(known?.certificate ?? '');
@@ -34,7 +34,7 @@ export function leafProblem(view: SetView, { secret, dnsNames, ipAddresses = [] 
  * Returns keelson's certificates that cert-manager has overwritten: somebody has applied old manifests, from the time when cert-manager was the issuer. As a
  * result, members reject each other's certificates.
  */
-export function replacedLeaves(view: SetView): readonly SetLeaf[] {
+export function replacedLeaves(view: EtcdClusterView): readonly SetLeaf[] {
   const { others, pods } = setFacts(view);
   // keelson does not look for certificates that cert-manager has overwritten while no member exists yet, or while the issuer is being changed. A certificate
   // from cert-manager is harmless in both cases.
@@ -51,7 +51,7 @@ function normalIp(text: string): string {
 }
 
 /** Whether members reject each other's certificates: the issuer has a new CA, and some members trust only the old one. */
-export function refuseOneAnother(view: SetView): boolean {
+export function refuseOneAnother(view: EtcdClusterView): boolean {
   return setFacts(view).oldTrust.some(({ refuses }) => refuses.includes('peers'));
 }
 
@@ -59,12 +59,12 @@ export function refuseOneAnother(view: SetView): boolean {
  * Whether members reject new certificates of other members or of clients, because the CA that issued them has a new key. Nothing else can be changed until the
  * members trust the new key.
  */
-export function isTrustCut(view: SetView): boolean {
+export function isTrustCut(view: EtcdClusterView): boolean {
   return setFacts(view).oldTrust.some(({ refuses }) => refuses.length > 0);
 }
 
 /** Whether the members use keelson's CA in cert-manager, and that CA has changed its key since it issued their certificates. */
-export function haveFormerCa(view: SetView): boolean {
+export function haveFormerCa(view: EtcdClusterView): boolean {
   const { config, tls } = view.desired;
   return tls.issuers[0] === `Issuer/${namesOf(config).ca.name}` && isCaNew(config, setFacts(view).secrets);
 }
@@ -73,7 +73,7 @@ export function haveFormerCa(view: SetView): boolean {
  * While the issuer changes its CA, members trust both the old and the new CA. Returns the certificates that still come from the old CA. Returns none if the
  * issuer's CA has changed yet again, because members do not trust that third CA.
  */
-export function outdatedLeaves(view: SetView): readonly SetLeaf[] {
+export function outdatedLeaves(view: EtcdClusterView): readonly SetLeaf[] {
   const { config, tls } = view.desired;
   const { secrets } = setFacts(view);
   if (!isSameIssuerTwice(tls) || isOtherOutdated(config, secrets)) return [];

@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../model/kube-object.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { setFacts } from './set.ts';
 
 interface Taint {
@@ -8,10 +8,10 @@ interface Taint {
   effect: string;
 }
 
-type Toleration = NonNullable<SetView['desired']['config']['spec']['pods']['tolerations']>[number];
+type Toleration = NonNullable<EtcdClusterView['desired']['config']['spec']['pods']['tolerations']>[number];
 
 /** Returns the number of nodes on which a member can be scheduled; null when the user may not read nodes. Each member needs a node of its own. */
-export function nodesForMembers(view: SetView): number | null {
+export function nodesForMembers(view: EtcdClusterView): number | null {
   const { nodes } = setFacts(view);
   const { nodeSelector = {}, tolerations = [] } = view.desired.config.spec.pods;
   if (nodes === null) return null;

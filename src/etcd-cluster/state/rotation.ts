@@ -1,12 +1,12 @@
 import { chainsTo } from '../../model/x509.ts';
 import { laggingIn, type PortFact } from '../facts/rotation.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { ownLeaves } from './certificates.ts';
 import { isReady, podIn, setFacts, whyMissing } from './set.ts';
 
 /** Returns what remains to be done in the CA rotation's current pass. Empty when all Secrets are written and the pass is verified on every member. */
-export function passLacks(view: SetView): readonly string[] {
+export function passLacks(view: EtcdClusterView): readonly string[] {
   const { rotation, ca, secrets } = setFacts(view);
   if (rotation === null || ca === null) return [];
   const unwritten = ownLeaves(view).filter(({ secret }) => secrets.get(secret)?.ca !== ca);

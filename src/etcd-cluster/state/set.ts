@@ -3,7 +3,7 @@ import { plainText } from '../../model/text.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import { etcdIn, exitedWithoutData, isRunning } from '../facts/container.ts';
 import { keyOf, type ObjectFact } from '../facts/objects.ts';
-import { hasLatest, isReady, isTrue, type SetFacts, type SetView } from '../facts/view.ts';
+import { type EtcdClusterView, hasLatest, isReady, isTrue, type SetFacts } from '../facts/view.ts';
 import { isReachedBy, peerUrl, podNames } from '../render/names.ts';
 import { formOfPod } from '../render/tls-form.ts';
 
@@ -50,7 +50,7 @@ export const RESTORED = 'keelson.dev/restored';
  * Returns what an interrupted restore has done to the volumes: `whole` when all are unchanged, `half` when some may have other data, null when there was no
  * such restore. Earlier versions of keelson recorded only that a restore had begun, which counts as `half`.
  */
-export function leftByRestore(view: SetView): 'whole' | 'half' | null {
+export function leftByRestore(view: EtcdClusterView): 'whole' | 'half' | null {
   const { halt } = setFacts(view);
   if (halt !== null) return halt === 'restore-begins' ? 'whole' : 'half';
   return statefulSetIn(view).live?.metadata.annotations?.[RESTORING] === undefined ? null : 'half';
@@ -60,14 +60,14 @@ export function leftByRestore(view: SetView): 'whole' | 'half' | null {
  * Whether voting members are prevented from running. Either the StatefulSet has too few replicas, or an interrupted restore still forbids all members to start.
  * Such a restore counts only if it has not changed any data.
  */
-export function areTakenAway(view: SetView): boolean {
+export function areVotersStopped(view: EtcdClusterView): boolean {
   const { live } = statefulSetIn(view);
   const { founded, standing } = view.desired;
   return founded && live !== null && (live.spec.replicas < standing || leftByRestore(view) === 'whole');
 }
 
 /** Whether a member's pod was deleted after an interrupted run had removed the StatefulSet, so that nothing creates the pod again. */
-export function lacksController(view: SetView): boolean {
+export function lacksController(view: EtcdClusterView): boolean {
   const { founded, standing } = view.desired;
   const { pods } = setFacts(view);
   return founded && statefulSetIn(view).live === null && pods.length > 0 && pods.length < standing;
@@ -77,23 +77,23 @@ export function lacksController(view: SetView): boolean {
  * Returns the facts from the Kubernetes API, or empty facts while they are unknown. No step is checked against the empty facts, because keelson refuses to
  * continue without the real ones.
  */
-export function setFacts({ facts }: SetView): SetFacts {
+export function setFacts({ facts }: EtcdClusterView): SetFacts {
   return facts.kube.is === 'known' ? facts.kube.value : NOTHING;
 }
 
-export function objectFact(view: SetView, key: string): ObjectFact | undefined {
+export function objectFact(view: EtcdClusterView, key: string): ObjectFact | undefined {
   return setFacts(view).objects.get(key);
 }
 
 /** Returns the StatefulSet in its present state (`live`), and as it would be after an apply (`would`). Each is null when it does not exist. */
-export function statefulSetIn(view: SetView): { live: SetObject | null; would: SetObject | null } {
+export function statefulSetIn(view: EtcdClusterView): { live: SetObject | null; would: SetObject | null } {
   const fact = objectFact(view, `StatefulSet ${view.desired.config.metadata.name}`);
   const would = fact?.is === 'known' ? fact.would : null;
   return { live: (fact?.live ?? null) as SetObject | null, would: would as SetObject | null };
 }
 
 /** Returns the expected state of the etcd once the StatefulSet is removed. */
-export function withoutSet(view: SetView): SetView {
+export function withoutSet(view: EtcdClusterView): EtcdClusterView {
   const { kube } = view.facts;
   const key = `StatefulSet ${view.desired.config.metadata.name}`;
   const fact = objectFact(view, key);
@@ -102,7 +102,7 @@ export function withoutSet(view: SetView): SetView {
   return { ...view, facts: { kube: { ...kube, value: { ...kube.value, objects } } } };
 }
 
-export function podIn(view: SetView, name: string): KubeObject | undefined {
+export function podIn(view: EtcdClusterView, name: string): KubeObject | undefined {
   return setFacts(view).pods.find(({ metadata }) => metadata.name === name);
 }
 
@@ -114,32 +114,32 @@ export function unmet({ status }: KubeObject, condition: string): string {
 }
 
 /** Whether a pod has the configured settings: the StatefulSet's template is up to date, and the pod runs its latest revision. */
-export function isCurrent(view: SetView, name: string): boolean {
+export function isCurrent(view: EtcdClusterView, name: string): boolean {
   const { live } = statefulSetIn(view);
   return live === null || (!hasNewSettings(view) && hasLatest(live, podIn(view, name)));
 }
 
 /** Whether the pod template of the StatefulSet has to change. */
-export function hasNewSettings(view: SetView): boolean {
+export function hasNewSettings(view: EtcdClusterView): boolean {
   const { live, would } = statefulSetIn(view);
   if (live === null || would === null) return false;
   return JSON.stringify(live.spec.template) !== JSON.stringify(would.spec.template);
 }
 
 /** Whether the StatefulSet has to be deleted and created again, because its volume templates must change. */
-export function isRecreated(view: SetView): boolean {
+export function isRecreated(view: EtcdClusterView): boolean {
   const fact = objectFact(view, `StatefulSet ${view.desired.config.metadata.name}`);
   return fact?.is === 'known' && fact.anew === true;
 }
 
 /** Returns why a member must move to new volumes; null when it can keep its current ones. */
-export function movesBecause(view: SetView, name: string): string | null {
+export function movesBecause(view: EtcdClusterView, name: string): string | null {
   const gaps = setFacts(view).storage.filter(({ pod, grows }) => pod === name && !grows);
   return gaps.length === 0 ? null : gaps.map(({ what }) => what).join('; ');
 }
 
 /** Returns all objects in the cluster that belong to this etcd, except the pods, which are deleted with their StatefulSet. */
-export function standingObjects(view: SetView): KubeObject[] {
+export function standingObjects(view: EtcdClusterView): KubeObject[] {
   const { objects, claims, others } = setFacts(view);
   const live = [...objects.values()].flatMap((fact) => (fact.live === null ? [] : [fact.live]));
   return [...live, ...claims, ...others];
@@ -174,7 +174,7 @@ export function isDenied(pod: KubeObject): boolean {
  * Returns what a member has lost and cannot recover by itself: its data, the node with its volume, or its entry in etcd's member list. Returns null when
  * nothing is lost. A running member counts as having its data, even if the pod's status still shows the error of an earlier container.
  */
-export function lossOf(view: SetView, pod: string): 'data' | 'node' | 'membership' | null {
+export function lossOf(view: EtcdClusterView, pod: string): 'data' | 'node' | 'membership' | null {
   const there = podIn(view, pod);
   if (isReady(there)) return null;
   const etcd = etcdIn(there);
@@ -187,7 +187,7 @@ export function lossOf(view: SetView, pod: string): 'data' | 'node' | 'membershi
 }
 
 /** Returns the members that a scale-down removes first, because they cannot vote: they are learners, have never started, or have lost their data or node. */
-export function lostLeavers(view: SetView): readonly string[] {
+export function lostLeavers(view: EtcdClusterView): readonly string[] {
   const { config, standing } = view.desired;
   const leaving = podNames(config, standing).slice(config.spec.replicas);
   return leaving.filter((pod) => {
@@ -202,7 +202,7 @@ export function whyNotReady(pod: KubeObject | undefined): string {
 }
 
 /** Returns why a member is not ready, or why the controller cannot create its pod. */
-export function whyMissing(view: SetView, pod: string): string {
+export function whyMissing(view: EtcdClusterView, pod: string): string {
   const there = podIn(view, pod);
   return (there === undefined ? setFacts(view).noPod : null) ?? whyNotReady(there);
 }
@@ -219,7 +219,7 @@ export function whyNotStarted(pod: KubeObject | undefined): string | null {
 }
 
 /** Returns a pod's entry in etcd's member list. The entry is found by the peer URL, because a member has no name in the list before its first start. */
-export function memberOf({ desired, facts }: SetView, pod: string): EtcdMember | undefined {
+export function memberOf({ desired, facts }: EtcdClusterView, pod: string): EtcdMember | undefined {
   const members = facts.kube.is === 'known' ? facts.kube.value.members : null;
   return members?.find(({ peerUrls }) => isReachedBy(desired.config, pod, peerUrls));
 }
@@ -228,7 +228,7 @@ export function memberOf({ desired, facts }: SetView, pod: string): EtcdMember |
  * Whether etcd's member list has a peer URL for this member on which the member does not listen. This happens when a TLS change was interrupted just before the
  * member's restart, and somebody then applied older manifests.
  */
-export function isMissed(view: SetView, pod: string): boolean {
+export function hasStalePeerUrl(view: EtcdClusterView, pod: string): boolean {
   const there = podIn(view, pod);
   const own = memberOf(view, pod);
   if (there === undefined || own === undefined || isReady(there) || !isRunning(there) || !isCurrent(view, pod))

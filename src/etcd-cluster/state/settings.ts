@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../model/kube-object.ts';
-import { hasLatest, isObserved, revisionOf, type SetView } from '../facts/view.ts';
+import { type EtcdClusterView, hasLatest, isObserved, revisionOf } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { formOfPod } from '../render/tls-form.ts';
 import {
@@ -22,7 +22,7 @@ import {
  * Returns the members that are down because of their old settings, and that a rolling update would never reach. A rolling update begins with the voter of the
  * highest ordinal, and restarts a member only while all others are ready.
  */
-export function stoppedByOldSettings(view: SetView): readonly string[] {
+export function stoppedByOldSettings(view: EtcdClusterView): readonly string[] {
   const { config, founded, standing } = view.desired;
   const members = podNames(config, standing);
   const down = members.filter((name) => !isReady(podIn(view, name)));
@@ -37,7 +37,7 @@ export function stoppedByOldSettings(view: SetView): readonly string[] {
  * Whether a restart with new settings might let the pod's member start. The result is false if the member is down only because its node is down: that member's
  * settings are known to work.
  */
-function mayRestart(view: SetView, pod: KubeObject | undefined): boolean {
+function mayRestart(view: EtcdClusterView, pod: KubeObject | undefined): boolean {
   if (pod === undefined || isReady(pod)) return false;
   const ready = setFacts(view).pods.filter(isReady);
   // New settings cannot help if they change the member's peer URL while no member is ready, because that change requires a quorum.
@@ -52,7 +52,7 @@ function mayRestart(view: SetView, pod: KubeObject | undefined): boolean {
  * Whether this pod and etcd.yaml agree on where the write-ahead log is: on its own volume, or on the data volume. If they disagree, a restarted member would
  * not find its log, and would seem to have lost its data.
  */
-export function findsItsLog(view: SetView, { spec }: KubeObject): boolean {
+export function findsItsLog(view: EtcdClusterView, { spec }: KubeObject): boolean {
   const { containers = [] } = (spec ?? {}) as {
     containers?: readonly { volumeMounts?: readonly { name: string }[] }[];
   };
@@ -64,7 +64,7 @@ export function findsItsLog(view: SetView, { spec }: KubeObject): boolean {
  * During an unfinished rolling update, returns a reason to suspect that members cannot start with the StatefulSet's latest settings; otherwise null. Without a
  * quorum, members may have stopped for any cause, so only a missing image counts as such a reason.
  */
-export function doubtAboutSettings(view: SetView): string | null {
+export function doubtAboutSettings(view: EtcdClusterView): string | null {
   const { live } = statefulSetIn(view);
   const { pods } = setFacts(view);
   if (live === null || !isObserved(live)) return null;

@@ -13,7 +13,7 @@ import { makeVault } from '../../steps/lib/make-vault.ts';
 import { noParams } from '../../steps/lib/params.ts';
 import { type Change, type Check, defineStep } from '../../steps/lib/types.ts';
 import { backupSecret } from '../facts/backup.ts';
-import type { SetDesired, SetView } from '../facts/view.ts';
+import type { EtcdClusterView, SetDesired } from '../facts/view.ts';
 import { accessKey, type BackupFileKey, backupFileKeys, backupSelector } from '../render/backup.ts';
 import { BACKUP_JOB_OF_PODS } from '../render/backup-job.ts';
 import { fullName, namesOf } from '../render/names.ts';
@@ -25,7 +25,7 @@ type OpenVault = Extract<VaultState, { is: 'open' }>;
 type Files = Readonly<Record<BackupFileKey, string>>;
 
 /** Creates or updates the CronJob for backups. Starts a backup right after every change, so that problems show up early. */
-export const setBackup = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
+export const setBackup = defineStep<Record<string, never>, Readonly<Record<string, never>>, EtcdClusterView>({
   kind: 'set-backup',
   risk: 'safe',
   attempts: 3,
@@ -86,7 +86,7 @@ export const setBackup = defineStep<Record<string, never>, Readonly<Record<strin
  * Returns a finding when keelson must not update the backup Secret. Either the Secret belongs to somebody else, or the vault that backups are encrypted for is
  * not available. If keelson used a different vault, the owner of the original vault could not decrypt new backups.
  */
-function otherVault(view: SetView): Finding | null {
+function otherVault(view: EtcdClusterView): Finding | null {
   const { secret = null, vault } = setFacts(view).backup ?? {};
   const { name } = backupSecret(view.desired.config).metadata;
   if (secret?.isOurs === false)
@@ -100,7 +100,7 @@ function otherVault(view: SetView): Finding | null {
 }
 
 /** Whether the existing CronJob already has the configured targets. */
-function hasSameTargets(view: SetView): boolean {
+function hasSameTargets(view: EtcdClusterView): boolean {
   const { secret = null } = setFacts(view).backup ?? {};
   const { settings = '' } = secret?.files ?? {};
   return secret?.isOurs === true && settings === settingsOf(view.desired, vaultIn(settings));
@@ -123,7 +123,7 @@ function lacksSshKey({ config }: SetDesired, vault: OpenVault | null): boolean {
   return isWanted && vault?.backupAccess?.has(BACKUP_SSH_KEY) !== true;
 }
 
-function secretChanges(view: SetView, vault: OpenVault | null): Change[] {
+function secretChanges(view: EtcdClusterView, vault: OpenVault | null): Change[] {
   const { name } = backupSecret(view.desired.config).metadata;
   const { secret = null } = setFacts(view).backup ?? {};
   if (secret === null || vault === null) return [{ summary: `create Secret ${name}` }];
@@ -188,7 +188,12 @@ interface JobStatus {
 }
 
 /** Starts a backup now. First deletes backups that are still running with the old settings, because they may wait for an image that can never be pulled. */
-async function begin(world: World, { desired: { config } }: SetView, on: HostId, cronJob: KubeObject): Promise<void> {
+async function begin(
+  world: World,
+  { desired: { config } }: EtcdClusterView,
+  on: HostId,
+  cronJob: KubeObject,
+): Promise<void> {
   const { kube, signal, random } = world;
   const call = { on, signal };
   const { namespace } = config.metadata;

@@ -1,11 +1,11 @@
 import { noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { bootstrappedObject } from '../render/bootstrap.ts';
 import { admit } from './membership.ts';
 
 /** Ends the bootstrap. From now on a member without data cannot start, so a lost volume never leads to a second cluster. */
-export const setBootstrapped = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
+export const setBootstrapped = defineStep<Record<string, never>, Readonly<Record<string, never>>, EtcdClusterView>({
   kind: 'set-founded',
   risk: 'safe',
   attempts: 5,

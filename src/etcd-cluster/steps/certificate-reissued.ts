@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { nameParam } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { outdatedLeaves } from '../state/certificates.ts';
 import { objectFact } from '../state/set.ts';
 
@@ -15,7 +15,7 @@ interface Condition {
 }
 
 /** Makes cert-manager issue a certificate again, with the issuer's current CA. Members already trust both CAs, and load the certificate without a restart. */
-export const setCertificateReissued = defineStep<{ certificate: string }, { certificate: string }, SetView>({
+export const setCertificateReissued = defineStep<{ certificate: string }, { certificate: string }, EtcdClusterView>({
   kind: 'set-certificate-reissued',
   risk: 'safe',
   attempts: 3,

@@ -8,7 +8,7 @@ import type { World } from '../../ports/world.ts';
 import { makeVault } from '../../steps/lib/make-vault.ts';
 import { nameParam } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { type SetLeaf, secretObject } from '../render/certificates.ts';
 import { formOfPod, KEELSON } from '../render/tls-form.ts';
 import { leafProblem, ownLeaves, replacedLeaves } from '../state/certificates.ts';
@@ -16,7 +16,7 @@ import { keyOf, setFacts } from '../state/set.ts';
 import { applyObject, removeObject } from './writes.ts';
 
 /** Issues a certificate with the vault's CA, and writes it to its Secret. etcd reads the certificate at its next handshake, so nothing is restarted. */
-export const setCertificate = defineStep<{ certificate: string }, { certificate: string }, SetView>({
+export const setCertificate = defineStep<{ certificate: string }, { certificate: string }, EtcdClusterView>({
   kind: 'set-certificate',
   risk: 'safe',
   attempts: 2,
@@ -82,7 +82,7 @@ export const setCertificate = defineStep<{ certificate: string }, { certificate:
   },
 });
 
-function leafIn(view: SetView, { certificate }: { certificate: string }): SetLeaf {
+function leafIn(view: EtcdClusterView, { certificate }: { certificate: string }): SetLeaf {
   const leaf = ownLeaves(view).find(({ name }) => name === certificate);
   if (leaf === undefined) throw new KeelsonError('internal', `keelson issues no certificate ${certificate}`);
   return leaf;
@@ -92,7 +92,7 @@ function leafIn(view: SetView, { certificate }: { certificate: string }): SetLea
  * Whether the running members would reject a certificate from the vault's CA, because they trust a different CA. False during a change of issuer or a CA
  * rotation, because members then trust both the old and the new CA.
  */
-function isOfOthers(view: SetView, { name, secret }: SetLeaf): boolean {
+function isOfOthers(view: EtcdClusterView, { name, secret }: SetLeaf): boolean {
   const { pods, secrets, ca, rotation } = setFacts(view);
   if (replacedLeaves(view).some((leaf) => leaf.name === name)) return false;
   const known = publicKeySha256(secrets.get(secret)?.ca ?? '');
@@ -104,7 +104,7 @@ function isOfOthers(view: SetView, { name, secret }: SetLeaf): boolean {
  * Whether the members are starting to switch from another issuer to keelson's CA. Normally, a certificate Secret without a CA in the vault means that the right
  * vault is missing. At the start of a switch, however, such a Secret is only left over from an earlier switch.
  */
-function isFirstUse(view: SetView): boolean {
+function isFirstUse(view: EtcdClusterView): boolean {
   const { pods } = setFacts(view);
   const isUnknown = pods.length > 0 && pods.every((pod) => !formOfPod(pod).issuers.includes(KEELSON));
   return view.desired.tls.issuers[1] === KEELSON && isUnknown;
@@ -115,7 +115,7 @@ function base64(text: string): string {
 }
 
 /** Returns the vault's CA. Creates the vault and the CA if they do not exist yet. */
-async function authority(world: World, { desired: { config } }: SetView): Promise<CertificatePair> {
+async function authority(world: World, { desired: { config } }: EtcdClusterView): Promise<CertificatePair> {
   const { vault, pki } = world;
   const before = await vault.read();
   if (before.is === 'sealed') throw new KeelsonError(before.code, before.because);

@@ -1,29 +1,31 @@
 import { noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { isTrue, setFacts, unmet } from '../state/set.ts';
 
 /**
  * Waits until cert-manager has issued the certificates. Without this wait, pods would start without their Secrets, and Kubernetes retries such pods with
  * growing delays.
  */
-export const setCertificatesReady = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
-  kind: 'set-certificates-ready',
-  traits: { onlyWaits: true },
-  risk: 'safe',
-  attempts: 1,
-  settleMs: 120_000,
-  parse: noParams,
-  title: () => 'wait until the certificates are issued',
-  reads: () => ['kube'],
-  judge: (_params, view): Check => {
-    const certificates = [...setFacts(view).objects].filter(([key]) => key.startsWith('Certificate '));
-    const waiting = certificates.flatMap(([key, { live }]) => {
-      if (live !== null && isTrue(live, 'Ready')) return [];
-      const why = live === null ? '' : unmet(live, 'Ready');
-      return [{ summary: `${key} is not issued yet${why === '' ? '' : `: ${why}`}` }];
-    });
-    return waiting.length === 0 ? { is: 'satisfied' } : { is: 'needed', changes: waiting };
+export const setCertificatesReady = defineStep<Record<string, never>, Readonly<Record<string, never>>, EtcdClusterView>(
+  {
+    kind: 'set-certificates-ready',
+    traits: { onlyWaits: true },
+    risk: 'safe',
+    attempts: 1,
+    settleMs: 120_000,
+    parse: noParams,
+    title: () => 'wait until the certificates are issued',
+    reads: () => ['kube'],
+    judge: (_params, view): Check => {
+      const certificates = [...setFacts(view).objects].filter(([key]) => key.startsWith('Certificate '));
+      const waiting = certificates.flatMap(([key, { live }]) => {
+        if (live !== null && isTrue(live, 'Ready')) return [];
+        const why = live === null ? '' : unmet(live, 'Ready');
+        return [{ summary: `${key} is not issued yet${why === '' ? '' : `: ${why}`}` }];
+      });
+      return waiting.length === 0 ? { is: 'satisfied' } : { is: 'needed', changes: waiting };
+    },
+    apply: async () => undefined,
   },
-  apply: async () => undefined,
-});
+);

@@ -1,5 +1,5 @@
 import type { Step, StoredParams } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { setBackup } from './backup.ts';
 import { setBootstrapped } from './bootstrapped.ts';
 import { setCertificate } from './certificate.ts';
@@ -24,7 +24,7 @@ import { setUpdatesHeld } from './updates-held.ts';
 import { setVaultRetired } from './vault-retired.ts';
 import { setVolumeGrown } from './volume-grown.ts';
 
-export const setStepKinds: readonly Step<StoredParams, SetView>[] = [
+export const setStepKinds: readonly Step<StoredParams, EtcdClusterView>[] = [
   setObject,
   setCertificatesReady,
   setMembersReady,

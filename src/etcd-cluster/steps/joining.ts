@@ -7,7 +7,7 @@ import type { Change } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import { whenConnected } from '../../steps/lib/when-connected.ts';
 import { memberEndpoint } from '../facts/members.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { claimsOf } from '../render/names.ts';
 import { isDenied, isReady, setFacts, statefulSetIn, whyNotReady, whyNotStarted } from '../state/set.ts';
 import { admit, membersThrough, ordinalOf, ownUrl, removeClaims, scaleTo, told } from './membership.ts';
@@ -22,7 +22,7 @@ export function added(pod: string): Change {
 }
 
 /** Returns the changes that the plan shows for removing a pod's volume claims. `why` is appended to each of them. */
-export function removals(view: SetView, pod: string, why: string): Change[] {
+export function removals(view: EtcdClusterView, pod: string, why: string): Change[] {
   return claimsOf(setFacts(view).claims, pod).map(({ metadata }) => ({
     summary: `remove PersistentVolumeClaim ${metadata.name}, ${why}`,
   }));
@@ -34,7 +34,7 @@ export function removals(view: SetView, pod: string, why: string): Change[] {
  */
 export async function join(
   world: World,
-  view: SetView,
+  view: EtcdClusterView,
   on: HostId,
   pod: string,
   { through, newVolumes }: { through: EtcdEndpoint; newVolumes: boolean },
@@ -54,7 +54,7 @@ export async function join(
 }
 
 /** Restarts a member by deleting its pod. A new pod starts at once, whereas the kubelet would restart the failed container only after a back-off. */
-async function restart(world: World, view: SetView, on: HostId, pod: string): Promise<void> {
+async function restart(world: World, view: EtcdClusterView, on: HostId, pod: string): Promise<void> {
   const { namespace } = view.desired.config.metadata;
   await removeObject(world, on, { apiVersion: 'v1', kind: 'Pod', metadata: { name: pod, namespace } });
 }
@@ -62,7 +62,7 @@ async function restart(world: World, view: SetView, on: HostId, pod: string): Pr
 /** Promotes a learner to a voter. First revokes its permission to start without data, so that it can never vote with an empty volume. */
 export async function promote(
   world: World,
-  view: SetView,
+  view: EtcdClusterView,
   on: HostId,
   pod: string,
   { through, id }: { through: EtcdEndpoint; id: string },
@@ -85,7 +85,7 @@ export async function promote(
   });
 }
 
-export function waitUntilReady(world: World, view: SetView, on: HostId, pod: string): Promise<void> {
+export function waitUntilReady(world: World, view: EtcdClusterView, on: HostId, pod: string): Promise<void> {
   return waitFor(world, async () => {
     const now = await podNow(world, view, on, pod);
     return isReady(now) ? null : `${pod} is not ready: ${whyNotReady(now)}`;
@@ -98,7 +98,7 @@ async function waitFor(world: World, look: () => Promise<string | null>): Promis
 }
 
 /** Returns the pod of a starting member. Rejects when the member has no permission to write to its volume, because waiting would not help. */
-async function podNow(world: World, view: SetView, on: HostId, name: string): Promise<KubeObject | undefined> {
+async function podNow(world: World, view: EtcdClusterView, on: HostId, name: string): Promise<KubeObject | undefined> {
   const { namespace } = view.desired.config.metadata;
   const got = await world.kube.get({ on, signal: world.signal }, { apiVersion: 'v1', kind: 'Pod', name, namespace });
   if (got.is !== 'ok') return undefined;
@@ -106,7 +106,12 @@ async function podNow(world: World, view: SetView, on: HostId, name: string): Pr
   return got.object;
 }
 
-export async function isRunningAs(world: World, { desired }: SetView, pod: string, id: string): Promise<boolean> {
+export async function isRunningAs(
+  world: World,
+  { desired }: EtcdClusterView,
+  pod: string,
+  id: string,
+): Promise<boolean> {
   const status = await world.etcd.status(memberEndpoint(desired.config, pod), world.signal);
   return status.is === 'ok' && status.value.memberId === id;
 }

@@ -1,13 +1,13 @@
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { isReachedBy, podNames } from '../render/names.ts';
 import { lossOf, memberOf, movesBecause, statefulSetIn } from '../state/set.ts';
 import { added, isRunningAs, join, promote, removals } from './joining.ts';
 import { membersThrough, ordinalOf, podParam, removeMember, throughOther } from './membership.ts';
 
 /** Adds a pod to etcd, as a new member or in place of a member that has lost its data. */
-export const setMemberJoins = defineStep<{ pod: string }, { pod: string }, SetView>({
+export const setMemberJoins = defineStep<{ pod: string }, { pod: string }, EtcdClusterView>({
   kind: 'set-member-joins',
   risk: 'disruptive',
   attempts: 3,

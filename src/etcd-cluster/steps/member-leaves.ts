@@ -1,5 +1,5 @@
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { claimsOf, isReachedBy } from '../render/names.ts';
 import { lostLeavers, podIn, setFacts, statefulSetIn } from '../state/set.ts';
 import {
@@ -14,7 +14,7 @@ import {
 } from './membership.ts';
 
 /** Removes the member with the highest ordinal from etcd, and then its pod and its volume. */
-export const setMemberLeaves = defineStep<{ pod: string }, { pod: string }, SetView>({
+export const setMemberLeaves = defineStep<{ pod: string }, { pod: string }, EtcdClusterView>({
   kind: 'set-member-leaves',
   risk: 'destructive',
   attempts: 3,

@@ -1,6 +1,6 @@
 import { refusal } from '../../model/finding.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { isReachedBy } from '../render/names.ts';
 import { movesBecause, statefulSetIn } from '../state/set.ts';
 import { added, join, removals, waitUntilReady } from './joining.ts';
@@ -10,7 +10,7 @@ import { letAnotherLead, membersThrough, podParam, removeMember, throughOther } 
  * Moves a member to new volumes, for changes that an existing volume does not allow, such as another storage class. A new member replaces the old one, and
  * copies the data from the other members.
  */
-export const setMemberMoves = defineStep<{ pod: string }, { pod: string }, SetView>({
+export const setMemberMoves = defineStep<{ pod: string }, { pod: string }, EtcdClusterView>({
   kind: 'set-member-moves',
   risk: 'disruptive',
   attempts: 3,
@@ -43,7 +43,7 @@ export const setMemberMoves = defineStep<{ pod: string }, { pod: string }, SetVi
  * A member cannot move to new volumes while it has the only copy of the data. Returns advice for the user if etcd has only one replica, now or in etcd.yaml;
  * otherwise null.
  */
-function neededBefore(view: SetView, pod: string): string | null {
+function neededBefore(view: EtcdClusterView, pod: string): string | null {
   if (statefulSetIn(view).live?.spec.replicas === 1)
     return `${pod} has the only copy of the data: first run keelson apply with more replicas and the old storage settings`;
   if (view.desired.config.spec.replicas === 1)

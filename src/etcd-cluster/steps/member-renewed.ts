@@ -1,17 +1,17 @@
 import type { World } from '../../ports/world.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import { memberEndpoint } from '../facts/members.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { isReachedBy, peerUrl } from '../render/names.ts';
 import { formOfPod } from '../render/tls-form.ts';
-import { isCurrent, isMissed, isReady, lossOf, podIn, statefulSetIn, whyNotReady } from '../state/set.ts';
+import { hasStalePeerUrl, isCurrent, isReady, lossOf, podIn, statefulSetIn, whyNotReady } from '../state/set.ts';
 import { letAnotherLead, membersThrough, ordinalOf, podParam, throughOther, told, updateFrom } from './membership.ts';
 
 /**
  * Restarts one member with the new settings of the StatefulSet. The controller updates only pods whose ordinal is at least the partition. This step lowers the
  * partition to this pod. All pods above it already have the new settings.
  */
-export const setMemberRenewed = defineStep<{ pod: string }, { pod: string }, SetView>({
+export const setMemberRenewed = defineStep<{ pod: string }, { pod: string }, EtcdClusterView>({
   kind: 'set-member-renewed',
   risk: 'disruptive',
   attempts: 5,
@@ -23,7 +23,7 @@ export const setMemberRenewed = defineStep<{ pod: string }, { pod: string }, Set
     // A member that has yet to join gets the new settings when its pod is created.
     if (ordinalOf(pod) >= (statefulSetIn(view).live?.spec.replicas ?? 0)) return { is: 'satisfied' };
     if (!isCurrent(view, pod)) return { is: 'needed', changes: [{ summary: `restart ${pod}` }] };
-    if (isMissed(view, pod)) {
+    if (hasStalePeerUrl(view, pod)) {
       const title = `make ${pod} reachable for the other members again`;
       return { is: 'needed', title, changes: [{ summary: `correct the peer URL of ${pod} in etcd` }] };
     }
@@ -33,7 +33,7 @@ export const setMemberRenewed = defineStep<{ pod: string }, { pod: string }, Set
     return { is: 'needed', changes: [{ summary: `${pod} is not ready: ${whyNotReady(now)}` }] };
   },
   apply: async ({ pod }, world, view, on) => {
-    if (isMissed(view, pod)) return makeReady(world, view, pod);
+    if (hasStalePeerUrl(view, pod)) return makeReady(world, view, pod);
     if (isCurrent(view, pod)) return;
     await makeReady(world, view, pod);
     await updateFrom(world, view, on, ordinalOf(pod));
@@ -41,12 +41,12 @@ export const setMemberRenewed = defineStep<{ pod: string }, { pod: string }, Set
 });
 
 /** Prepares a member's restart: moves the leadership to another member, and updates the member's peer URL in etcd if the restart changes it. */
-async function makeReady(world: World, view: SetView, pod: string): Promise<void> {
+async function makeReady(world: World, view: EtcdClusterView, pod: string): Promise<void> {
   const { config, tls } = view.desired;
   const isAlone = config.spec.replicas === 1;
   const there = podIn(view, pod);
   const present = there === undefined ? tls.peers : formOfPod(there).peers;
-  const isBack = isMissed(view, pod);
+  const isBack = hasStalePeerUrl(view, pod);
   const url = peerUrl(config, pod, isBack ? present : tls.peers);
   const moves = isBack || peerUrl(config, pod, present) !== url;
   // In a one-member cluster, etcd is contacted only if the peer URL changes. A wrong setting may keep the only member down. A failed request must not then

@@ -1,15 +1,15 @@
 import { noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
-import { areTakenAway, leftByRestore, RESTORING, statefulSetIn } from '../state/set.ts';
+import { areVotersStopped, leftByRestore, RESTORING, statefulSetIn } from '../state/set.ts';
 import { admit, changeSet } from './membership.ts';
 
 /**
  * Starts members that are still voters but have no pod. This happens in two cases: somebody has applied an older manifest of the StatefulSet with fewer
  * replicas, or a restore was interrupted before it replaced any data.
  */
-export const setMembersBack = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
+export const setMembersBack = defineStep<Record<string, never>, Readonly<Record<string, never>>, EtcdClusterView>({
   kind: 'set-members-back',
   risk: 'safe',
   attempts: 5,
@@ -18,7 +18,7 @@ export const setMembersBack = defineStep<Record<string, never>, Readonly<Record<
   title: () => 'restart the members that have lost their pods',
   reads: () => ['kube'],
   judge: (_params, view): Check => {
-    if (!areTakenAway(view)) return { is: 'satisfied' };
+    if (!areVotersStopped(view)) return { is: 'satisfied' };
     const { config, standing } = view.desired;
     const { replicas = 0 } = statefulSetIn(view).live?.spec ?? {};
     if (leftByRestore(view) === 'whole')

@@ -1,6 +1,6 @@
 import { nameParam, noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { isReady, podIn, whyMissing } from '../state/set.ts';
 import { checkVolumeOwners } from './volume-owner.ts';
@@ -9,7 +9,7 @@ import { checkVolumeOwners } from './volume-owner.ts';
  * Waits until all members are ready, which shows that they have a quorum and form one cluster. If more members have yet to join, `members` is the number of
  * existing members to wait for.
  */
-export const setMembersReady = defineStep<{ members?: string }, { members?: string }, SetView>({
+export const setMembersReady = defineStep<{ members?: string }, { members?: string }, EtcdClusterView>({
   kind: 'set-members-ready',
   risk: 'safe',
   attempts: 1,

@@ -5,12 +5,12 @@ import { quorumOf } from '../../model/quorum.ts';
 import { minorOf } from '../../model/version.ts';
 import { nameParam } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { VERSION } from '../render/stateful-set.ts';
 import {
+  hasStalePeerUrl,
   isCurrent,
-  isMissed,
   isReady,
   isRunning,
   lossOf,
@@ -32,7 +32,7 @@ import { removeObject } from './writes.ts';
  * The step recreates the StatefulSet. The controller then forgets the old settings, and creates every missing pod with the new ones. Lowering the StatefulSet's
  * partition would update a stopped member too, but would also restart the members with higher ordinals.
  */
-export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }, SetView>({
+export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }, EtcdClusterView>({
   kind: 'set-members-restarted',
   risk: 'disruptive',
   attempts: 1,
@@ -78,21 +78,21 @@ export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }
  * Returns the pods that still have old settings and are not ready. Whether the container is running is ignored, because a crash-looping container also runs for
  * a moment after each start.
  */
-function outdatedAmong(pods: string, view: SetView): KubeObject[] {
+function outdatedAmong(pods: string, view: EtcdClusterView): KubeObject[] {
   const outdated = pods.split(',').filter((pod) => !isCurrent(view, pod));
   return outdated.flatMap((pod) => podIn(view, pod) ?? []).filter((pod) => !isReady(pod));
 }
 
 /** Whether the member needs more than new settings to become ready: a later plan must replace it, promote it, change its peer URL or restore it. */
-function needsLaterPlan(view: SetView, pod: string): boolean {
-  if (lossOf(view, pod) !== null || memberOf(view, pod)?.isLearner === true || isMissed(view, pod)) return true;
+function needsLaterPlan(view: EtcdClusterView, pod: string): boolean {
+  if (lossOf(view, pod) !== null || memberOf(view, pod)?.isLearner === true || hasStalePeerUrl(view, pod)) return true;
   const { config, standing } = view.desired;
   const withData = podNames(config, standing).filter((name) => lossOf(view, name) === null);
   return withData.length < quorumOf(standing) && isRunning(podIn(view, pod));
 }
 
 /** Refuses changes that are unsafe while restarting stopped members: moving the write-ahead log, or a minor upgrade when no member is ready. */
-function unfit(view: SetView, stopped: readonly KubeObject[]): Finding | null {
+function unfit(view: EtcdClusterView, stopped: readonly KubeObject[]): Finding | null {
   const takeBack = (field: string, message: string): Finding =>
     finding('set.change', 'error', message, {
       action: `Revert the change to ${field}, and run keelson apply. Make that change when all members are ready.`,

@@ -6,7 +6,7 @@ import type { World } from '../../ports/world.ts';
 import { moveLead } from '../../steps/etcd/leadership.ts';
 import { whenConnected } from '../../steps/lib/when-connected.ts';
 import { memberEndpoint } from '../facts/members.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { bootstrappedObject, type Halt, haltedObject, type Newcomers } from '../render/bootstrap.ts';
 import { claimsOf, isReachedBy, peerUrl, podNames } from '../render/names.ts';
 import { formOfPod } from '../render/tls-form.ts';
@@ -14,7 +14,7 @@ import { isReady, podIn, setFacts, statefulSetIn } from '../state/set.ts';
 import { applyObject, removeObject } from './writes.ts';
 
 /** Returns the endpoint of a ready member other than `pod`, for requests that change etcd's membership. */
-export function throughOther(view: SetView, pod: string): EtcdEndpoint {
+export function throughOther(view: EtcdClusterView, pod: string): EtcdEndpoint {
   const other = setFacts(view).pods.find((one) => one.metadata.name !== pod && isReady(one));
   if (other === undefined)
     throw new KeelsonError(
@@ -47,12 +47,12 @@ export async function removeMember(world: World, through: EtcdEndpoint, pod: str
 }
 
 /** Sets which members may start without data. */
-export async function admit(world: World, view: SetView, on: HostId, newcomers: Newcomers): Promise<void> {
+export async function admit(world: World, view: EtcdClusterView, on: HostId, newcomers: Newcomers): Promise<void> {
   await applyObject(world, on, bootstrappedObject(view.desired.config, newcomers));
 }
 
 /** Keeps all members from starting, even those with data. Running members continue. */
-export async function haltMembers(world: World, view: SetView, on: HostId, halt: Halt): Promise<void> {
+export async function haltMembers(world: World, view: EtcdClusterView, on: HostId, halt: Halt): Promise<void> {
   await applyObject(world, on, haltedObject(view.desired.config, halt));
 }
 
@@ -60,7 +60,7 @@ export async function haltMembers(world: World, view: SetView, on: HostId, halt:
  * Returns the peer URL that the member would use if it started now. The URL depends on whether peers use TLS. An existing pod keeps its current TLS setting
  * even if it is deleted, because the StatefulSet's partition makes the controller recreate it from the old template. A new pod gets the desired setting.
  */
-export function ownUrl(view: SetView, pod: string): string {
+export function ownUrl(view: EtcdClusterView, pod: string): string {
   const { config, tls } = view.desired;
   const there = podIn(view, pod);
   return peerUrl(config, pod, there === undefined ? tls.peers : formOfPod(there).peers);
@@ -72,7 +72,7 @@ export function ownUrl(view: SetView, pod: string): string {
  */
 export async function letAnotherLead(
   world: World,
-  { desired }: SetView,
+  { desired }: EtcdClusterView,
   pod: string,
   members: readonly EtcdMember[],
 ): Promise<void> {
@@ -89,7 +89,7 @@ export async function letAnotherLead(
   if (next !== undefined) await moveLead(world, { name: pod, endpoint: own }, next);
 }
 
-export async function scaleTo(world: World, view: SetView, on: HostId, replicas: number): Promise<void> {
+export async function scaleTo(world: World, view: EtcdClusterView, on: HostId, replicas: number): Promise<void> {
   await changeSet(world, view, on, { spec: { replicas } });
 }
 
@@ -97,7 +97,7 @@ export async function scaleTo(world: World, view: SetView, on: HostId, replicas:
  * Sets the partition, so that the controller updates the pods from this ordinal on. The API server rejects the change if somebody has changed the StatefulSet
  * since it was read.
  */
-export async function updateFrom(world: World, view: SetView, on: HostId, partition: number): Promise<void> {
+export async function updateFrom(world: World, view: EtcdClusterView, on: HostId, partition: number): Promise<void> {
   const { resourceVersion } = statefulSetIn(view).live?.metadata ?? {};
   const spec = { updateStrategy: { rollingUpdate: { partition } } };
   await changeSet(world, view, on, { metadata: { resourceVersion }, spec });
@@ -105,7 +105,7 @@ export async function updateFrom(world: World, view: SetView, on: HostId, partit
 
 export async function changeSet(
   world: World,
-  view: SetView,
+  view: EtcdClusterView,
   on: HostId,
   patch: Readonly<Record<string, unknown>>,
 ): Promise<void> {
@@ -120,7 +120,7 @@ export async function changeSet(
 }
 
 /** Removes the volumes of a pod. Their data belongs to a member that etcd no longer lists. */
-export async function removeClaims(world: World, view: SetView, on: HostId, pod: string): Promise<void> {
+export async function removeClaims(world: World, view: EtcdClusterView, on: HostId, pod: string): Promise<void> {
   for (const claim of claimsOf(setFacts(view).claims, pod)) await removeObject(world, on, claim);
 }
 

@@ -9,7 +9,7 @@ import { nameParam } from '../../steps/lib/params.ts';
 import { type Change, type Check, defineStep } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import type { ObjectFact } from '../facts/objects.ts';
-import { isObserved, type SetView } from '../facts/view.ts';
+import { type EtcdClusterView, isObserved } from '../facts/view.ts';
 import { labelledAs, namesOf } from '../render/names.ts';
 import { formOfSet, sameForm, wantedForm } from '../render/tls-form.ts';
 import { cleaned, keyOf, objectFact } from '../state/set.ts';
@@ -19,7 +19,7 @@ const GONE_MS = 60_000;
 const POLL_MS = 200;
 
 /** Creates or updates an object in the cluster. The changes that the plan shows come from a server-side dry run. */
-export const setObject = defineStep<{ object: string }, { object: string }, SetView>({
+export const setObject = defineStep<{ object: string }, { object: string }, EtcdClusterView>({
   kind: 'set-object',
   risk: 'safe',
   attempts: 5,
@@ -59,7 +59,7 @@ export const setObject = defineStep<{ object: string }, { object: string }, SetV
  * Applies an object of this etcd. The request contains the resourceVersion that was read, so the API server rejects it if somebody has changed the object
  * since.
  */
-export async function applyOver(world: World, view: SetView, on: HostId, wanted: KubeObject): Promise<void> {
+export async function applyOver(world: World, view: EtcdClusterView, on: HostId, wanted: KubeObject): Promise<void> {
   const live = objectFact(view, keyOf(wanted))?.live ?? null;
   const { resourceVersion } = live?.metadata ?? {};
   const metadata = {
@@ -92,7 +92,7 @@ export async function recreate(world: World, on: HostId, live: KubeObject, wante
 }
 
 /** Returns the effect of a TLS change on clients, and whether another run has to follow. */
-function effectOf({ desired: { config, tls } }: SetView, live: KubeObject): { effect?: string } {
+function effectOf({ desired: { config, tls } }: EtcdClusterView, live: KubeObject): { effect?: string } {
   const [before, wanted] = [formOfSet(live), wantedForm(config)];
   if (sameForm(before, tls)) return {};
   if (tls.issuers.length > 1) {

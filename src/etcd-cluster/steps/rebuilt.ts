@@ -3,7 +3,7 @@ import { finding } from '../../model/finding.ts';
 import { noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
-import { readPods, type SetView } from '../facts/view.ts';
+import { type EtcdClusterView, readPods } from '../facts/view.ts';
 import { failedBootstrap } from '../state/bootstrap.ts';
 import { statefulSetIn } from '../state/set.ts';
 import { removeObject } from './writes.ts';
@@ -15,7 +15,7 @@ const POLL_MS = 500;
  * Undoes a failed bootstrap after etcd.yaml has changed, so that a new bootstrap can start with the new settings. The StatefulSet must be removed, because its
  * controller does not update pods that have never been ready. A volume is removed only if it certainly has no data.
  */
-export const setRebuilt = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
+export const setRebuilt = defineStep<Record<string, never>, Readonly<Record<string, never>>, EtcdClusterView>({
   kind: 'set-begun-anew',
   risk: 'disruptive',
   attempts: 3,

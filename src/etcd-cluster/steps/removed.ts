@@ -1,6 +1,6 @@
 import { nameParam } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { namesOf } from '../render/names.ts';
 import { keyOf, standingObjects } from '../state/set.ts';
 import { removeObject } from './writes.ts';
@@ -8,7 +8,7 @@ import { removeObject } from './writes.ts';
 /** Kinds of objects whose content is lost when they are removed. */
 const HOLDS_DATA: ReadonlySet<string> = new Set(['StatefulSet', 'PersistentVolumeClaim', 'Secret']);
 
-export const setRemoved = defineStep<{ object: string }, { object: string }, SetView>({
+export const setRemoved = defineStep<{ object: string }, { object: string }, EtcdClusterView>({
   kind: 'set-removed',
   risk: 'destructive',
   attempts: 3,

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { plainText } from '../../model/text.ts';
 import type { World } from '../../ports/world.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { LAST, type RestoredMember, receiver, restorePod, trialPod } from '../render/restore-pod.ts';
 import { podIn, unmet } from '../state/set.ts';
 import { removeObject } from './writes.ts';
@@ -51,7 +51,7 @@ export function hasEnded(pod: KubeObject | null): boolean {
  */
 export async function proveRestore(
   world: World,
-  view: SetView,
+  view: EtcdClusterView,
   on: HostId,
   members: readonly RestoredMember[],
 ): Promise<void> {

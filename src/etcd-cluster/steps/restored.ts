@@ -4,7 +4,7 @@ import type { World } from '../../ports/world.ts';
 import { bumpOf } from '../../steps/etcd/bring-data.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
-import { readPods, type SetView } from '../facts/view.ts';
+import { type EtcdClusterView, readPods } from '../facts/view.ts';
 import { claimsOf, podNames } from '../render/names.ts';
 import { type RestoredMember, receiver, restorePod, restorePodName } from '../render/restore-pod.ts';
 import { claimTemplates } from '../render/stateful-set.ts';
@@ -41,7 +41,7 @@ const REPLACED_MS = 1_800_000;
 const POLL_MS = 500;
 
 /** Stops all members, replaces their data with a backup's data, and starts them as a new cluster. No member keeps newer data. */
-export const setRestored = defineStep<Params, Params, SetView>({
+export const setRestored = defineStep<Params, Params, EtcdClusterView>({
   kind: 'set-restored',
   risk: 'destructive',
   attempts: 1,
@@ -101,31 +101,31 @@ export const setRestored = defineStep<Params, Params, SetView>({
  * Returns the members that have a volume, and a node that can mount it. Whether they have a pod does not matter, because after an interrupted restore there are
  * no pods.
  */
-export function membersToRestore(view: SetView): string[] {
+export function membersToRestore(view: EtcdClusterView): string[] {
   const { stranded } = setFacts(view);
   return withVolumes(view).filter((pod) => stranded?.includes(pod) !== true);
 }
 
 /** Returns the pods that are members in etcd's list. If etcd has no quorum and cannot return the list, returns all pods. */
-function votingPods(view: SetView): string[] {
+function votingPods(view: EtcdClusterView): string[] {
   const { config, standing } = view.desired;
   const isListed = (pod: string) => setFacts(view).members === null || memberOf(view, pod) !== undefined;
   return podNames(config, standing).filter(isListed);
 }
 
 /** Returns the members whose volume is lost, because it is on a node that was removed from the cluster. */
-function lostMembers(view: SetView): string[] {
+function lostMembers(view: EtcdClusterView): string[] {
   const restored = membersToRestore(view);
   return withVolumes(view).filter((pod) => !restored.includes(pod));
 }
 
-function withVolumes(view: SetView): string[] {
+function withVolumes(view: EtcdClusterView): string[] {
   const { claims } = setFacts(view);
   const names = new Set(claims.map(({ metadata }) => metadata.name));
   return podNames(view.desired.config, view.desired.standing).filter((pod) => names.has(`etcd-data-${pod}`));
 }
 
-function restoredMembers(view: SetView, { revision, token }: Params): RestoredMember[] {
+function restoredMembers(view: EtcdClusterView, { revision, token }: Params): RestoredMember[] {
   const { live } = statefulSetIn(view);
   const all = membersToRestore(view);
   return all.map((pod) => ({
@@ -143,7 +143,7 @@ function restoredMembers(view: SetView, { revision, token }: Params): RestoredMe
  * Waits until no etcd member runs. Somebody may apply the manifests again in the meantime, which recreates the pods. Their containers still cannot start,
  * because the caller has blocked them with `haltMembers`.
  */
-async function untilEnded(world: World, view: SetView, on: HostId): Promise<void> {
+async function untilEnded(world: World, view: EtcdClusterView, on: HostId): Promise<void> {
   const wait = { withinMs: ENDS_MS, everyMs: POLL_MS, mayStop: false, tells: true };
   const why = await waitUntil(world, wait, async () => {
     const pods = await readPods(world.kube, { on, signal: world.signal }, view.desired.config);
@@ -166,7 +166,7 @@ async function untilEnded(world: World, view: SetView, on: HostId): Promise<void
  * Scales the StatefulSet back to zero if somebody has scaled it up during the restore. Otherwise its new pods could start on other nodes, and mount the
  * members' volumes there.
  */
-async function scaleToZero(world: World, view: SetView, on: HostId): Promise<void> {
+async function scaleToZero(world: World, view: EtcdClusterView, on: HostId): Promise<void> {
   const { apiVersion, kind, metadata } = statefulSetIn(view).live ?? {};
   if (apiVersion === undefined || kind === undefined || metadata === undefined) return;
   const { name, namespace = 'default' } = metadata;
@@ -179,7 +179,7 @@ async function scaleToZero(world: World, view: SetView, on: HostId): Promise<voi
  * Waits until each restored member is scheduled on a node. A member whose node was lost gets a new volume, so its pod may take the only node on which a
  * restored member can run. In that case the lost member's pod and claims are deleted, to free the node.
  */
-async function untilPlaced(world: World, view: SetView, on: HostId): Promise<void> {
+async function untilPlaced(world: World, view: EtcdClusterView, on: HostId): Promise<void> {
   const restored = membersToRestore(view);
   // Every member that is not restored counts as lost. `lostMembers` is not used here, because it finds members by their volume claims, and an interrupted
   // restore may already have deleted those claims.
@@ -208,7 +208,7 @@ async function untilPlaced(world: World, view: SetView, on: HostId): Promise<voi
 
 async function replaceData(
   world: World,
-  view: SetView,
+  view: EtcdClusterView,
   on: HostId,
   member: RestoredMember,
   { file, bytes }: Params,

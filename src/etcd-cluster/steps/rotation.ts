@@ -1,9 +1,9 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { noParams, wordParam } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import { passWords, stampOf, stateOf, type Word, wordOf } from '../../steps/rotation/pass-words.ts';
+import { passWords, stampOf, stateOf, type Word, wordOf } from '../../steps/rotation/pass-names.ts';
 import { passTexts } from '../../steps/rotation/rotation-moved.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { namesOf } from '../render/names.ts';
 import { passLacks } from '../state/rotation.ts';
 import { setFacts } from '../state/set.ts';
@@ -37,7 +37,7 @@ function toClients(to: Word, secret: string): readonly string[] {
  * Records in the vault that a pass (one stage) of a CA rotation begins. The step is planned only after the previous pass has been verified, or to roll back
  * the previous pass.
  */
-export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, SetView>({
+export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, EtcdClusterView>({
   kind: 'set-rotation-moved',
   risk: 'safe',
   attempts: 1,
@@ -61,7 +61,7 @@ export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, SetView>(
 });
 
 /** Waits until new connections to every member confirm that the CA rotation's current pass is in effect. */
-export const setRotationProved = defineStep<None, Readonly<None>, SetView>({
+export const setRotationProved = defineStep<None, Readonly<None>, EtcdClusterView>({
   kind: 'set-rotation-proved',
   risk: 'safe',
   attempts: 1,
@@ -77,7 +77,7 @@ export const setRotationProved = defineStep<None, Readonly<None>, SetView>({
   apply: async () => undefined,
 });
 
-export const setRotationEnded = defineStep<None, Readonly<None>, SetView>({
+export const setRotationEnded = defineStep<None, Readonly<None>, EtcdClusterView>({
   kind: 'set-rotation-ended',
   risk: 'safe',
   attempts: 1,

@@ -1,6 +1,6 @@
 import { refusal } from '../../model/finding.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { isTrustCut, refuseOneAnother } from '../state/certificates.ts';
 import { isReady, isRunning, podIn, setFacts, whyNotReady } from '../state/set.ts';
 import { letAnotherLead, membersThrough, podParam, throughOther } from './membership.ts';
@@ -10,7 +10,7 @@ import { removeObject } from './writes.ts';
  * Restarts a member that started before its CA was renewed or rotated. Without a restart, the member would reject all other members when the old CA certificate
  * expires. If the CA has a new key, the member would reject the others at once.
  */
-export const setTrustRenewed = defineStep<{ pod: string }, { pod: string }, SetView>({
+export const setTrustRenewed = defineStep<{ pod: string }, { pod: string }, EtcdClusterView>({
   kind: 'set-trust-renewed',
   risk: 'disruptive',
   attempts: 3,

@@ -1,13 +1,13 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { trustObject } from '../render/certificates.ts';
 import { setFacts } from '../state/set.ts';
 import { applyObject, removeObject } from './writes.ts';
 
 /** Sets which CAs members trust from their next start on: those of both issuers while the issuer changes, otherwise only the current issuer's. */
-export const setTrust = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
+export const setTrust = defineStep<Record<string, never>, Readonly<Record<string, never>>, EtcdClusterView>({
   kind: 'set-trust',
   risk: 'safe',
   attempts: 5,

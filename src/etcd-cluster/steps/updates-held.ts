@@ -1,12 +1,12 @@
 import { noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { isCurrent, statefulSetIn } from '../state/set.ts';
 import { updateFrom } from './membership.ts';
 
 /** Sets the StatefulSet's rolling update partition back to the number of replicas, so that the StatefulSet controller restarts no member by itself. */
-export const setUpdatesHeld = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
+export const setUpdatesHeld = defineStep<Record<string, never>, Readonly<Record<string, never>>, EtcdClusterView>({
   kind: 'set-updates-held',
   risk: 'safe',
   attempts: 5,

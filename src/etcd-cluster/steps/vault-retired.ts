@@ -1,10 +1,10 @@
 import { noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { setFacts } from '../state/set.ts';
 
 /** Archives the CA that has issued the members' certificates. The next etcd with this name gets a new CA. */
-export const setVaultRetired = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
+export const setVaultRetired = defineStep<Record<string, never>, Readonly<Record<string, never>>, EtcdClusterView>({
   kind: 'set-vault-retired',
   risk: 'safe',
   attempts: 1,

@@ -3,7 +3,7 @@ import { nameParam } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import { grownClaim, whyNotGrown } from '../facts/storage.ts';
-import type { SetView } from '../facts/view.ts';
+import type { EtcdClusterView } from '../facts/view.ts';
 import { setFacts } from '../state/set.ts';
 import { applyObject } from './writes.ts';
 
@@ -14,7 +14,7 @@ const POLL_MS = 2_000;
  * Requests a larger volume, and waits until the storage driver has expanded it; the member keeps running. This must happen before etcd's quota is raised: if
  * the disk fills up before the quota is reached, etcd exits.
  */
-export const setVolumeGrown = defineStep<{ claim: string }, { claim: string }, SetView>({
+export const setVolumeGrown = defineStep<{ claim: string }, { claim: string }, EtcdClusterView>({
   kind: 'set-volume-grown',
   risk: 'safe',
   attempts: 3,

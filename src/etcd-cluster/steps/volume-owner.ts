@@ -5,7 +5,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeRef } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
-import { isReady, readPods, type SetView } from '../facts/view.ts';
+import { type EtcdClusterView, isReady, readPods } from '../facts/view.ts';
 import { userOf } from '../render/stateful-set.ts';
 import { isDenied, statefulSetIn, whyNotReady } from '../state/set.ts';
 import { removeObject } from './writes.ts';
@@ -15,7 +15,7 @@ const SHOWS_MS = 60_000;
 const POLL_MS = 1_000;
 
 /** Rejects when a starting member has no permission to write to its volume, because waiting would not help. */
-export async function checkVolumeOwners(world: World, view: SetView, on: HostId): Promise<void> {
+export async function checkVolumeOwners(world: World, view: EtcdClusterView, on: HostId): Promise<void> {
   const call = { on, signal: world.signal };
   const { live } = statefulSetIn(view);
   const isDeniedNow = (pod: KubeObject) => pod.metadata.deletionTimestamp === undefined && isDenied(pod);
@@ -43,7 +43,7 @@ interface Volume {
 /** Returns the error for a member that may not write to its volume. It names the required owner, and the command that sets it. */
 export async function ownerFault(
   { kube, signal }: World,
-  view: SetView,
+  view: EtcdClusterView,
   on: HostId,
   pod: KubeObject,
 ): Promise<KeelsonError> {

@@ -1,7 +1,7 @@
 import { patienceOf } from '../../config/patience.ts';
 import type { Node } from '../../desired/nodes.ts';
 import type { HostId } from '../../model/ids.ts';
-import { rememberedByIdentity } from '../../model/remembered.ts';
+import { rememberedByIdentity } from '../../model/memoize.ts';
 import { exchangeDatagrams } from '../../ports/commands/preflight/datagrams.ts';
 import { defineProbe, lines, only, type Probe } from '../probe.ts';
 import type { View } from '../types.ts';

@@ -36,7 +36,7 @@ export function flagsOn(seen: SeenMachine, pod: StaticPod): readonly NameValue[]
 }
 
 /** Returns the host and the port of each URL in a comma-separated list. */
-export function placesIn(urls: string | undefined): readonly { address: string; port: number }[] {
+export function parseHostPorts(urls: string | undefined): readonly { address: string; port: number }[] {
   return (urls ?? '').split(',').flatMap((url) => {
     const [, host, port] = /^\w+:\/\/(\[[^\]]+\]|[^:/]+)(?::(\d+))?/.exec(url.trim()) ?? [];
     return host === undefined ? [] : [{ address: host.replace(/^\[|\]$/g, ''), port: Number(port ?? 443) }];

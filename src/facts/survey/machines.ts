@@ -6,7 +6,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { at } from '../../render/fields.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
-import { flagsOn, isLoopback, nodeAddress, placesIn, seenIn } from './cluster.ts';
+import { flagsOn, isLoopback, nodeAddress, parseHostPorts, seenIn } from './cluster.ts';
 import type { SeenMachine, Survey, SurveyedMachine } from './types.ts';
 
 /** A machine as keelson knows it before logging in, for example from a Node or from etcd's member list. */
@@ -26,7 +26,7 @@ export function describeMachine(seen: SeenMachine, reachedAt: string): Mention {
   const name = nodeName ?? (role === 'etcd' ? flagValue(etcd, 'name') : flagValue(kubelet, 'hostname-override'));
   const addresses = [
     flagValue(flagsOn(seen, 'kube-apiserver'), 'advertise-address'),
-    placesIn(flagValue(etcd, 'initial-advertise-peer-urls'))[0]?.address,
+    parseHostPorts(flagValue(etcd, 'initial-advertise-peer-urls'))[0]?.address,
     flagValue(kubelet, 'node-ip')?.split(',')[0],
     seen.node.addresses?.has(reachedAt) === true ? reachedAt : undefined,
     ...(seen.node.addresses ?? []),
@@ -53,7 +53,7 @@ export function furtherMachines(survey: Pick<Survey, 'machines' | 'api' | 'membe
   const unasked = stored.length > 0 ? stored : flags('etcd', 'initial-cluster').flatMap((list) => list.split(','));
   const initial = listed.length > 0 ? [] : unasked;
   const member = (name: string, urls: string): Mention[] =>
-    placesIn(urls)
+    parseHostPorts(urls)
       .slice(0, 1)
       .map(({ address }) => ({ id: hostId(name || address), address, role }));
   const mentions = [

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { isConverting, isService } from '../../state/conversion.ts';
+import { isConverting, isEtcdSystemdUnit } from '../../state/conversion.ts';
 import { nextEtcd } from '../../state/etcd-change.ts';
 import { networkChange } from '../../state/network-change.ts';
 import { hasBegun, savedBeforeUpgrade, versionChangeOf } from '../../state/upgrade.ts';
@@ -22,7 +22,7 @@ export async function saveBeforeUpgrade(
 ): Promise<BackupReport | null> {
   const change = versionChangeOf(view);
   const members = view.desired.members.map(({ host }) => host);
-  const ofEtcd = members.some((on) => isService(view, on)) ? 'conversion' : `etcd-${nextEtcd(view)}`;
+  const ofEtcd = members.some((on) => isEtcdSystemdUnit(view, on)) ? 'conversion' : `etcd-${nextEtcd(view)}`;
   const to = change?.to ?? (networkChange(view) === null ? ofEtcd : 'pod-network');
   const out = join(folder, nameBeforeUpgrade(context.subject.config.metadata.name, to, context.ports.clock.now()));
   try {

@@ -4,7 +4,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { MemberStatus } from '../../ports/etcd-admin.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { survivorEndpoint } from '../../steps/etcd/survivor.ts';
 import { backupIdentity } from '../../vault/backup.ts';
@@ -39,7 +39,7 @@ export async function latestMember(
   view: View,
   signal: AbortSignal,
 ): Promise<{ host: HostId; status: MemberStatus } | undefined> {
-  const asked = view.desired.members.filter(({ host }) => !isSilent(view, host));
+  const asked = view.desired.members.filter(({ host }) => !isUnreachable(view, host));
   const found = await Promise.all(
     asked.map(async ({ host }) => ({ host, status: await ports.etcd.status(survivorEndpoint(host), signal) })),
   );

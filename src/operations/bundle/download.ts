@@ -6,7 +6,7 @@ import { digestFile } from '../../files/digest.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { cannotWrite } from '../../model/file-error.ts';
 import type { Reply } from './http.ts';
-import { type Patience, persistently, Refused, Transient } from './retry.ts';
+import { type Patience, Refused, Transient, withRetries } from './retry.ts';
 
 export interface Wanted {
   /** The name of the file as shown in messages. */
@@ -48,7 +48,7 @@ export async function download({ folder, patience, onBytes }: Store, wanted: Wan
       `${wanted.what} arrives with the SHA-256 ${sha256} (${sizeBytes} bytes), but must have ${wanted.sha256}`,
     );
   };
-  await persistently(wanted.what, attempt, patience, signal);
+  await withRetries(wanted.what, attempt, patience, signal);
   await rename(part, path);
   return path;
 }

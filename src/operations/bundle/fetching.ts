@@ -6,7 +6,7 @@ import { type Ask, bytesOf, type Http, type Reply } from './http.ts';
 import { type Mirrors, mirrored } from './mirrors.ts';
 import type { Descriptor, ImageManifest, Registry } from './registry.ts';
 import type { Architecture, Release } from './releases.ts';
-import { persistently, Refused } from './retry.ts';
+import { Refused, withRetries } from './retry.ts';
 
 /** Downloads each file only once, a few at a time. Every returned path leads to a complete file with the correct checksum. */
 export interface Fetching {
@@ -45,7 +45,7 @@ export function startFetching(
   }
 
   async function publishedChecksum(file: string, from: URL): Promise<string> {
-    const text = await persistently(
+    const text = await withRetries(
       from.href,
       async () => {
         const reply = await http.get(from, {}, signal);

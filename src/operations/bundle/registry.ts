@@ -5,7 +5,7 @@ import { parseJson } from '../../model/fields.ts';
 import { type Ask, bytesOf, discard, type Http, type Reply } from './http.ts';
 import { type Mirrors, repositoryUrl } from './mirrors.ts';
 import type { Architecture } from './releases.ts';
-import { type Patience, persistently, Refused } from './retry.ts';
+import { type Patience, Refused, withRetries } from './retry.ts';
 
 const descriptor = z.object({
   mediaType: z.string(),
@@ -115,7 +115,7 @@ export function registryClient(http: Http, mirrors: Mirrors, patience: Patience)
     name: string,
     signal: AbortSignal,
   ): Promise<{ type: string; bytes: Buffer }> {
-    return persistently(
+    return withRetries(
       image,
       async () => {
         const reply = await get(image, `manifests/${name}`, { accept: [...INDEX, ...MANIFEST].join(', ') }, signal);

@@ -49,7 +49,7 @@ export const patience: Patience = { pauseMs: 1000, attempts: 6, longestMs: 120_0
  * Retries `attempt` after transient errors. When `attempt` calls `advanced` to report progress, the count of failures is reset. So a large file can be
  * downloaded over a connection that often breaks.
  */
-export async function persistently<T>(
+export async function withRetries<T>(
   what: string,
   attempt: (advanced: () => void) => Promise<T>,
   { pauseMs, attempts, longestMs, onAgain }: Patience,

@@ -8,7 +8,7 @@ import { compareVersions, minorOf } from '../../model/version.ts';
 import { bytesOf, type Http } from './http.ts';
 import { type Mirrors, mirrored } from './mirrors.ts';
 import { bundleIn } from './previous.ts';
-import { type Patience, persistently, Refused } from './retry.ts';
+import { type Patience, Refused, withRetries } from './retry.ts';
 
 /** An intermediate version of a multi-minor upgrade, and the directory of its bundle. */
 export interface Stop {
@@ -110,7 +110,7 @@ export async function newestRelease(
   const url = mirrored(`https://dl.k8s.io/release/stable-1.${minor}.txt`, mirrors);
   const action = `Name the version yourself, with --through v1.${minor}.PATCH.`;
   try {
-    return await persistently(
+    return await withRetries(
       url.href,
       async () => {
         const reply = await http.get(url, {}, signal);

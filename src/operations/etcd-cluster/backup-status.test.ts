@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseEtcdCluster } from '../../config/parse.ts';
-import type { SetView } from '../../etcd-cluster/facts/view.ts';
+import type { EtcdClusterView } from '../../etcd-cluster/facts/view.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { EtcdAdmin } from '../../ports/etcd-admin.ts';
 import type { KubeApi } from '../../ports/kube-api.ts';
@@ -68,7 +68,7 @@ async function statusWith(
   const live = named('CronJob', 'etcd-backup', {});
   const objects = new Map([['CronJob etcd-backup', { is: 'known', live, would: live }]]);
   const facts = { kube: { is: 'known', at: '', value: { objects, pods: members } } };
-  const view = { desired: { config }, facts } as unknown as SetView;
+  const view = { desired: { config }, facts } as unknown as EtcdClusterView;
   const context = { config, kube, etcd, clock } as unknown as EtcdClusterContext;
   const status = await readBackupStatus(context, view, signal);
   return { backup: status?.backup, found: (status?.findings ?? []).map(({ code }) => code), status };

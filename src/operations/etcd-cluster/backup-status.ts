@@ -4,7 +4,7 @@ import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import { parseSchedule } from '../../config/fields/schedule.ts';
 import { whyNotRunning } from '../../diagnosis/pod-trouble.ts';
 import { memberEndpoint } from '../../etcd-cluster/facts/members.ts';
-import type { SetView } from '../../etcd-cluster/facts/view.ts';
+import type { EtcdClusterView } from '../../etcd-cluster/facts/view.ts';
 import { backupSelector } from '../../etcd-cluster/render/backup.ts';
 import { namesOf, podNames } from '../../etcd-cluster/render/names.ts';
 import { isReady, objectFact, podIn } from '../../etcd-cluster/state/set.ts';
@@ -26,7 +26,7 @@ const RECORD = 'keelson/backup';
 /** Reports on the backups that a CronJob makes. Returns null when none are configured. */
 export async function readBackupStatus(
   context: EtcdClusterContext,
-  view: SetView,
+  view: EtcdClusterView,
   signal: AbortSignal,
 ): Promise<SetBackupStatus | null> {
   const { config, clock } = context;
@@ -51,7 +51,7 @@ function adviceFor(config: EtcdClusterConfig): string {
 }
 
 /** Reads the record of the last backup from the first member that answers. Returns an empty string if there is no record, and null if no member answers. */
-async function lastRecord({ config, etcd }: EtcdClusterContext, view: SetView, signal: AbortSignal) {
+async function lastRecord({ config, etcd }: EtcdClusterContext, view: EtcdClusterView, signal: AbortSignal) {
   for (const pod of podNames(config).filter((name) => isReady(podIn(view, name)))) {
     const read = await etcd.get(memberEndpoint(config, pod), RECORD, signal, { linearizable: true });
     if (read.is === 'ok') return read.value.value ?? '';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { parseEtcdCluster } from '../../config/parse.ts';
 import type { OldTrust } from '../../etcd-cluster/facts/trust.ts';
-import type { SetView } from '../../etcd-cluster/facts/view.ts';
+import type { EtcdClusterView } from '../../etcd-cluster/facts/view.ts';
 import { wantedForm } from '../../etcd-cluster/render/tls-form.ts';
 import { createIssuer } from '../../pki/issuer.ts';
 import { manualClock } from '../../testing/manual-clock.ts';
@@ -23,7 +23,7 @@ async function foundAfter(
   const view = {
     desired: { config: parsed.config, tls: wantedForm(parsed.config) },
     facts: { kube: { is: 'known', value: { oldTrust: old, secrets, rotation: null } } },
-  } as unknown as SetView;
+  } as unknown as EtcdClusterView;
   const now = new Date(Date.UTC(2026, 0, 1 + days));
   return caFindings(view, now).map(({ code, severity }) => `${severity} ${code}`);
 }

@@ -1,4 +1,4 @@
-import type { SetView } from '../../etcd-cluster/facts/view.ts';
+import type { EtcdClusterView } from '../../etcd-cluster/facts/view.ts';
 import { leavesOf } from '../../etcd-cluster/render/certificates.ts';
 import { namesOf } from '../../etcd-cluster/render/names.ts';
 import { KEELSON } from '../../etcd-cluster/render/tls-form.ts';
@@ -12,7 +12,7 @@ const DAY_MS = 86_400_000;
 const RENEWED_BY_ITSELF_MS = 400 * DAY_MS;
 
 /** Returns a finding if members still trust only the CA from before a renewal. Otherwise warns if an upcoming renewal of the CA may break the members' trust. */
-export function caFindings(view: SetView, now: Date): Finding[] {
+export function caFindings(view: EtcdClusterView, now: Date): Finding[] {
   const { oldTrust, rotation } = setFacts(view);
   // A CA rotation is reported by a separate finding, and the members keep working in each of its passes.
   if (rotation !== null) return [];
@@ -24,7 +24,7 @@ export function caFindings(view: SetView, now: Date): Finding[] {
 }
 
 /** Warns if the CA of the user's own issuer will soon be renewed, because it may get a new key. keelson's own CA keeps its key, so it needs no warning. */
-function renewalAhead(view: SetView, now: Date): Finding[] {
+function renewalAhead(view: EtcdClusterView, now: Date): Finding[] {
   const { config, tls } = view.desired;
   const [issuer] = tls.issuers;
   if (issuer === undefined || issuer === KEELSON || issuer === `Issuer/${namesOf(config).ca.name}`) return [];

@@ -1,7 +1,7 @@
 import { parseQuantity } from '../../config/fields/quantity.ts';
 import { whyNotRunning } from '../../diagnosis/pod-trouble.ts';
 import { memberEndpoint, type ShownCertificate, shownBy } from '../../etcd-cluster/facts/members.ts';
-import type { SetView } from '../../etcd-cluster/facts/view.ts';
+import type { EtcdClusterView } from '../../etcd-cluster/facts/view.ts';
 import { claimsOf } from '../../etcd-cluster/render/names.ts';
 import { isCurrent, isReady, podIn, setFacts, unmet } from '../../etcd-cluster/state/set.ts';
 import { KUBERNETES } from '../../model/ids.ts';
@@ -53,7 +53,7 @@ const ANY_KEY = 'keelson';
 /** Reads the state of one member. Parts that the user has no permission to read are null. */
 export async function readMember(
   context: EtcdClusterContext,
-  view: SetView,
+  view: EtcdClusterView,
   name: string,
   signal: AbortSignal,
 ): Promise<SetMemberReport> {
@@ -94,7 +94,7 @@ interface Claim {
   status?: { capacity?: { storage?: string } };
 }
 
-function volumesOf(view: SetView, pod: string): SetVolumeReport[] {
+function volumesOf(view: EtcdClusterView, pod: string): SetVolumeReport[] {
   return claimsOf(setFacts(view).claims, pod).map((claim) => {
     const { spec, status } = claim as Claim;
     const size = status?.capacity?.storage ?? null;

@@ -8,7 +8,7 @@ import { createKubeApi } from '../../kube/api.ts';
 import type { KubectlAccess } from '../../kube/kubectl.ts';
 import { type KubectlProxy, startKubectlProxy } from '../../kube/kubectl-proxy.ts';
 import { type PodFile, sendToPod } from '../../kube/kubectl-send.ts';
-import { hasEnded } from '../../model/authority.ts';
+import { hasExpired } from '../../model/authority.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { RunEvent } from '../../model/events.ts';
@@ -138,7 +138,7 @@ function clientOfVault(vault: Vault, proxy: KubectlProxy, namespace: string) {
     otherCredentials: async () => {
       const other = await vault.otherEtcdCa();
       if (other === null) return null;
-      return hasEnded(other.certificate, systemClock.now()) ? 'expired' : credentialsOf(other);
+      return hasExpired(other.certificate, systemClock.now()) ? 'expired' : credentialsOf(other);
     },
   });
 }

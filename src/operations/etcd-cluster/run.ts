@@ -1,7 +1,7 @@
 import { executePlan } from '../../engine/execute.ts';
 import { setViews } from '../../engine/set-views.ts';
 import type { EngineLimits } from '../../engine/types.ts';
-import { type ReadSetOptions, readSet, type SetView } from '../../etcd-cluster/facts/view.ts';
+import { type EtcdClusterView, type ReadSetOptions, readSet } from '../../etcd-cluster/facts/view.ts';
 import { planSet } from '../../etcd-cluster/plan/planner.ts';
 import { planSetReset } from '../../etcd-cluster/plan/reset.ts';
 import { planSetRestore, type SetRestore } from '../../etcd-cluster/plan/restore.ts';
@@ -26,7 +26,7 @@ const LIMITS: EngineLimits = { steps: 8, stepsPerHost: 8, hostReturnMs: 600_000,
 
 export interface SetPlan {
   result: PlanResult;
-  view: SetView;
+  view: EtcdClusterView;
 }
 
 export type SetIntent = 'apply' | 'reset' | IntentOf<'rotate'> | SetRestore;
@@ -42,7 +42,7 @@ export async function planEtcdCluster(
   return { result: resultOf(view, context.configDigest, now, intent), view };
 }
 
-function resultOf(view: SetView, config: Digest, now: string, intent: SetIntent): PlanResult {
+function resultOf(view: EtcdClusterView, config: Digest, now: string, intent: SetIntent): PlanResult {
   if (intent === 'apply') return planSet(view, config, now);
   if (intent === 'reset') return planSetReset(view, config, now);
   return 'kind' in intent ? planSetRotation(view, config, now, intent) : planSetRestore(view, config, now, intent);
@@ -53,7 +53,7 @@ function read(
   intent: SetIntent,
   signal: AbortSignal,
   options: ReadSetOptions = {},
-): Promise<SetView> {
+): Promise<EtcdClusterView> {
   const now = context.clock.now().toISOString();
   return readSet(context, { on: KUBERNETES, signal }, context.config, now, {
     ...options,
@@ -78,7 +78,7 @@ export async function applyEtcdCluster(
   operator: Operator,
   { approved, emit, note, signals }: Pick<RunRequest, 'emit' | 'note' | 'signals'> & { approved: Plan },
   intent: SetIntent = 'apply',
-): Promise<Ran<SetView> | 'nothing-to-do'> {
+): Promise<Ran<EtcdClusterView> | 'nothing-to-do'> {
   const { config, kube, runStore, etcd, pki, vault, clock, random } = context;
   const lock = lockOf(context);
   const ports = { clock, random, runStore, kube };

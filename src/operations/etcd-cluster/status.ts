@@ -1,12 +1,12 @@
 import type { MadeBackup } from '../../checks/made-backup.ts';
 import { ofEtcdCa } from '../../checks/status/rotations.ts';
-import type { SetView } from '../../etcd-cluster/facts/view.ts';
+import type { EtcdClusterView } from '../../etcd-cluster/facts/view.ts';
 import { setRefusals } from '../../etcd-cluster/plan/refusals.ts';
 import { podNames } from '../../etcd-cluster/render/names.ts';
 import { userOf } from '../../etcd-cluster/render/stateful-set.ts';
 import { leafProblem, ownLeaves } from '../../etcd-cluster/state/certificates.ts';
 import {
-  areTakenAway,
+  areVotersStopped,
   isDenied,
   isTrue,
   leftByRestore,
@@ -124,13 +124,13 @@ function planned(result: PlanResult): readonly Finding[] {
 }
 
 /** Counts the voters, the ready members and the quorum. The voters come from etcd's member list. If that list was not read, the StatefulSet's size is used. */
-function quorumIn(view: SetView, members: readonly SetMemberReport[]): EtcdClusterStatus['quorum'] {
+function quorumIn(view: EtcdClusterView, members: readonly SetMemberReport[]): EtcdClusterStatus['quorum'] {
   const voters = setFacts(view).members?.filter(({ isLearner }) => !isLearner).length;
   const count = voters ?? view.desired.standing;
   return { members: count, ready: members.filter(({ ready }) => ready).length, needed: quorumOf(count) };
 }
 
-function certificatesIn(view: SetView): SetCertificateReport[] {
+function certificatesIn(view: EtcdClusterView): SetCertificateReport[] {
   const { objects, secrets } = setFacts(view);
   const managed = [...objects].flatMap(([key, { live }]) => {
     if (!key.startsWith('Certificate ') || live === null) return [];
@@ -150,8 +150,8 @@ function certificatesIn(view: SetView): SetCertificateReport[] {
 }
 
 /** Returns a finding if voting etcd members have no pods. Only an `apply` starts them again. */
-function takenAway(view: SetView): Finding[] {
-  if (!areTakenAway(view)) return [];
+function takenAway(view: EtcdClusterView): Finding[] {
+  if (!areVotersStopped(view)) return [];
   const why =
     leftByRestore(view) === 'whole'
       ? 'a restore was interrupted before it changed any data, and members that stop now do not start again'
@@ -159,7 +159,7 @@ function takenAway(view: SetView): Finding[] {
   return [finding('set.not-ready', 'error', why, { action: 'Run keelson apply: it starts the members again.' })];
 }
 
-function memberFindings(view: SetView, members: readonly SetMemberReport[]): Finding[] {
+function memberFindings(view: EtcdClusterView, members: readonly SetMemberReport[]): Finding[] {
   return members.flatMap(({ pod, ready, etcd }): Finding[] => {
     const loss = lossOf(view, pod);
     const there = podIn(view, pod);
@@ -180,7 +180,7 @@ function memberFindings(view: SetView, members: readonly SetMemberReport[]): Fin
   });
 }
 
-function quorumFindings(view: SetView, { ready, needed, members }: EtcdClusterStatus['quorum']): Finding[] {
+function quorumFindings(view: EtcdClusterView, { ready, needed, members }: EtcdClusterStatus['quorum']): Finding[] {
   if (ready >= members) return [];
   const counted = `${ready} of ${members} members are ready`;
   // If members are denied access to their volumes, their data still exists. The advice then points to the members' findings, which explain how to restart them.

@@ -7,9 +7,9 @@ import { type HostId, hostId } from '../../model/ids.ts';
 import type { Intent, PlannedStep } from '../../plan/types.ts';
 import { awayWorkers } from '../../plan/unreachable.ts';
 import { nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
-import { isClosed, LEAVING } from '../../state/cordoned.ts';
+import { isInMaintenance, LEAVING } from '../../state/cordoned.ts';
 import { nodeDrain } from '../../steps/kubernetes/node/node-drain.ts';
-import { movingNode } from '../../steps/reboot/leave-machine.ts';
+import { nodeToDrain } from '../../steps/reboot/leave-machine.ts';
 import type { MadePlan } from '../run/run.ts';
 import { stepsNeeding } from '../safeguards.ts';
 
@@ -21,7 +21,7 @@ export async function findBeforeDrains(
 ): Promise<readonly Finding[]> {
   if (!result.ok) return [];
   const drainedBy = ({ kind, on, params }: PlannedStep): readonly (readonly [string, HostId])[] => {
-    const node = kind === nodeDrain.kind ? undefined : movingNode(view, on);
+    const node = kind === nodeDrain.kind ? undefined : nodeToDrain(view, on);
     if (node !== undefined) return [[node.name, on]];
     const { host = '', machine } = params as { host?: string; machine?: string };
     return kind === nodeDrain.kind && machine !== 'away' ? [[host, hostId(host)]] : [];
@@ -30,7 +30,7 @@ export async function findBeforeDrains(
   if (nodes.size === 0) return [];
   const removes = result.plan.steps.some(({ kind }) => kind === nodeDrain.kind);
   const purpose = result.plan.intent.kind === 'reboot' ? 'reboot' : removes ? 'removal' : 'kubelet';
-  const hasBegun = view.desired.nodes.some(({ host }) => isClosed(view, host));
+  const hasBegun = view.desired.nodes.some(({ host }) => isInMaintenance(view, host));
   const found = drainFindings({ view, purpose, nodes, hasBegun }, await gatherWorkloads(view, kube, signal));
   return purpose === 'reboot' ? [...lostWhileDrained(view, result.plan.intent), ...found] : found;
 }

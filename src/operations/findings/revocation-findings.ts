@@ -2,7 +2,7 @@ import { gatherGrants } from '../../facts/live-grants.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { bindingText, type Grant, grantedBy, subjectText } from '../../model/rbac.ts';
-import { said } from '../../model/text.ts';
+import { sanitizedLine } from '../../model/text.ts';
 import type { KubeApi } from '../../ports/kube-api.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { holdersText, revokedGrants } from '../../state/revoked-rights.ts';
@@ -26,11 +26,11 @@ export async function findOtherBindings(view: View, kube: KubeApi, signal: Abort
   const isOwn = grantedBy([...cluster.rights.values()]);
   const others = grants.filter((grant) => losing.has(subjectText(grant)) && !isOwn(grant));
   return [...Map.groupBy(others, subjectText)].map(([subject, own]) => {
-    const bindings = own.map((grant) => said(`${bindingText(grant)} (${grant.role.name})`)).join(', ');
+    const bindings = own.map((grant) => sanitizedLine(`${bindingText(grant)} (${grant.role.name})`)).join(', ');
     return finding(
       'plan.other-bindings',
       'warning',
-      `${said(subject)} keeps the permissions of other bindings: ${bindings}`,
+      `${sanitizedLine(subject)} keeps the permissions of other bindings: ${bindings}`,
     );
   });
 }

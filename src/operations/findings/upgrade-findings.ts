@@ -6,14 +6,14 @@ import type { ErrorCode } from '../../model/codes.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isSameMinor } from '../../model/version.ts';
-import { heldIn, stayingBehind } from '../../plan/held.ts';
+import { excludedNodes, stayingBehind } from '../../plan/held.ts';
 import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import type { Intent, PlanResult } from '../../plan/types.ts';
 import { plannedView, withoutUnreachable } from '../../plan/unreachable.ts';
-import { isBroken } from '../../state/components-at-work.ts';
+import { isBroken } from '../../state/component-health.ts';
 import { configuredEtcd, replayObstacle } from '../../state/etcd-change.ts';
-import { isDrained, type VersionChange, versionChangeOf, versionsOfServers } from '../../state/upgrade.ts';
+import { needsDrain, type VersionChange, versionChangeOf, versionsOfServers } from '../../state/upgrade.ts';
 import { imageSettings } from '../../state/upgrade-images.ts';
 import { workersChangeOf } from '../../state/workers-behind.ts';
 import type { MadePlan } from '../run/run.ts';
@@ -51,7 +51,7 @@ export async function checkUpgrade(
   if (!result.ok || blocked === null || intent.kind !== 'apply') return { result, found };
   const { basis } = result.plan;
   const unchecked = plannedView(view, intent).desired.away.map(({ id }) => id);
-  const held = [...new Set([...heldIn(view, intent), ...blocked, ...unchecked])];
+  const held = [...new Set([...excludedNodes(view, intent), ...blocked, ...unchecked])];
   const rest = planner(view, { ...intent, held }, policy, basis.config, basis.at).result;
   if (!rest.ok || rest.plan.steps.length === 0) return { result, found };
   const later = { when: 'the rest is done, to check the upgrade again', hosts: blocked };
@@ -115,7 +115,7 @@ async function runChecks(
   const change = versionChangeOf(view) ?? workersChangeOf(view);
   if (change === null) return [];
   const hosts = new Map([...ports.machines].map(([id, machine]) => [id, machine.read]));
-  const drains = view.desired.nodes.some(({ host }) => isDrained(view, host, change.to));
+  const drains = view.desired.nodes.some(({ host }) => needsDrain(view, host, change.to));
   const members = view.desired.members.map(({ host }) => host);
   const logs = members.filter((on) => replayObstacle(view, on, configuredEtcd(view)) !== null);
   const changed = {
@@ -141,7 +141,7 @@ function blockedBy(errors: readonly Finding[], view: View): readonly HostId[] | 
   if (change !== null && !hasChangedServer(view, change)) return null;
   const { nodes, controlPlanes, config } = view.desired;
   const workers = nodes.filter(({ role }) => role === 'worker').map(({ host }) => host);
-  const drained = nodes.map(({ host }) => host).filter((on) => isDrained(view, on, config.spec.kubernetesVersion));
+  const drained = nodes.map(({ host }) => host).filter((on) => needsDrain(view, on, config.spec.kubernetesVersion));
   const blocked = new Set<HostId>();
   for (const { code, host } of errors) {
     if (host !== undefined && (OF_DRAINS.has(code) || workers.includes(host))) blocked.add(host);

@@ -3,14 +3,14 @@ import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import type { FieldProblem } from '../../config/yaml/issues.ts';
 import { maskOf } from '../../desired/chart-mask.ts';
-import { type Chart, type Release, releasesOf, renderedManifests, settingsOf } from '../../desired/charts.ts';
+import { type Chart, type HelmRelease, releasesOf, renderedManifests, settingsOf } from '../../desired/charts.ts';
 import type { Input } from '../../desired/operator-files.ts';
 import { digestTree } from '../../files/digest.ts';
 import { type HelmResult, helmVersion, runHelm } from '../../kube/helm.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
-import { said } from '../../model/text.ts';
+import { sanitizedLine } from '../../model/text.ts';
 import { locateChart } from './chart-store.ts';
 import { type ChartValues, readValues, valuesError } from './chart-values.ts';
 
@@ -52,7 +52,7 @@ export async function readCharts(
 }
 
 async function readChart(
-  release: Release,
+  release: HelmRelease,
   config: ClusterConfig,
   folder: string,
 ): Promise<Chart | FieldProblem | { unread: FieldProblem }> {
@@ -76,7 +76,7 @@ async function readChart(
   if (typeof path !== 'string')
     return unread(
       'chart',
-      `helm cannot fetch it: ${said(path.message)}`,
+      `helm cannot fetch it: ${sanitizedLine(path.message)}`,
       'check the address and the version, and run helm registry login if the registry needs it',
     );
   const sha256 = await digestTree(path).catch((error: unknown) => ({ error }));
@@ -91,7 +91,11 @@ async function readChart(
     render(release, path, values, config.spec.kubernetesVersion),
   ]);
   if (shown.is === 'failed')
-    return problem('chart', `is no chart: ${said(shown.message)}`, 'name a chart’s directory or its .tgz file');
+    return problem(
+      'chart',
+      `is no chart: ${sanitizedLine(shown.message)}`,
+      'name a chart’s directory or its .tgz file',
+    );
   const { name, version } = parse(shown.stdout, { schema: 'failsafe' }) as { name: string; version: string };
   if (entry.version !== undefined && entry.version.replace(/^v/, '') !== version.replace(/^v/, ''))
     return problem('version', `is not the version of ${entry.chart}, which is ${version}`, 'correct or remove it');
@@ -135,7 +139,7 @@ function partOf({ object, where }: KubeManifest): 'manifests' | 'crds' | 'hooks'
  * the API, so the chart is rendered again with the API in `--api-versions`.
  */
 async function render(
-  { entry }: Release,
+  { entry }: HelmRelease,
   path: string,
   values: ChartValues,
   version: string,

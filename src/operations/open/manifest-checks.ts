@@ -4,7 +4,7 @@ import { identityOf, type KubeManifest } from '../../config/fields/kube-manifest
 import { apiProblems } from '../../config/fields/served-apis.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { addonManifests, addonsOf } from '../../desired/addons.ts';
-import { networkMistakes, type Release, releasesOf } from '../../desired/charts.ts';
+import { type HelmRelease, networkMistakes, releasesOf } from '../../desired/charts.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import type { OperatorFiles } from '../../desired/operator-files.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -69,7 +69,7 @@ export function chartWarnings(config: ClusterConfig, files: OperatorFiles): read
 function undefinedApis(
   config: ClusterConfig,
   files: OperatorFiles,
-  { id, isPodNetwork, chart }: Release,
+  { id, isPodNetwork, chart }: HelmRelease,
 ): readonly Finding[] {
   if (chart?.neededApis === undefined || chart.neededApis.length === 0) return [];
   const addons = addonsOf(config, files, []);

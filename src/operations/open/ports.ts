@@ -7,7 +7,7 @@ import { localShell } from '../../host/local-shell.ts';
 import type { Machines } from '../../host/machines.ts';
 import { createKubeApi } from '../../kube/api.ts';
 import { askOver } from '../../kube/dns.ts';
-import { hasEnded } from '../../model/authority.ts';
+import { hasExpired } from '../../model/authority.ts';
 import type { RunEvent } from '../../model/events.ts';
 import type { HostId } from '../../model/ids.ts';
 import { createIssuer, ephemeralClientCertificate, etcdClient, kubernetesClient } from '../../pki/issuer.ts';
@@ -77,7 +77,7 @@ export async function openPorts(
       if (other === null) return null;
       const state = await vault.read();
       const hasNoClient = state.is === 'open' && state.rotation?.outright === true;
-      if (hasNoClient || hasEnded(other.certificate, clock.now())) return 'expired';
+      if (hasNoClient || hasExpired(other.certificate, clock.now())) return 'expired';
       const lent = await vault.lentClient();
       const { certificate, key } =
         lent?.signs === false ? lent.client : await ephemeralClientCertificate(etcdClient, other, clock);

@@ -1,5 +1,5 @@
 import pLimit from 'p-limit';
-import { said } from '../../checks/text.ts';
+import { sanitizedLine } from '../../checks/text.ts';
 import type { Node } from '../../desired/nodes.ts';
 import { whyNotRunning } from '../../diagnosis/pod-trouble.ts';
 import type { Ports } from '../../engine/types.ts';
@@ -17,7 +17,7 @@ import { nodeFactOf } from '../../state/cluster-view.ts';
 /** The result of a node's test pod. `untested` means that the result says nothing about the node: admission has refused the pod, or the node is full. */
 export type TestPod = { is: 'started'; uid: string } | { is: 'failed' | 'untested'; why: string };
 
-type Means = Pick<Ports, 'kube' | 'clock' | 'random'>;
+type PodPorts = Pick<Ports, 'kube' | 'clock' | 'random'>;
 
 const POD = { apiVersion: 'v1', kind: 'Pod' };
 const REMOVAL_MS = 30_000;
@@ -25,7 +25,7 @@ const REMOVAL_MS = 30_000;
 /** Starts a test pod on each node, passes the results to `use`, and deletes the pods, also after an error or a Ctrl-C. */
 export async function withTestPods<T>(
   { view, nodes, call, withinMs }: { view: View; nodes: readonly Node[]; call: KubeCall; withinMs: number },
-  ports: Means,
+  ports: PodPorts,
   use: (pods: ReadonlyMap<HostId, TestPod>) => Promise<T>,
 ): Promise<T> {
   const test = ports.random.hex(4);
@@ -55,7 +55,7 @@ async function create(
   view: View,
   { host, name }: Node,
   test: string,
-  { kube }: Means,
+  { kube }: PodPorts,
   call: KubeCall,
 ): Promise<[HostId, TestPod][]> {
   const untested = (why: string): [HostId, TestPod][] => [[host, { is: 'untested', why }]];
@@ -66,7 +66,7 @@ async function create(
   const image = runtime.value.is === 'containerd' ? runtime.value.sandboxImage : '';
   if (image === '') return untested('its container runtime names no sandbox image');
   const made = await kube.create(call, testPod({ name, uid: node.uid }, image, test));
-  return 'message' in made ? untested(`the API server refuses the test pod: ${said(made.message)}`) : [];
+  return 'message' in made ? untested(`the API server refuses the test pod: ${sanitizedLine(made.message)}`) : [];
 }
 
 interface PodShape {
@@ -82,7 +82,7 @@ async function awaitPods(
   nodes: readonly Node[],
   test: string,
   deadlineMs: number,
-  { kube, clock }: Means,
+  { kube, clock }: PodPorts,
   call: KubeCall,
 ): Promise<[HostId, TestPod][]> {
   let pods = new Map<string | undefined, KubeObject>();
@@ -108,7 +108,8 @@ async function awaitPods(
 /** Returns a test pod's result: started, or rejected by the kubelet. Returns null while the pod may still start. */
 function resultOf(pod: KubeObject): TestPod | null {
   const { phase, podIP, message = '', containerStatuses = [] } = (pod as PodShape).status ?? {};
-  if (phase === 'Failed') return { is: 'untested', why: `the kubelet has rejected the test pod: ${said(message)}` };
+  if (phase === 'Failed')
+    return { is: 'untested', why: `the kubelet has rejected the test pod: ${sanitizedLine(message)}` };
   // A pod with a sandbox counts as started, even if its container still waits for an image or an init container. Such a wait need not be the node's fault: an
   // admission policy may add an init container, or require an unreachable registry.
   const isUp = ({ state }: ContainerShape): boolean =>
@@ -120,7 +121,7 @@ function resultOf(pod: KubeObject): TestPod | null {
  * Deletes this test's pods. Also deletes the finished pods of earlier tests that were killed before they could clean up. If a deletion fails, the pod exits by
  * itself, and the next test deletes it.
  */
-async function removePods(test: string, { kube }: Means, call: KubeCall): Promise<void> {
+async function removePods(test: string, { kube }: PodPorts, call: KubeCall): Promise<void> {
   const isDue = (pod: KubeObject): boolean =>
     pod.metadata.labels?.[TEST_LABEL] === test || (pod as PodShape).status?.phase === 'Failed';
   try {

@@ -16,7 +16,7 @@ import type { ClusterIdentity, Inventory, VaultState } from '../../ports/vault.t
 import { isBootstrapped } from '../../ports/vault.ts';
 import { possibleServers } from '../../state/encrypting-servers.ts';
 import { markOn } from '../../state/key-files.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 import { holdsData } from '../../state/new-member.ts';
 import { clustersAside } from '../../state/set-aside-data.ts';
 import { settingsOf } from '../../steps/vault/inventory.ts';
@@ -184,7 +184,7 @@ function etcdOf(view: View, records: ReadonlyMap<HostId, HostRecord>): ClusterId
 
 function hasLostEtcd(view: View): boolean {
   const { config, members } = view.desired;
-  const isEmpty = members.every(({ host }) => !isSilent(view, host) && !holdsData(view, host));
+  const isEmpty = members.every(({ host }) => !isUnreachable(view, host) && !holdsData(view, host));
   return config.spec.etcd.topology === 'external' && isEmpty && possibleServers(view).length > 0;
 }
 

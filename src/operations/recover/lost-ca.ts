@@ -9,8 +9,8 @@ import { chainsTo, tryParseCertificate, verifyPair } from '../../model/x509.ts';
 import { needsLostKey } from '../../plan/refusals/vault/authority.ts';
 import { madeAt } from '../../plan/refusals/vault/old-authority.ts';
 import type { RotationRecord } from '../../ports/rotation.ts';
-import { isThere } from '../../state/fact.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { fileExists } from '../../state/fact.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 import { holdsData } from '../../state/new-member.ts';
 import { nextCa } from '../../steps/rotation/rotation-moved.ts';
 import { secretOn } from './contents.ts';
@@ -58,13 +58,15 @@ export function lentClient(view: View, now: Date): LentClient | null {
  */
 function awaitsRestart({ facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;
-  if (files?.is !== 'known' || !isThere(files.value, paths.preparedManifest)) return false;
+  if (files?.is !== 'known' || !fileExists(files.value, paths.preparedManifest)) return false;
   return certificatesIn(files.value.text.get(etcdCa.certPath) ?? '').every((ca) => madeAt(ca) !== '');
 }
 
 /** Whether an etcd member needs new certificates, which the CA cannot issue because its key is lost. A member that is only down needs none. */
 export function needsNewCa(view: View): boolean {
-  return needsLostKey(view) || view.desired.members.some(({ host }) => !isSilent(view, host) && !holdsData(view, host));
+  return (
+    needsLostKey(view) || view.desired.members.some(({ host }) => !isUnreachable(view, host) && !holdsData(view, host))
+  );
 }
 
 export function endsTooSoon(view: View, now: Date): boolean {

@@ -1,8 +1,8 @@
 import { finding } from '../../model/finding.ts';
 import { moment } from '../../model/text.ts';
+import type { OperationDeps } from '../deps.ts';
 import { checkSteps } from '../findings/before-run.ts';
 import { errorsIn, withFindings } from '../findings/upgrade-findings.ts';
-import type { Means } from '../means.ts';
 import type { Context } from '../open/context.ts';
 import { planReport } from '../reports/plan-report.ts';
 import { planWithMembersBack } from '../run/await-members.ts';
@@ -18,7 +18,7 @@ const intent = { kind: 'release' } as const;
  *
  * No pod test follows: it logs in with the vault's keys, and the last step sets the vault aside. Each step that restarts a component waits until it is back.
  */
-export async function planRelease(context: Context, { policy }: Means, request: PlanRequest): Promise<Planned> {
+export async function planRelease(context: Context, { policy }: OperationDeps, request: PlanRequest): Promise<Planned> {
   const { signal, onWait: note = () => {} } = request;
   const { ports } = context;
   const subject = { ...context.subject, files: { ...context.subject.files, released: true } };

@@ -2,9 +2,9 @@ import type { Intent } from '../../plan/types.ts';
 import { withDiskSpace } from '../backup/disk-space.ts';
 import { refuseQuorum } from '../backup/from-member.ts';
 import { isGone, planRebirth } from '../backup/rebuild-cluster.ts';
+import type { OperationDeps } from '../deps.ts';
 import { checkSteps } from '../findings/before-run.ts';
 import { asWarning, withFindings } from '../findings/upgrade-findings.ts';
-import type { Means } from '../means.ts';
 import type { Context } from '../open/context.ts';
 import { planReport } from '../reports/plan-report.ts';
 import { type MadePlan, makePlan, planOf, runPlan, withoutDead } from '../run/run.ts';
@@ -12,19 +12,19 @@ import type { Target } from '../target.ts';
 import type { PlannedRun, Restorer } from './restorer.ts';
 
 /** Returns the functions that implement a restore for a cluster of machines. */
-export function machinesRestorer(context: Context, means: Means, reopen: () => Promise<Target>): Restorer {
+export function machinesRestorer(context: Context, deps: OperationDeps, reopen: () => Promise<Target>): Restorer {
   const { subject, ports, identityFile, text: configuration } = context;
-  const make = (intent: Intent, signal: AbortSignal) => makePlan(subject, ports, intent, signal, means.policy);
+  const make = (intent: Intent, signal: AbortSignal) => makePlan(subject, ports, intent, signal, deps.policy);
   const toRun = (intent: Intent, { result, view }: MadePlan): PlannedRun => ({
     report: planReport(context, intent, result),
     locked: withoutDead(ports, view, intent).machines,
     run: (approved) => (operator, request) =>
-      runPlan(subject, ports, operator, { ...request, intent, approved, seen: view }, means.policy),
+      runPlan(subject, ports, operator, { ...request, intent, approved, seen: view }, deps.policy),
   });
   return {
-    lastSaved: () => means.lastSaved(subject.config.metadata.name),
+    lastSaved: () => deps.lastSaved(subject.config.metadata.name),
     plan: async (request, signal) => {
-      const intent = await means.restoreIntent(request, identityFile);
+      const intent = await deps.restoreIntent(request, identityFile);
       const made = await withDiskSpace(await make(intent, signal), intent.backup.bytes, context, signal);
       const { view } = made;
       if (isGone(view)) {
@@ -32,13 +32,13 @@ export function machinesRestorer(context: Context, means: Means, reopen: () => P
         return { is: 'rebuild', ...rebuild, plan: planOf(plan.result) };
       }
       // A restore is an emergency, so its checks only warn.
-      const { found } = await checkSteps(made, intent, ports, signal, means.policy);
+      const { found } = await checkSteps(made, intent, ports, signal, deps.policy);
       return {
         is: 'restore',
         ...toRun(intent, { view, result: withFindings(made.result, found.map(asWarning)) }),
         createdAt: intent.backup.createdAt,
         saveFirst: ({ note: _note, ...asked }, limit) =>
-          means.saveBeforeRestore(context, view, { ...asked, configuration }, limit),
+          deps.saveBeforeRestore(context, view, { ...asked, configuration }, limit),
       };
     },
     machines: {
@@ -48,7 +48,7 @@ export function machinesRestorer(context: Context, means: Means, reopen: () => P
         if (made.result.ok) refuseQuorum(made.view);
         return {
           ...toRun(intent, made),
-          save: (asked, limit) => means.backupFromMember(context, made.view, { ...asked, configuration }, limit),
+          save: (asked, limit) => deps.backupFromMember(context, made.view, { ...asked, configuration }, limit),
         };
       },
       reopen,

@@ -6,7 +6,7 @@ import { contextOf, targetIn } from '../../../test/scenarios/sim/target.ts';
 import { shapeOf, subjectOf } from '../../../test/scenarios/sim/world.ts';
 import { checkMade } from '../../testing/sim/invariants.ts';
 import { restoreIntent, stopsIn } from '../backup/restore.ts';
-import type { Means } from '../means.ts';
+import type { OperationDeps } from '../deps.ts';
 import { restore } from './restore.ts';
 import { checkRestore, type RestoreTargetRequest } from './restore-request.ts';
 
@@ -20,7 +20,7 @@ async function restored(flags: Partial<RestoreTargetRequest>, agrees = true) {
   const file = await backUp(sim, shape, own);
   const happened: string[] = [];
   const advice: string[] = [];
-  const means: Partial<Means> = {
+  const deps: Partial<OperationDeps> = {
     restoreIntent: (request) => sim.clock.outside(restoreIntent(request, own.identityFile)),
     saveBeforeRestore: async () => {
       happened.push('save');
@@ -28,7 +28,7 @@ async function restored(flags: Partial<RestoreTargetRequest>, agrees = true) {
     },
   };
   const process = sim.process();
-  const target = targetIn(process, subject, means, { reopen: async () => contextOf(sim.process(), subject) });
+  const target = targetIn(process, subject, deps, { reopen: async () => contextOf(sim.process(), subject) });
   const request: RestoreTargetRequest = {
     file,
     confirm: async () => {

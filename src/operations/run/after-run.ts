@@ -1,9 +1,9 @@
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Intent } from '../../plan/types.ts';
+import type { OperationDeps } from '../deps.ts';
 import { isAfterTheft } from '../findings/before-run.ts';
 import { mustBeHeldOnce } from '../findings/virtual-ip-unique.ts';
-import type { Means } from '../means.ts';
 import type { Context } from '../open/context.ts';
 import type { RunReport } from '../reports/run-report.ts';
 import { nodesChangedBy, safeguards } from '../safeguards.ts';
@@ -12,7 +12,7 @@ import type { Planned } from '../target.ts';
 /** Returns the tests that follow a command's last run. `isWhole` says whether the runs have reached all machines. */
 export function testsAfterRun(
   context: Context,
-  means: Means,
+  deps: OperationDeps,
   { view, intent, isWhole }: { view: View; intent: Intent; isWhole: () => boolean },
 ): Pick<Planned, 'verify' | 'testPods' | 'awaitHealthy'> {
   const isApply = intent.kind === 'apply';
@@ -28,7 +28,7 @@ export function testsAfterRun(
     testPods: async (report, note, signal) => {
       const changed = isNeeded(report) ? nodesChangedBy(changesIn(report), view) : [];
       if (changed.length === 0) return;
-      await means.testAfterRun(context, { changed, note }, signal).catch((error: unknown) => {
+      await deps.testAfterRun(context, { changed, note }, signal).catch((error: unknown) => {
         // The other stolen keys must be replaced, even if pods fail.
         if (!isAfterTheft(intent) || !(error instanceof KeelsonError)) throw error;
         note(`The pod test has not passed: ${error.message}. Run keelson test.`);
@@ -36,7 +36,7 @@ export function testsAfterRun(
     },
     awaitHealthy: async (report, note, signal) => {
       const isIdle = report.outcome === 'nothing-to-do' && (report.earlier ?? []).length === 0;
-      return isNeeded(report) && isWhole() ? means.awaitHealthy(context, note, signal, isIdle ? view : undefined) : [];
+      return isNeeded(report) && isWhole() ? deps.awaitHealthy(context, note, signal, isIdle ? view : undefined) : [];
     },
   };
 }

@@ -11,7 +11,7 @@ import { isOfUpgrade } from '../../plan/later.ts';
 import type { Plan, PlanResult } from '../../plan/types.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { waitFor } from '../../ports/wait.ts';
-import { notAtWork } from '../../state/components-at-work.ts';
+import { unhealthyInstances } from '../../state/component-health.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { presentMembers } from '../../state/new-member.ts';
 import { isInReboot } from '../../state/reboot.ts';
@@ -110,7 +110,7 @@ function beginsUpgrade({ steps }: Plan, view: View): boolean {
 export function stillStarting(view: View): string | null {
   const ill = [
     ...presentMembers(view).map(({ host }) => ({ name: 'etcd', host, why: memberHealth(view, host) })),
-    ...components.flatMap((name) => notAtWork(view, name).map((one) => ({ name, ...one }))),
+    ...components.flatMap((name) => unhealthyInstances(view, name).map((one) => ({ name, ...one }))),
   ].filter(({ why }) => why !== null);
   const willStart = ill.every(({ name, host }) =>
     name === 'etcd' ? stateOf(view, host) !== 'down' : kubeletStarts(view, host, name),
@@ -151,7 +151,9 @@ function apiServerStarting({ result, view }: { result: PlanResult; view: View })
  */
 function componentsStarting(view: View): string {
   return components
-    .flatMap((component) => notAtWork(view, component).map(({ host, why }) => `${component} of ${host}: ${why}`))
+    .flatMap((component) =>
+      unhealthyInstances(view, component).map(({ host, why }) => `${component} of ${host}: ${why}`),
+    )
     .join('; ');
 }
 

@@ -5,7 +5,7 @@ import type { View } from '../../facts/types.ts';
 import type { RunId } from '../../model/ids.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { EtcdAdmin } from '../../ports/etcd-admin.ts';
-import { isThere } from '../../state/fact.ts';
+import { fileExists } from '../../state/fact.ts';
 import { memberHealth } from '../../state/member-health.ts';
 
 /** A run of keelson writes this etcd key. While the key exists, the maintenance timers on the machines do nothing. */
@@ -39,7 +39,7 @@ export async function withoutTimers<T>(
   const { timerPath } = ownTimer('maintenance');
   const timed = view.desired.members.some(({ host }) => {
     const files = view.facts.hosts.get(host)?.files;
-    return files?.is === 'known' && isThere(files.value, timerPath);
+    return files?.is === 'known' && fileExists(files.value, timerPath);
   });
   const through = view.desired.members.filter(({ host }) => memberHealth(view, host) === null);
   const say = async (): Promise<boolean> => {

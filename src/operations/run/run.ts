@@ -21,7 +21,7 @@ import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import { beingAdopted } from '../../plan/refusals/ownership/adoption.ts';
 import type { Intent, Plan, PlanResult } from '../../plan/types.ts';
 import { awayWorkers, withoutUnreachable } from '../../plan/unreachable.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 import { recordJoining } from '../../steps/vault/joining.ts';
 import { recordSecurityFlags } from '../../steps/vault/last-applied-settings.ts';
 import { readWhole } from '../open/whole-view.ts';
@@ -219,9 +219,9 @@ async function recorded({ vault }: Ports, view: View, { kind }: Intent): Promise
  */
 export function withoutDead(ports: Ports, seen: View | undefined, intent: Intent): Ports {
   if (seen === undefined) return ports;
-  const leaving = seen.desired.leaving.filter(({ host, replaced }) => !replaced && isSilent(seen, host));
+  const leaving = seen.desired.leaving.filter(({ host, replaced }) => !replaced && isUnreachable(seen, host));
   const { destroyed = [] } = intent.kind === 'restore' || intent.kind === 'survivors' ? intent : {};
-  const gone = destroyed.filter((host) => isSilent(seen, host));
+  const gone = destroyed.filter((host) => isUnreachable(seen, host));
   const dead = new Set([...leaving.map(({ host }) => host), ...awayWorkers(seen, intent), ...gone]);
   return { ...ports, machines: new Map([...ports.machines].filter(([id]) => !dead.has(id))) };
 }

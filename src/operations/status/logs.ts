@@ -9,14 +9,14 @@ import {
   kubeletExit,
   newestError,
 } from '../../diagnosis/component-cause.ts';
-import { serviceError } from '../../diagnosis/last-words.ts';
-import { nodeWordsIn } from '../../diagnosis/node-words.ts';
+import { serviceError } from '../../diagnosis/exit-reason.ts';
+import { nodeLogsIn } from '../../diagnosis/node-logs.ts';
 import { LEADERS } from '../../facts/kube.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
 import type { ReadCommand } from '../../ports/command.ts';
-import { nodeWords } from '../../ports/commands/node/node-words.ts';
+import { nodeLogs } from '../../ports/commands/node/node-logs.ts';
 import { serviceLog } from '../../ports/commands/services.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import { nodeFactOf } from '../../state/cluster-view.ts';
@@ -59,7 +59,7 @@ async function logsOn(
   const units = view.facts.hosts.get(host)?.units;
   const exits = (name: string): boolean => units?.is === 'known' && hasExited(units.value.get(name));
   const isSilent = view.desired.nodes.some((node) => node.host === host && nodeFactOf(view, node.name)?.silent);
-  const words = nodeWordsIn(failing.length > 0 || exits(KUBELET) || isSilent ? await read(nodeWords(MINUTES)) : '');
+  const words = nodeLogsIn(failing.length > 0 || exits(KUBELET) || isSilent ? await read(nodeLogs(MINUTES)) : '');
   const causes = new Map<Component, Cause>();
   const errors = new Map<string, string | null>([
     ['etcd', words.running.has('etcd') ? complaintOf(words, 'etcd') : null],

@@ -9,7 +9,7 @@ import { parseCertificate } from '../../model/x509.ts';
 import type { Rotation, RotationPass } from '../../ports/rotation.ts';
 import { clusterKeyNames } from '../../ports/vault.ts';
 import { keysLacking } from '../../state/key-rotation.ts';
-import { lacking } from '../../state/rotation.ts';
+import { rotationWorkLeft } from '../../state/rotation.ts';
 import { findLeftBehind } from '../findings/left-behind.ts';
 import { makePlan, refused, type Subject } from '../run/run.ts';
 import { type EncryptionReport, encryptionReport } from './encryption-status.ts';
@@ -76,7 +76,7 @@ export async function readRotation(
     ...(await ofKubernetes(view, ports, signal)),
     ...encryptionReport(view),
   };
-  return rotation === undefined ? report : { ...report, rotation: progressOf(rotation, lacking(view)) };
+  return rotation === undefined ? report : { ...report, rotation: progressOf(rotation, rotationWorkLeft(view)) };
 }
 
 export function progressOf(rotation: Rotation, missing: readonly string[]): NonNullable<RotationReport['rotation']> {

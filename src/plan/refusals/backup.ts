@@ -11,10 +11,10 @@ import { nameOfKey } from '../../ports/history.ts';
 import { recordedHosts } from '../../ports/vault.ts';
 import { manifestCommand } from '../../render/manifest.ts';
 import { isAheadOfVault, stolenAfter } from '../../state/backup-keys.ts';
-import { componentProblem } from '../../state/components-at-work.ts';
+import { componentProblem } from '../../state/component-health.ts';
 import { hasOwnKeys } from '../../state/encryption.ts';
 import { commandAfterTheft, keysInUse, namesOf } from '../../state/history.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import type { IntentOf } from '../types.ts';
 import type { PlanRefusal } from './types.ts';
@@ -95,7 +95,9 @@ const unknownControlPlanes: RestoreRefusal = (view) => {
     return [];
   const hosts = [...desired.controlPlanes.keys()];
   const isDown = (on: HostId): boolean =>
-    !isSilent(view, on) && memberHealth(view, on) !== null && componentProblem(view, on, 'kube-apiserver') !== null;
+    !isUnreachable(view, on) &&
+    memberHealth(view, on) !== null &&
+    componentProblem(view, on, 'kube-apiserver') !== null;
   const on = hosts.find((host) => {
     const seen = facts.hosts.get(host)?.endpoint;
     return seen?.is === 'known' && seen.value?.is === 'answers' && seen.value.denied !== true;
@@ -114,7 +116,7 @@ export const retiredKeys: RestoreRefusal = (view, { backup }) => {
   const present = keysInUse(view.desired);
   if (!backup.keys?.inUse.some((id) => nameOfKey(id) === 'encryption-key' && !present.includes(id))) return [];
   return view.desired.machines
-    .filter(({ id, role }) => role !== 'worker' && isSilent(view, id))
+    .filter(({ id, role }) => role !== 'worker' && isUnreachable(view, id))
     .map(({ id }) => ({
       ...refusal(
         'host.unreachable',

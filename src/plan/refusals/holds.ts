@@ -13,16 +13,16 @@ import { isBootstrapped } from '../../ports/vault.ts';
 import { fieldDifferences, sameValue } from '../../render/fields.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
 import { hasForeignKubelet, isAdopted, textOn, traitsOn, unitOn } from '../../state/adopted.ts';
-import { isAwaited } from '../../state/awaited-programs.ts';
+import { needsManualInstall } from '../../state/awaited-programs.ts';
 import { guardsOf, type Operation } from '../../state/holds.ts';
 import { lastApplied } from '../../state/last-applied.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import { kubeletVersion, versionChangeOf, versionsOfManifests } from '../../state/upgrade.ts';
 import { workersBehind } from '../../state/workers-behind.ts';
 import { factProblem } from '../facts.ts';
-import { heldIn } from '../held.ts';
+import { excludedNodes } from '../held.ts';
 import type { Intent } from '../types.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -103,7 +103,7 @@ function ofMachines(view: View): readonly Work[] {
     const node = view.facts.hosts.get(host)?.node;
     return node?.is === 'known' && node.value?.kubeletConfigured === false ? host : [];
   });
-  const going = leaving.filter(({ host, role }) => role === 'control-plane' && !isSilent(view, host));
+  const going = leaving.filter(({ host, role }) => role === 'control-plane' && !isUnreachable(view, host));
   return [
     ['joining a node', joining],
     ['joining a control plane', joining.filter((on) => controlPlanes.has(on))],
@@ -124,7 +124,7 @@ function ofSettings(view: View, intent: Intent): readonly Work[] {
           ? config.spec.backup !== undefined && hosts.has(on)
           : dutiesOf(view.desired, on).includes(name),
       );
-  const held = heldIn(view, intent);
+  const held = excludedNodes(view, intent);
   return [
     ['upgrade', seen.filter((on) => !held.has(on) && isUpgraded(view, on))],
     [
@@ -144,7 +144,7 @@ function ofSettings(view: View, intent: Intent): readonly Work[] {
 function isUpgraded(view: View, on: HostId): boolean {
   const versions = [...versionsOfManifests(view, on), kubeletVersion(view, on)];
   if (versions.every((version) => version === view.desired.config.spec.kubernetesVersion)) return false;
-  return versionChangeOf(view) !== null || (workersBehind(view).has(on) && !isAwaited(view, on, 'kubelet'));
+  return versionChangeOf(view) !== null || (workersBehind(view).has(on) && !needsManualInstall(view, on, 'kubelet'));
 }
 
 /**

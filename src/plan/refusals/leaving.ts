@@ -12,8 +12,8 @@ import { isBootstrapped } from '../../ports/vault.ts';
 import { hasRepairableCertificates } from '../../state/certificates.ts';
 import { clusterOf, isNodeOf } from '../../state/cluster-view.ts';
 import { isKnown } from '../../state/last-applied.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
-import { formerPeerUrl, isUnheard } from '../../state/moved-member.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
+import { cannotVote, formerPeerUrl } from '../../state/moved-member.ts';
 import { unhealthyVoters } from '../rules/leaving.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -48,7 +48,7 @@ export const leaving: PlanRefusal = (view) => {
  * repairs the member if it does not run, if it has another address now, or if other members refuse its certificate.
  */
 function repairedFirst(view: View, on: HostId): boolean {
-  const isDown = isUnheard(view, on) || formerPeerUrl(view, on) !== null;
+  const isDown = cannotVote(view, on) || formerPeerUrl(view, on) !== null;
   return isDown || view.desired.leaving.some(({ host }) => host === on) || hasRepairableCertificates(view, on);
 }
 
@@ -60,7 +60,7 @@ function lastControlPlane({ host }: Leaving): Finding {
 /** Refuses to remove the machine whose own address is the control plane endpoint. A dead machine may be removed, because the endpoint is already lost. */
 function ownsEndpoint(view: View, { host, address, replaced }: Leaving): Finding[] {
   const endpoint = controlPlaneEndpoint(view.desired.config);
-  if (replaced || isSilent(view, host) || parseEndpoint(endpoint)?.host !== address) return [];
+  if (replaced || isUnreachable(view, host) || parseEndpoint(endpoint)?.host !== address) return [];
   const message = `the endpoint ${endpoint} is ${host}’s own address: without it nobody would reach the API any more`;
   const action = `Keep ${host} in cluster.yaml until you have applied a DNS name or a load balancer as spec.controlPlane.endpoint.`;
   return [{ ...refusal('endpoint.one-machine', message, host), action }];
@@ -69,7 +69,11 @@ function ownsEndpoint(view: View, { host, address, replaced }: Leaving): Finding
 /** Refuses to remove the control plane through which Cilium's agents reach the API. */
 function servesCilium(view: View, { host, address, replaced }: Leaving): Finding[] {
   const { files, releases, config } = view.desired;
-  if (replaced || isSilent(view, host) || apiAddressIn([...files.manifests, ...chartManifests(releases)]) !== address)
+  if (
+    replaced ||
+    isUnreachable(view, host) ||
+    apiAddressIn([...files.manifests, ...chartManifests(releases)]) !== address
+  )
     return [];
   const message = `Cilium’s k8sServiceHost is ${host}’s own address: without it no agent would reach the API any more`;
   const action = `Set k8sServiceHost and k8sServicePort to the endpoint ${controlPlaneEndpoint(config)} in Cilium’s values.`;
@@ -85,7 +89,7 @@ function lastHolders(view: View): Finding[] {
   if (loadBalancer?.kind !== 'haproxy-keepalived') return [];
   if (loadBalancer.hosts.some(({ host, controlPlane }) => !controlPlane || isKnown(view, host))) return [];
   const holders = leaving.filter(
-    ({ host, role, replaced }) => role === 'control-plane' && !replaced && !isSilent(view, host),
+    ({ host, role, replaced }) => role === 'control-plane' && !replaced && !isUnreachable(view, host),
   );
   if (holders.length === 0) return [];
   const names = holders.map(({ host }) => host).join(', ');
@@ -103,14 +107,14 @@ function renamed({ desired }: View, { host, address, replaced }: Leaving): Findi
 /** Refuses to remove a machine that is reachable but allows no login, because keelson cannot tell whether the machine still runs the cluster's software. */
 function unclear(view: View, { host }: Leaving): Finding[] {
   const fact = view.facts.hosts.get(host)?.machine;
-  if (fact === undefined || fact.is === 'known' || isSilent(view, host)) return [];
+  if (fact === undefined || fact.is === 'known' || isUnreachable(view, host)) return [];
   return [finding(fact.code ?? 'safety.unknown-fact', 'error', fact.because, { host, action: fact.action })];
 }
 
 /** Refuses to remove a machine that keelson cannot reach but the cluster still can. Such a machine is not dead, and would keep running with its data and keys. */
 function alive(view: View, machine: Leaving): Finding[] {
   const { host, role, replaced } = machine;
-  if (!isSilent(view, host)) return [];
+  if (!isUnreachable(view, host)) return [];
   if (role === 'load-balancer') return heard(view, machine);
   const { etcd } = view.facts;
   const votes = !replaced && etcd.is === 'known' && etcd.value.endpoints.get(host)?.status.is === 'ok';

@@ -6,7 +6,7 @@ import { minorOf } from '../../model/version.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { nextBoot, notEnabled } from '../../state/next-boot.ts';
 import { machineFacts } from '../../state/reboot.ts';
-import { standingControlPlanes, versionsOfManifests } from '../../state/upgrade.ts';
+import { joinedControlPlanes, versionsOfManifests } from '../../state/upgrade.ts';
 import type { IntentOf } from '../types.ts';
 import { requestOf } from '../workflows/reboot.ts';
 import type { PlanRefusal } from './types.ts';
@@ -45,7 +45,7 @@ function newerKubelet(view: View, host: HostId): readonly Finding[] {
   const installed = tools?.is === 'known' ? tools.value.get('kubelet')?.version : undefined;
   if (running === undefined || installed === undefined || !view.desired.nodes.some((node) => node.host === host))
     return [];
-  const older = standingControlPlanes(view)
+  const older = joinedControlPlanes(view)
     .flatMap((server) => versionsOfManifests(view, server.host))
     .find((version) => minorOf(version) < minorOf(`v${installed}`));
   if (older === undefined) return [];

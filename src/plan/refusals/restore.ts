@@ -3,7 +3,7 @@ import { type Finding, refusal } from '../../model/finding.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { wasCleared } from '../../state/control-plane.ts';
 import { formerDataDir } from '../../state/former-data-dir.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import type { IntentOf } from '../types.ts';
 import type { PlanRefusal } from './types.ts';
@@ -35,9 +35,11 @@ export const restore: PlanRefusal<IntentOf<'restore'>> = (view, { backup }) => {
  */
 function noFormerMember(view: View): Finding[] {
   const hosts = view.desired.members.map(({ host }) => host);
-  // When a new machine has replaced an old one under the same name, `isSilent` is always true for that name. The second condition leaves the name out if the
+  // When a new machine has replaced an old one under the same name, `isUnreachable` is always true for that name. The second condition leaves the name out if the
   // new machine answers.
-  const silent = hosts.filter((host) => isSilent(view, host) && view.facts.hosts.get(host)?.machine.is !== 'known');
+  const silent = hosts.filter(
+    (host) => isUnreachable(view, host) && view.facts.hosts.get(host)?.machine.is !== 'known',
+  );
   const there = hosts.filter((host) => !silent.includes(host));
   if (there.length === 0 || !there.every((host) => isToJoin(view, host) || wasCleared(view, host))) return [];
   return silent.map((host) => ({

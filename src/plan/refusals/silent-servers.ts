@@ -1,14 +1,14 @@
 import type { View } from '../../facts/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import { formerServers, hasNoServer } from '../../state/control-plane.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 
 /**
  * Refuses to create a new control plane while the old control planes are merely unreachable. They may still use the same etcd, and hold the virtual IP.
  * keelson cannot check this, because it reaches no API server.
  */
 export function silentServers(view: View): readonly Finding[] {
-  const silent = formerServers(view).filter((host) => isSilent(view, host));
+  const silent = formerServers(view).filter((host) => isUnreachable(view, host));
   const [first] = silent;
   if (first === undefined || !hasNoServer(view)) return [];
   const message = `${silent.join(', ')} may still serve the cluster: keelson gets no answer there, and reaches no other API server`;

@@ -6,7 +6,7 @@ import { quorumOf } from '../../model/quorum.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { corruptMembers } from '../../state/corrupt-members.ts';
-import { isSilent, leavingMachine, listedAs } from '../../state/leaving-machine.ts';
+import { isUnreachable, leavingMachine, listedAs } from '../../state/leaving-machine.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { holdsData, voters as votersOf } from '../../state/new-member.ts';
 import { etcdCorrupt } from '../../steps/etcd/etcd-corrupt.ts';
@@ -89,7 +89,7 @@ export function unhealthyVoters(
   repaired: (on: HostId) => boolean = () => false,
 ): readonly Finding[] {
   if (memberHealth(view, host) !== null) return [];
-  const dead = new Set(view.desired.leaving.map((machine) => machine.host).filter((on) => isSilent(view, on)));
+  const dead = new Set(view.desired.leaving.map((machine) => machine.host).filter((on) => isUnreachable(view, on)));
   return votersOf(view).flatMap((member): Finding[] => {
     const why = memberHealth(view, member.host);
     if (member.host === host || why === null || dead.has(member.host) || repaired(member.host)) return [];

@@ -1,5 +1,5 @@
 import { refusal } from '../../model/finding.ts';
-import { componentProblem, notAtWork } from '../../state/components-at-work.ts';
+import { componentProblem, unhealthyInstances } from '../../state/component-health.ts';
 import { stoppedBy } from '../../steps/registry.ts';
 import type { SafetyRule } from '../types.ts';
 
@@ -12,7 +12,7 @@ export const othersServe: SafetyRule = (step, view) => {
     .filter((service) => service !== 'load-balancer')
     .filter((component) => componentProblem(view, step.on, component) === null);
   return disturbed.flatMap((component) =>
-    notAtWork(view, component)
+    unhealthyInstances(view, component)
       .filter(({ host }) => host !== step.on)
       .map(({ host, why }) =>
         refusal(

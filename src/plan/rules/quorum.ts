@@ -3,7 +3,7 @@ import { refusal } from '../../model/finding.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { isCutOff } from '../../state/cut-off-member.ts';
 import { mayStopEtcd } from '../../state/history.ts';
-import { isUnheard } from '../../state/moved-member.ts';
+import { cannotVote } from '../../state/moved-member.ts';
 import { voters } from '../../state/new-member.ts';
 import { quorumMargin } from '../../state/quorum.ts';
 import { memberLags } from '../../state/rotation.ts';
@@ -37,7 +37,7 @@ export const quorum: SafetyRule = (step, view) => {
     (etcdGoesOn(step, view) || (mayStopEtcd(view) && memberLags(view, step.on)))
   )
     return [];
-  if (!healthy && (etcdGoesOn(step, view) || isUnheard(view, step.on) || mayVote(view) < need)) return [];
+  if (!healthy && (etcdGoesOn(step, view) || cannotVote(view, step.on) || mayVote(view) < need)) return [];
   // If etcd's CA is replaced without a transition period (`outright`), no order of restarts keeps a quorum. So the step is allowed on a member that still has
   // to restart with the new CA.
   if (!healthy && isCutOff(view, step.on)) return [];
@@ -52,5 +52,5 @@ const OF_TWO =
   'etcd has two members, and needs both. Add a machine for a third member to cluster.yaml, and run the same command again: it joins first.';
 
 function mayVote(view: View): number {
-  return voters(view).filter((m) => !isUnheard(view, m.host)).length;
+  return voters(view).filter((m) => !cannotVote(view, m.host)).length;
 }

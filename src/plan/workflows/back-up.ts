@@ -1,6 +1,6 @@
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 import { leaderOf } from '../../state/quorum.ts';
 import { backupMade, endOf } from '../../steps/backup/backup-made.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
@@ -10,7 +10,7 @@ export function backUpCandidates(view: View): readonly Candidate[] {
   const { found, add } = candidateList();
   const leader = leaderOf(view);
   const [first] = view.desired.members
-    .filter(({ host }) => !isSilent(view, host))
+    .filter(({ host }) => !isUnreachable(view, host))
     .toSorted((a, b) => Number(a.host === leader) - Number(b.host === leader));
   if (first === undefined) return found;
   const files = view.facts.hosts.get(first.host)?.files;

@@ -9,7 +9,7 @@ import { releasesOfOthers, unlistedReleases } from '../../steps/objects/chart-pl
 import { keptObjects } from '../../steps/objects/dropped-objects.ts';
 import { leftToOthers } from '../../steps/objects/foreign-objects.ts';
 import { traitsOf } from '../../steps/registry.ts';
-import { heldIn, heldWarnings } from '../held.ts';
+import { excludedNodes, heldWarnings } from '../held.ts';
 import type { Policy } from '../policy.ts';
 import { rotateEncryption } from '../refusals/changes/encryption.ts';
 import { rotationInEndpointChange } from '../refusals/changes/endpoint-change.ts';
@@ -82,7 +82,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       ...keptObjects(view, intent.remove),
       ...view.desired.machines.flatMap(({ id }) => unheardRegistries(view, id, 'warning') ?? []),
     ],
-    awaited: (view, intent) => awaitedOnWorkers(view, heldIn(view, intent)),
+    awaited: (view, intent) => awaitedOnWorkers(view, excludedNodes(view, intent)),
   },
   prepare: {
     refusals: applyRefusals.map((refuses) => (view: View) => refuses(view, { kind: 'apply' })),
@@ -151,7 +151,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
 
 function applyStages(view: View, intent: IntentOf<'apply'>): readonly Stage[] {
   const remove = intent.remove?.join(',');
-  const candidates = applyCandidates(view, [], heldIn(view, intent)).map((one) =>
+  const candidates = applyCandidates(view, [], excludedNodes(view, intent)).map((one) =>
     remove !== undefined && traitsOf(one).appliesManifests === true ? { ...one, params: { remove } } : one,
   );
   return [{ view, candidates }];

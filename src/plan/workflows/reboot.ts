@@ -4,8 +4,8 @@ import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { list } from '../../model/text.ts';
 import type { RebootRequest } from '../../ports/vault.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { notAtWork } from '../../state/components-at-work.ts';
-import { isClosed } from '../../state/cordoned.ts';
+import { unhealthyInstances } from '../../state/component-health.ts';
+import { isInMaintenance } from '../../state/cordoned.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { careOrder, leaderOf } from '../../state/quorum.ts';
 import {
@@ -18,7 +18,7 @@ import {
 } from '../../state/reboot.ts';
 import { hasAddress } from '../../state/virtual-ip.ts';
 import { dnsSpread } from '../../steps/kubernetes/node/dns-spread.ts';
-import { movingNode } from '../../steps/reboot/leave-machine.ts';
+import { nodeToDrain } from '../../steps/reboot/leave-machine.ts';
 import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
 import { rebootBegun, rebootEnded, requestParams } from '../../steps/reboot/reboot-recorded.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
@@ -43,7 +43,7 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
   const bring = (on: HostId, after: readonly string[], why: string): string =>
     add(machineRebooted, on, after, why, { from: request.boots[on] ?? '' });
   const isDue = (on: HostId): boolean => machineFacts(view, on)?.bootId === request.boots[on];
-  const waiting = hosts.filter((on) => isWorker(on) && !isDue(on) && isClosed(view, on));
+  const waiting = hosts.filter((on) => isWorker(on) && !isDue(on) && isInMaintenance(view, on));
   if (waiting.length > 0) last = waiting.map((on) => bring(on, last, 'no machine reboots before its pods are ready'));
   for (const on of hosts) if (!isWorker(on)) last = [bring(on, last, 'one machine at a time')];
   const workers: WorkerSteps = {
@@ -52,7 +52,7 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
     addWorker: (on, after) => bring(on, after, 'the machines that the workers depend on have rebooted'),
   };
   if (workers.hosts.length > 0) last = [...inBatches(view, workers, last, add).values()];
-  const drains = hosts.some((on) => movingNode(view, on) !== undefined);
+  const drains = hosts.some((on) => nodeToDrain(view, on) !== undefined);
   if (drains && view.desired.podNetwork.isInstalled && (clusterOf(view)?.dns?.pods.length ?? 0) > 0)
     last = [add(dnsSpread, OPERATOR, last, 'the drains may leave all CoreDNS pods on one node', params)];
   add(rebootEnded, OPERATOR, last, 'the next keelson reboot then starts from the beginning', params);
@@ -113,7 +113,7 @@ export function rebootWarnings(view: View, intent: RebootIntent): readonly Findi
 }
 
 function awaitsPods(view: View, on: HostId): boolean {
-  return hasRebooted(view, on) && isClosed(view, on);
+  return hasRebooted(view, on) && isInMaintenance(view, on);
 }
 
 function wordsOf({ which, hosts }: RebootIntent): string {
@@ -134,7 +134,7 @@ function wantedBy(view: View, { which, hosts }: RebootIntent): readonly HostId[]
  */
 function inOrder(view: View, { boots }: RebootRequest): readonly HostId[] {
   const { desired } = view;
-  const down = new Set(notAtWork(view, 'kube-apiserver').map(({ host }) => host));
+  const down = new Set(unhealthyInstances(view, 'kube-apiserver').map(({ host }) => host));
   const leader = leaderOf(view);
   const care = careOrder(view).map(({ host }) => host);
   const group = (host: HostId): number => {
@@ -146,7 +146,7 @@ function inOrder(view: View, { boots }: RebootRequest): readonly HostId[] {
     const machine = machineFacts(view, host);
     if (machine?.reboots === true || machine?.bootId !== boots[host]) return -3;
     if (down.has(host)) return -2;
-    if (isClosed(view, host)) return -1;
+    if (isInMaintenance(view, host)) return -1;
     return host === leader ? 2 : hasVirtualIp(view, host) ? 1 : 0;
   };
   return desired.machines

@@ -9,10 +9,10 @@ import { hasUselessCertificate } from '../../state/certificates.ts';
 import { wasCleared } from '../../state/control-plane.ts';
 import { wantedEtcd } from '../../state/etcd-change.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import { canPutBack, copiedTo, hasUnused, keptOn } from '../../state/set-aside-data.ts';
-import { standingControlPlanes } from '../../state/upgrade.ts';
+import { joinedControlPlanes } from '../../state/upgrade.ts';
 import { encryptionGivenUp } from '../../steps/encryption/encryption-moved.ts';
 import { etcdCertificates } from '../../steps/etcd/etcd-certificates.ts';
 import { kubeletService } from '../../steps/etcd/kubelet-service.ts';
@@ -38,7 +38,7 @@ export function restoreCandidates(
 ): readonly Candidate[] {
   const { found, add } = candidateList();
   const from = view.desired.cluster.etcdClusterId ?? '';
-  const there = view.desired.members.filter(({ host }) => !isSilent(view, host));
+  const there = view.desired.members.filter(({ host }) => !isUnreachable(view, host));
   // Prefers a machine that has already joined: a machine that is new in cluster.yaml, or was cleared by hand, lacks the software or files that etcd needs.
   const able = there.filter(({ host }) => !isToJoin(view, host) && !wasCleared(view, host));
   // Prefers a machine with the backup's minor version of etcd. In the middle of an upgrade, only some machines still have that version.
@@ -83,10 +83,10 @@ export function restoreCandidates(
  */
 function serversToResume(view: View, first: HostId): readonly HostId[] {
   const { machines, config } = view.desired;
-  if (!machines.some(({ id, role }) => role !== 'worker' && isSilent(view, id))) return [];
-  const hosts = standingControlPlanes(view)
+  if (!machines.some(({ id, role }) => role !== 'worker' && isUnreachable(view, id))) return [];
+  const hosts = joinedControlPlanes(view)
     .map(({ host }) => host)
-    .filter((on) => !isSilent(view, on) && isKnownMachine(view, on));
+    .filter((on) => !isUnreachable(view, on) && isKnownMachine(view, on));
   // With stacked etcd, an API server needs the etcd member on its own machine, and only the machine `first` has a restored member.
   return config.spec.etcd.topology === 'stacked' ? hosts.filter((on) => on === first) : hosts;
 }
@@ -135,7 +135,7 @@ function usersOfEtcd(view: View): readonly HostId[] {
   const { members, controlPlanes, leaving } = view.desired;
   const former = leaving.filter(({ role }) => role === 'etcd' || role === 'control-plane').map(({ host }) => host);
   const all = new Set([...members.map(({ host }) => host), ...controlPlanes.keys(), ...former]);
-  return [...all].filter((host) => !isSilent(view, host));
+  return [...all].filter((host) => !isUnreachable(view, host));
 }
 
 export function restoreWarnings(view: View, intent: RestoreIntent) {

@@ -9,7 +9,7 @@ import { keysLacking } from '../../state/key-rotation.ts';
 import { formerKeyStillSigns } from '../../state/kubelet-keys.ts';
 import { keysEnded } from '../../steps/rotation/keys-ended.ts';
 import { keysMoved } from '../../steps/rotation/keys-moved.ts';
-import { wordOf } from '../../steps/rotation/pass-words.ts';
+import { wordOf } from '../../steps/rotation/pass-names.ts';
 import { tokensRenewed } from '../../steps/rotation/tokens-renewed.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 import type { Stage } from '../stage.ts';

@@ -3,10 +3,10 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { OPERATOR } from '../../model/ids.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { formerSigns, nextPass, type Rotation, type RotationState, trustedIn } from '../../ports/rotation.ts';
-import { canCrossSign, lacking } from '../../state/rotation.ts';
+import { canCrossSign, rotationWorkLeft } from '../../state/rotation.ts';
 import { backupSchedule } from '../../steps/backup/backup-schedule.ts';
 import { traitsOf } from '../../steps/registry.ts';
-import { wordOf } from '../../steps/rotation/pass-words.ts';
+import { wordOf } from '../../steps/rotation/pass-names.ts';
 import { rotationEnded } from '../../steps/rotation/rotation-ended.ts';
 import { rotationMoved } from '../../steps/rotation/rotation-moved.ts';
 import { rotationSettled } from '../../steps/rotation/rotation-settled.ts';
@@ -26,7 +26,7 @@ const NOT_MADE = '# the certificate of the new CA, which this run makes\n';
  */
 export function rotationStages(view: View, { undo, stolen }: IntentOf<'rotate'>): readonly Stage[] {
   const { rotation } = view.desired;
-  const to = nextPass(rotation, undo === true, () => lacking(view).length === 0);
+  const to = nextPass(rotation, undo === true, () => rotationWorkLeft(view).length === 0);
   if (to === 'unfinished') return passStages(view, []);
   if (to === null) return [];
   if (to === 'ended') return afterEnd(view, ending(view, []));

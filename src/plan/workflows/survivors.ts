@@ -1,5 +1,5 @@
 import type { View } from '../../facts/types.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 import { etcdSurvivor } from '../../steps/etcd/survivor.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 import type { Intent } from '../types.ts';
@@ -11,6 +11,7 @@ import type { Intent } from '../types.ts';
 export function survivorCandidates(view: View, { work }: Extract<Intent, { kind: 'survivors' }>): readonly Candidate[] {
   const { found, add } = candidateList();
   const why = work === 'begin' ? 'without a quorum the members answer no queries' : 'nobody needs it any more';
-  for (const { host } of view.desired.members) if (!isSilent(view, host)) add(etcdSurvivor, host, [], why, { work });
+  for (const { host } of view.desired.members)
+    if (!isUnreachable(view, host)) add(etcdSurvivor, host, [], why, { work });
   return found;
 }

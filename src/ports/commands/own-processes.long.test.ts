@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ReadCommand, WriteCommand } from '../command.ts';
 import { etcdProcess } from './etcd/etcd.ts';
 import { nodeState } from './kubeadm/kubeadm.ts';
-import { swapManifest } from './kubeadm/replace-static-pod.ts';
+import { replaceEtcdPod } from './kubeadm/replace-static-pod.ts';
 import { leaveFormerSubnet } from './node/pod-subnet.ts';
 import { clearData, endStaticPod, removeState } from './reset/reset.ts';
 import { endPods } from './reset/reset-node.ts';
@@ -195,7 +195,7 @@ describe.runIf(canRun)('beside a Kubernetes of somebody else’s', () => {
   it('the exchange of etcd’s manifest ends no API server but the one of this machine', () => {
     const files = ['new.yaml', 'etcd.yaml', 'kube-apiserver.yaml'];
     for (const name of files) writeFileSync(at(name), 'x');
-    const swap = swapManifest(
+    const swap = replaceEtcdPod(
       at('new.yaml'),
       at('etcd.yaml'),
       '/run/no.sock',

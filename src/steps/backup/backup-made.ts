@@ -8,7 +8,7 @@ import { plainText } from '../../model/text.ts';
 import { ask } from '../../ports/answer.ts';
 import { readFiles } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { nameParam } from '../lib/params.ts';
@@ -34,7 +34,7 @@ export const backupMade = defineStep<{ after: string }, { after: string }>({
   reads: (_params, on) => [{ on, fact: 'files' }],
   judge: ({ after }, view, on) => {
     const files = factOf(view, on, 'files');
-    if (!isThere(files, paths.backupTimer))
+    if (!fileExists(files, paths.backupTimer))
       return {
         is: 'blocked',
         finding: finding('backup.unscheduled', 'error', `spec.backup has not been applied to ${on} yet`, { host: on }),

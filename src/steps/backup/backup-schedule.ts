@@ -18,7 +18,7 @@ import { systemctl } from '../../ports/commands/services.ts';
 import { backupSettings } from '../../render/backup-files.ts';
 import { BACKUP_JOB } from '../../render/backup-job.ts';
 import { jobService, jobTimer } from '../../render/timer.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { lackingPrograms, toInstallByHand } from '../../state/lacking-programs.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
@@ -63,7 +63,7 @@ export const backupSchedule = defineStep({
         ),
       ),
       ...accessFiles(view)
-        .filter(({ path }) => !isThere(files, path))
+        .filter(({ path }) => !fileExists(files, path))
         .map(({ path }) => ({ summary: `create ${path} (600)` })),
       ...uselessAccess(view, on).map((path) => ({ summary: `remove ${path}` })),
     ];
@@ -87,7 +87,7 @@ export const backupSchedule = defineStep({
     const hostKeys = known.get(TARGET_HOST_KEYS);
     // The machine is about to connect to the targets for the first time, or with a new SSH key. Its known_hosts file is replaced with the host keys that the
     // user's computer has recorded.
-    if (hasOldKey(view, on) || !isThere(factOf(view, on, 'files'), paths.backupTimer)) {
+    if (hasOldKey(view, on) || !fileExists(factOf(view, on, 'files'), paths.backupTimer)) {
       await must(world, makeDirectory(paths.backupState, '700'));
       if (hostKeys === undefined) await must(world, removePaths([HOST_KEYS]));
       else secrets.push({ path: HOST_KEYS, content: hostKeys, mode: '600' });
@@ -114,7 +114,7 @@ export const backupSchedule = defineStep({
  */
 export function leftovers(view: View, on: HostId): readonly string[] {
   const files = factOf(view, on, 'files');
-  return [paths.backupService, paths.backupTimer].filter((path) => isThere(files, path));
+  return [paths.backupService, paths.backupTimer].filter((path) => fileExists(files, path));
 }
 
 /** Returns the paths of the SSH keys and S3 credentials that are still on the machine, although no backup target needs them any more. */
@@ -122,7 +122,7 @@ function uselessAccess(view: View, on: HostId): readonly string[] {
   const files = factOf(view, on, 'files');
   const targets = backupTargets(view.desired.config);
   const useful = new Set([...targets.map(accessPath), ...accessFiles(view).map(({ path }) => path)]);
-  return accessPaths.filter((path) => isThere(files, path) && !useful.has(path));
+  return accessPaths.filter((path) => fileExists(files, path) && !useful.has(path));
 }
 
 /**

@@ -13,7 +13,7 @@ import { endStaticPod } from '../../ports/commands/reset/reset.ts';
 import type { World } from '../../ports/world.ts';
 import { hostOf } from '../../state/certificates.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { isService } from '../../state/conversion.ts';
+import { isEtcdSystemdUnit } from '../../state/conversion.ts';
 import { wantedEtcd } from '../../state/etcd-change.ts';
 import { lacksSpace } from '../../state/etcd-disk-space.ts';
 import { factOf, isUp } from '../../state/fact.ts';
@@ -51,7 +51,7 @@ export const etcdConverted = defineStep({
     'vault',
   ],
   judge: (_params, view, on) => {
-    if (!isService(view, on)) return { is: 'satisfied' };
+    if (!isEtcdSystemdUnit(view, on)) return { is: 'satisfied' };
     const check = memberCheck(view, on, 'running');
     if (check.is === 'blocked') return check;
     if (hasManifest(view, on)) {

@@ -9,7 +9,7 @@ import { setAside } from '../../ports/commands/conversion/conversion.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { textOn } from '../../state/adopted.ts';
 import { convertedKubelet, isKubeletToConvert } from '../../state/adopted-kubelet.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { isMarked } from '../../state/owner.ts';
 import { kubeletUnit } from '../kubernetes/kubelet/restart-kubelet.ts';
 import { fileChanges } from '../lib/compare.ts';
@@ -62,7 +62,7 @@ export const kubeletConverted = defineStep({
 /** Returns the files whose content is replaced. The package's drop-in is among them, because the next package replaces it. */
 function overwritten(view: View, on: HostId, files: readonly FileSpec[]): readonly string[] {
   const replaced = previousFiles(view, on, files).flatMap((file) => (typeof file === 'string' ? [] : file.path));
-  const hasPackaged = isThere(factOf(view, on, 'files'), installerPaths.packagedDropIn);
+  const hasPackaged = fileExists(factOf(view, on, 'files'), installerPaths.packagedDropIn);
   return hasPackaged ? [...replaced, installerPaths.packagedDropIn] : replaced;
 }
 

@@ -4,15 +4,15 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { Fields } from '../../model/fields.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { rememberedByIdentity } from '../../model/remembered.ts';
+import { rememberedByIdentity } from '../../model/memoize.ts';
 import type { World } from '../../ports/world.ts';
 import { exceeded, losesSysctl, matchesNode, tolerates } from '../../state/admission.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
-import { isAlone, listed, mustLeave, podName } from '../../state/leaving-pods.ts';
+import { hasNoController, listed, mustLeave, podName } from '../../state/leaving-pods.ts';
 import { taintText } from '../kubernetes/node/cordon.ts';
 import { wantedLabels, wantedTaints } from '../kubernetes/node/node-settings.ts';
 import type { Change, Check } from '../lib/types.ts';
-import { movingNode } from '../reboot/leave-machine.ts';
+import { nodeToDrain } from '../reboot/leave-machine.ts';
 import { anyServer } from './any-server.ts';
 
 /** Running pods that a change of their node would terminate, all for the same reason. */
@@ -126,7 +126,7 @@ function terminated(view: View, on: HostId, pods: readonly RunningPod[]): Findin
 }
 
 function isEvicted(pod: RunningPod): boolean {
-  return mustLeave(pod) && !isAlone(pod);
+  return mustLeave(pod) && !hasNoController(pod);
 }
 
 /** A DaemonSet's pod needs no drain: its controller removes it from a node that no longer suits it. */
@@ -148,10 +148,10 @@ export function strandedPods(view: View, on: HostId, displaced: readonly Displac
   for (const { pods, why, outlastsDrain = false } of displaced) {
     const lost = {
       'a drain does not move them': pods.filter((pod) =>
-        outlastsDrain ? !isEvicted(pod) : pod.mirror || isAlone(pod),
+        outlastsDrain ? !isEvicted(pod) : pod.mirror || hasNoController(pod),
       ),
       'no other node would take them': pods.filter(
-        (pod) => isEvicted(pod) && (movingNode(view, on) === undefined || !hasPlace(view, on, pod)),
+        (pod) => isEvicted(pod) && (nodeToDrain(view, on) === undefined || !hasPlace(view, on, pod)),
       ),
     };
     for (const [but, some] of Object.entries(lost))

@@ -8,7 +8,7 @@ import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 import {
   type DrainPurpose,
-  isAlone,
+  hasNoController,
   isOverdue,
   listed,
   msUntilOverdue,
@@ -75,8 +75,8 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
   const dnsEnd = clock.monotonicMs() + Math.min(DNS_MS, drainMs / 2);
   const all = await ask((call) => readNodePods(kube, call, node));
   let left = all.filter((pod) => mustLeave(pod) && !stays(view, purpose, pod));
-  if (purpose === 'removal' && left.some(isAlone))
-    throw new KeelsonError('drain.alone', aloneText(node, left.filter(isAlone)));
+  if (purpose === 'removal' && left.some(hasNoController))
+    throw new KeelsonError('drain.alone', aloneText(node, left.filter(hasNoController)));
   const hooks = await ask((call) => ownWebhooks(kube, call, left));
   const isStuck = kubeletWatch(world, node, ask);
   let [said, end] = ['', clock.monotonicMs() + drainMs];
@@ -143,7 +143,7 @@ async function evictOnce(
   const held = new Map<string, Held>();
   // keelson never evicts a pod without a controller, but waits for that pod to complete. The drain fails if this takes too long. No other pod is evicted during
   // the wait, because the drain may still fail.
-  for (const { uid } of left.filter(isAlone))
+  for (const { uid } of left.filter(hasNoController))
     held.set(uid, { code: 'drain.alone', why: 'it has no controller, and has not completed' });
   if (held.size > 0) return { left, held };
   const running = left.filter((pod) => pod.endsBy === null);
@@ -169,7 +169,7 @@ function progressText({ left, held }: Round): string {
 
 function late(node: string, drain: string, { left, held }: Round): KeelsonError {
   const heldBy = ({ uid }: PlacedPod): Held => held.get(uid) ?? { code: 'drain.late', why: 'it has not stopped yet' };
-  const pods = left.some(isAlone) ? left.filter(isAlone) : left;
+  const pods = left.some(hasNoController) ? left.filter(hasNoController) : left;
   const order = pods.toSorted((a, b) => LATE.indexOf(heldBy(a).code) - LATE.indexOf(heldBy(b).code));
   const [code = 'drain.late'] = order.map((pod) => heldBy(pod).code);
   const reasons = order.map((pod) => `${podName(pod)}: ${heldBy(pod).why}`);

@@ -7,7 +7,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { Secret } from '../../model/secret.ts';
 import type { EncryptionState } from '../../ports/encryption.ts';
 import type { World } from '../../ports/world.ts';
-import { memberDoes } from '../etcd/member-does.ts';
+import { replyOrThrow } from '../etcd/member-reply.ts';
 
 /** Returns an etcd member that was last seen to be part of a quorum, or else the first member. */
 export function servingMember({ desired, facts: { etcd } }: View): Member {
@@ -23,14 +23,14 @@ export async function readNote(world: World, view: View): Promise<EncryptionNote
   const member = servingMember(view);
   const endpoint = clientEndpoint(view.desired, member);
   const reply = await world.etcd.get(endpoint, ENCRYPTION_KEY, world.signal, { linearizable: true });
-  return parseNote(memberDoes(member, reply).value);
+  return parseNote(replyOrThrow(member, reply).value);
 }
 
 /** Writes the note, keelson's record in etcd of how objects are encrypted. Returns the revision of the write. */
 export async function writeNote(world: World, view: View, note: EncryptionNote): Promise<string> {
   const member = servingMember(view);
   const endpoint = clientEndpoint(view.desired, member);
-  return memberDoes(member, await world.etcd.put(endpoint, ENCRYPTION_KEY, JSON.stringify(note), world.signal));
+  return replyOrThrow(member, await world.etcd.put(endpoint, ENCRYPTION_KEY, JSON.stringify(note), world.signal));
 }
 
 /** Changes keelson's encryption note in etcd, which an earlier step has written. Returns the revision of the write. */

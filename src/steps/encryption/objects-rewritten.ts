@@ -8,7 +8,7 @@ import type { World } from '../../ports/world.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { isProved, noteIn, proofOf } from '../../state/encryption.ts';
 import { letAnotherLead } from '../etcd/leadership.ts';
-import { memberDoes } from '../etcd/member-does.ts';
+import { replyOrThrow } from '../etcd/member-reply.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams, wordParam } from '../lib/params.ts';
@@ -112,7 +112,7 @@ async function* pagesOf({
       limit = Math.max(SMALLEST_PAGE, Math.floor(limit / 4));
       continue;
     }
-    const page = memberDoes(member, reply);
+    const page = replyOrThrow(member, reply);
     const last = page.at(-1);
     if (last === undefined) {
       // Every cluster has ConfigMaps. If none is found, keelson is reading the wrong place in etcd, and an empty result would prove nothing.
@@ -175,9 +175,9 @@ export const formerValuesCleared = defineStep({
     const endpoint = clientEndpoint(view.desired, member);
     // This write creates a new etcd revision, so the compaction below has a revision that is not compacted yet.
     const revision = await changeNote(world, view, () => ({}));
-    memberDoes(member, await world.etcd.compact(endpoint, revision, world.signal));
+    replyOrThrow(member, await world.etcd.compact(endpoint, revision, world.signal));
     await letAnotherLead(world, view, on);
-    memberDoes(member, await world.etcd.defragment(endpoint, world.signal));
+    replyOrThrow(member, await world.etcd.defragment(endpoint, world.signal));
     await changeNote(world, view, ({ uncleared }) => ({ uncleared: uncleared.filter((host) => host !== on) }));
   },
 });

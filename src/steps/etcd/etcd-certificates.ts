@@ -9,7 +9,7 @@ import { endStaticPod } from '../../ports/commands/reset/reset.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { hostOf, knowsFormerCa, leafProblems, repairsOnly } from '../../state/certificates.ts';
 import { awaitsLastRestart, isCutOff } from '../../state/cut-off-member.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { attributeChanges, fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
@@ -39,7 +39,7 @@ export const etcdCertificates = defineStep({
     const files = factOf(view, on, 'files');
     const host = hostOf(view, on);
     const changes: Change[] = host.certificates.flatMap((spec) => {
-      const verb = isThere(files, spec.certPath) ? 'replace' : 'issue';
+      const verb = fileExists(files, spec.certPath) ? 'replace' : 'issue';
       return [
         ...leafProblems(view, on, spec).map(({ why }) => ({ summary: `${verb} ${spec.certPath}: ${why}` })),
         ...attributeChanges(files, spec.certPath, CERTIFICATE_MODE),
@@ -88,7 +88,7 @@ export const etcdCertificates = defineStep({
       );
     }
     await placeFiles(world, view, on, put);
-    if (!host.holdsCaKey && isThere(files, etcdCa.keyPath)) await must(world, removePaths([etcdCa.keyPath]));
+    if (!host.holdsCaKey && fileExists(files, etcdCa.keyPath)) await must(world, removePaths([etcdCa.keyPath]));
   },
 });
 
@@ -99,16 +99,16 @@ function caChanges(view: View, files: FilesFact, holdsKey: boolean): Change[] {
       ? [{ summary: `create ${etcdCa.certPath} (${CERTIFICATE_MODE})` }]
       : fileChanges(files, { path: etcdCa.certPath, content: ca, mode: CERTIFICATE_MODE }).map((change) =>
           // The diff of a new file would only repeat its content.
-          isThere(files, etcdCa.certPath) ? change : { summary: change.summary },
+          fileExists(files, etcdCa.certPath) ? change : { summary: change.summary },
         );
-  if (!holdsKey && isThere(files, etcdCa.keyPath))
+  if (!holdsKey && fileExists(files, etcdCa.keyPath))
     changes.push({ summary: `remove ${etcdCa.keyPath}: the CA’s key belongs in the vault alone` });
   if (holdsKey) changes.push(...caKeyChanges(ca, files));
   return changes;
 }
 
 function caKeyChanges(ca: string | null, files: FilesFact): Change[] {
-  if (!isThere(files, etcdCa.keyPath)) return [{ summary: `create ${etcdCa.keyPath} (${KEY_MODE})` }];
+  if (!fileExists(files, etcdCa.keyPath)) return [{ summary: `create ${etcdCa.keyPath} (${KEY_MODE})` }];
   const publicKey = files.publicKeys.get(etcdCa.keyPath);
   const pair = ca !== null && publicKey !== undefined && verifyPair(ca, publicKey);
   return [

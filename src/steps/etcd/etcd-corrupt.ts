@@ -8,7 +8,7 @@ import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { whenConnected } from '../lib/when-connected.ts';
 import { letAnotherLead } from './leadership.ts';
-import { memberDoes } from './member-does.ts';
+import { replyOrThrow } from './member-reply.ts';
 
 /**
  * Clears etcd's CORRUPT alarm, which reports that members have different data. The step removes the members whose data differs from the majority's, and a later
@@ -56,10 +56,13 @@ export const etcdCorrupt = defineStep({
       if (status?.is !== 'ok') continue;
       await letAnotherLead(world, view, host);
       const { memberId } = status.value;
-      memberDoes(through, await whenConnected(world, () => world.etcd.memberRemove(endpoint, memberId, world.signal)));
+      replyOrThrow(
+        through,
+        await whenConnected(world, () => world.etcd.memberRemove(endpoint, memberId, world.signal)),
+      );
       world.note(`${host} is out of etcd`, 'important');
     }
-    for (const alarm of memberDoes(through, await world.etcd.alarms(endpoint, world.signal)))
-      if (alarm.type === 'CORRUPT') memberDoes(through, await world.etcd.disarm(endpoint, alarm, world.signal));
+    for (const alarm of replyOrThrow(through, await world.etcd.alarms(endpoint, world.signal)))
+      if (alarm.type === 'CORRUPT') replyOrThrow(through, await world.etcd.disarm(endpoint, alarm, world.signal));
   },
 });

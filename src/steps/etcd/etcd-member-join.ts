@@ -1,4 +1,4 @@
-import { lastWords } from '../../diagnosis/last-words.ts';
+import { exitReason } from '../../diagnosis/exit-reason.ts';
 import { clientEndpoint } from '../../facts/etcd.ts';
 import type { FactRef, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -73,7 +73,7 @@ export const etcdMemberReplace = defineStep({
       ],
       corrupt: ['its data differs from that of the others: remove it, and add a new member'],
       damaged: [
-        `its data cannot be used: ${lastWords([damageOf(view, on) ?? ''])}`,
+        `its data cannot be used: ${exitReason([damageOf(view, on) ?? ''])}`,
         'start it once more; if that fails, remove the old member from etcd, and add a new one',
         `keep the old data in ${dataDir}/${BEFORE_RESTORE}${LET_GO}`,
       ],

@@ -12,7 +12,7 @@ import { quorumOf } from '../../model/quorum.ts';
 import { ask } from '../../ports/answer.ts';
 import { foundMember } from '../../ports/commands/etcd/etcd.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
-import { type HeldManifest, swapManifest } from '../../ports/commands/kubeadm/replace-static-pod.ts';
+import { type HeldManifest, replaceEtcdPod } from '../../ports/commands/kubeadm/replace-static-pod.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
@@ -20,15 +20,15 @@ import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { keptManifest, sameCommand, sameManifest } from '../../render/manifest-difference.ts';
 import { withOmissions, withoutOmitted } from '../../render/omitted-flags.ts';
 import { damageElsewhere, knowsFormerCa } from '../../state/certificates.ts';
-import { componentProblem } from '../../state/components-at-work.ts';
-import { isService } from '../../state/conversion.ts';
+import { componentProblem } from '../../state/component-health.ts';
+import { isEtcdSystemdUnit } from '../../state/conversion.ts';
 import { isCutOff } from '../../state/cut-off-member.ts';
 import { lacksSpace } from '../../state/etcd-disk-space.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { formerKubelet } from '../../state/former-kubelet.ts';
-import { isSilent } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/leaving-machine.ts';
 import { founds, isStaticPod, memberHealth } from '../../state/member-health.ts';
-import { isUnheard } from '../../state/moved-member.ts';
+import { cannotVote } from '../../state/moved-member.ts';
 import { voters } from '../../state/new-member.ts';
 import { memberLags } from '../../state/rotation.ts';
 import { longShutdownDelayMs } from '../../state/shutdown-delay.ts';
@@ -136,7 +136,7 @@ export const etcdMemberRun = defineStep({
     const version = versionDifference(view, on, wanted);
     const changes = [...check.changes, ...(version === null ? [] : [{ summary: `etcd ${version}` }]), ...manifest];
     if (leftover(view, on)) changes.push({ summary: `remove ${paths.preparedManifest}, left by an interrupted run` });
-    if (isThere(factOf(view, on, 'files'), paths.heldApiServer))
+    if (fileExists(factOf(view, on, 'files'), paths.heldApiServer))
       changes.push({ summary: `put ${paths.apiServerManifest} back, which an interrupted run has taken away` });
     const process = factOf(view, on, 'etcdProcess');
     const command = wanted.is === 'made' ? manifestCommand(memberText(view, on, wanted.text)) : null;
@@ -206,8 +206,10 @@ function causeOf(view: View, on: HostId, isForKubelet: boolean): RestartCause {
  */
 function waitsForPeers(view: View): boolean {
   const members = voters(view);
-  const dead = view.desired.leaving.filter(({ host }) => isSilent(view, host));
-  const mayRun = members.filter(({ host }) => !dead.some((machine) => machine.host === host) && !isUnheard(view, host));
+  const dead = view.desired.leaving.filter(({ host }) => isUnreachable(view, host));
+  const mayRun = members.filter(
+    ({ host }) => !dead.some((machine) => machine.host === host) && !cannotVote(view, host),
+  );
   return mayRun.filter(({ host }) => !isCutOff(view, host)).length < quorumOf(members.length);
 }
 
@@ -281,7 +283,7 @@ function startsAsAdopted(view: View, on: HostId, manifest: string, wanted: strin
 
 /** Whether the replacement of a manifest was interrupted, for example by a power cut: the staged copy of the new manifest still exists. */
 function leftover(view: View, on: HostId): boolean {
-  return isThere(factOf(view, on, 'files'), paths.preparedManifest);
+  return fileExists(factOf(view, on, 'files'), paths.preparedManifest);
 }
 
 /**
@@ -346,7 +348,7 @@ export async function makeManifest(world: World, view: View, on: HostId, phase: 
 }
 
 export async function placeMember(world: World, view: View, on: HostId): Promise<void> {
-  if (isService(view, on))
+  if (isEtcdSystemdUnit(view, on))
     throw new KeelsonError(
       'adopt.hold',
       `keelson cannot start etcd as a static pod on ${on}, because the machine still has the systemd unit etcd.service`,
@@ -418,5 +420,5 @@ export async function swapMember(
   const socket = socketPath(view.desired.criSocket);
   const kubelet = formerKubelet(view, on) === null ? '' : KUBELET;
   const beside = apiServerOf(view, on);
-  await must(world, swapManifest(paths.preparedManifest, paths.manifest, socket, beside, undefined, kubelet));
+  await must(world, replaceEtcdPod(paths.preparedManifest, paths.manifest, socket, beside, undefined, kubelet));
 }

@@ -13,7 +13,7 @@ import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { letAnotherLead } from './leadership.ts';
-import { memberDoes } from './member-does.ts';
+import { replyOrThrow } from './member-reply.ts';
 
 /** The key of a test write, which shows whether etcd accepts writes again. */
 const PROBE_KEY = 'keelson/probe';
@@ -46,7 +46,7 @@ export const etcdSpace = defineStep({
     const [first] = members;
     if (first === undefined) throw new Error('etcd has no members');
     const through = clientEndpoint(view.desired, first);
-    const { revision } = memberDoes(
+    const { revision } = replyOrThrow(
       first,
       await world.etcd.get(through, PROBE_KEY, world.signal, { linearizable: true }),
     );
@@ -58,9 +58,9 @@ export const etcdSpace = defineStep({
       await defragment(world, view, member);
       await mustHaveSpace(world, view, member);
     }
-    for (const alarm of memberDoes(first, await world.etcd.alarms(through, world.signal)))
-      if (alarm.type === 'NOSPACE') memberDoes(first, await world.etcd.disarm(through, alarm, world.signal));
-    memberDoes(first, await world.etcd.put(through, PROBE_KEY, '', world.signal));
+    for (const alarm of replyOrThrow(first, await world.etcd.alarms(through, world.signal)))
+      if (alarm.type === 'NOSPACE') replyOrThrow(first, await world.etcd.disarm(through, alarm, world.signal));
+    replyOrThrow(first, await world.etcd.put(through, PROBE_KEY, '', world.signal));
   },
 });
 
@@ -95,7 +95,7 @@ function reachable(view: View): readonly Member[] {
 
 async function defragment(world: World, { desired }: View, member: Member): Promise<void> {
   world.note(`defragmenting ${member.name}`);
-  memberDoes(member, await world.etcd.defragment(clientEndpoint(desired, member), world.signal));
+  replyOrThrow(member, await world.etcd.defragment(clientEndpoint(desired, member), world.signal));
 }
 
 /** Rejects unless all other reachable members answer. A member does not vote during defragmentation, so the quorum depends on the others. */
@@ -104,12 +104,12 @@ async function mustAllAnswer(world: World, view: View, but: HostId): Promise<voi
   for (const member of desired.members) {
     if (member.host === but || down.includes(member.host)) continue;
     const endpoint: EtcdEndpoint = clientEndpoint(desired, member);
-    memberDoes(member, await world.etcd.get(endpoint, PROBE_KEY, world.signal, { linearizable: true }));
+    replyOrThrow(member, await world.etcd.get(endpoint, PROBE_KEY, world.signal, { linearizable: true }));
   }
 }
 
 async function mustHaveSpace(world: World, view: View, member: Member): Promise<void> {
-  const { dbSizeBytes } = memberDoes(
+  const { dbSizeBytes } = replyOrThrow(
     member,
     await world.etcd.status(clientEndpoint(view.desired, member), world.signal),
   );

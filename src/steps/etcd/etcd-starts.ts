@@ -1,5 +1,5 @@
 import { causeIn } from '../../diagnosis/component-cause.ts';
-import { type NodeWords, nodeWordsText } from '../../diagnosis/node-words.ts';
+import { type NodeLogs, nodeLogsText } from '../../diagnosis/node-logs.ts';
 import { clientEndpoint } from '../../facts/etcd.ts';
 import { etcdDataProbe } from '../../facts/files.ts';
 import { askFact } from '../../facts/probe.ts';
@@ -41,7 +41,7 @@ export async function etcdStarts(world: World, { desired }: View, on: HostId): P
         throw new KeelsonError('etcd.ends', cause.message, {
           host: on,
           action: cause.action,
-          output: nodeWordsText(words),
+          output: nodeLogsText(words),
         });
     }
     return status.message;
@@ -58,6 +58,6 @@ async function mustHaveSpace(world: World, desired: View['desired'], on: HostId)
   if (full !== null) throw new KeelsonError(full.code, full.message, { host: on, action: full.action });
 }
 
-function endsAgain({ running, logs }: NodeWords): boolean {
+function endsAgain({ running, logs }: NodeLogs): boolean {
   return !running.has('etcd') && (logs.get('etcd')?.[0]?.instance ?? 0) >= ENDED_TIMES;
 }

@@ -1,6 +1,6 @@
 import { paths } from '../../desired/paths.ts';
 import type { Member } from '../../desired/types.ts';
-import { lastWords } from '../../diagnosis/last-words.ts';
+import { exitReason } from '../../diagnosis/exit-reason.ts';
 import { clientEndpoint } from '../../facts/etcd.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -152,7 +152,7 @@ async function begin(joining: Joining): Promise<string> {
 /** Rejects when the member's container has exited. A member that cannot reach the other members exits after a while, and nothing restarts it. */
 async function refuseEnded({ world, on }: Joining): Promise<void> {
   const { stdout } = await ask(world.host, readInitialCluster(), world.signal);
-  const said = lastWords(stdout.split('\n'));
+  const said = exitReason(stdout.split('\n'));
   if (said === '') return;
   throw new KeelsonError(
     'etcd.ends',

@@ -17,7 +17,7 @@ import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { etcdKubeletConfig } from '../../render/kubelet-config.ts';
 import { kubeletDropIn } from '../../render/systemd.ts';
-import { standsInAdopted, textOn, unitOn } from '../../state/adopted.ts';
+import { isAdoptedMachine, textOn, unitOn } from '../../state/adopted.ts';
 import { keepsRuntime } from '../../state/adopted-software.ts';
 import { factOf, isUp, newerThan } from '../../state/fact.ts';
 import { isOtherMinor } from '../../state/former-kubelet.ts';
@@ -91,7 +91,7 @@ export const kubeletService = defineStep({
 
 /** Whether the owner of an adopted cluster has set this kubelet up for etcd. keelson then only keeps it running. */
 function isOwners(view: View, on: HostId): boolean {
-  if (!standsInAdopted(view, on) || textOn(view, on, paths.kubeletDropIn) !== undefined) return false;
+  if (!isAdoptedMachine(view, on) || textOn(view, on, paths.kubeletDropIn) !== undefined) return false;
   const unit = unitOn(view, on, KUBELET);
   return isUp(unit) || /--(?:config|pod-manifest-path)\b/.test(unit?.execStart ?? '');
 }

@@ -6,9 +6,9 @@ import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { clearData, endStaticPod } from '../../ports/commands/reset/reset.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { factOf, isThere } from '../../state/fact.ts';
-import { givenUpBy, tokenInstead } from '../../state/given-up.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { kubeadmConfigOn } from '../../state/kubeadm-config.ts';
+import { givenUpBy, tokenInstead } from '../../state/replaced-cluster-id.ts';
 import { needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { hostsParam, noParams } from '../lib/params.ts';
@@ -27,7 +27,7 @@ export interface Trace {
  */
 export function traceOf(view: View, on: HostId): Trace | null {
   const files = factOf(view, on, 'files');
-  const manifest = isThere(files, paths.manifest);
+  const manifest = fileExists(files, paths.manifest);
   const process = factOf(view, on, 'etcdProcess').is === 'running';
   const found = factOf(view, on, 'etcdData').is;
   const data = found === 'data' || found === 'remains';

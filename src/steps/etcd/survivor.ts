@@ -1,6 +1,6 @@
 import { paths, socketPath } from '../../desired/paths.ts';
 import { SURVIVOR_COPY, SURVIVOR_PORT } from '../../desired/survivor.ts';
-import { lastWords } from '../../diagnosis/last-words.ts';
+import { exitReason } from '../../diagnosis/exit-reason.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ask, ifAnswered } from '../../ports/answer.ts';
@@ -99,5 +99,5 @@ async function startsOrExits(world: World, on: HostId): Promise<{ why: string | 
     log = answer?.stdout.split('\n').filter((line) => line.trim() !== '') ?? [];
     return log.length === 0 ? status.message : null;
   });
-  return { why: log.length === 0 ? late : lastWords(log), log };
+  return { why: log.length === 0 ? late : exitReason(log), log };
 }

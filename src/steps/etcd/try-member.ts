@@ -1,5 +1,5 @@
 import { socketPath } from '../../desired/paths.ts';
-import { lastWords } from '../../diagnosis/last-words.ts';
+import { exitReason } from '../../diagnosis/exit-reason.ts';
 import type { View } from '../../facts/types.ts';
 import { replaysV2 } from '../../facts/upgrade/etcd-log.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -35,7 +35,7 @@ export async function tryMember(world: World, view: View, on: HostId, manifest: 
   );
   if (exitCode === 0) return;
   const output = `${stdout}\n${stderr}`.trim();
-  throw new KeelsonError('etcd.ends', `etcd on ${on} rejects its new settings: ${lastWords(output.split('\n'))}`, {
+  throw new KeelsonError('etcd.ends', `etcd on ${on} rejects its new settings: ${exitReason(output.split('\n'))}`, {
     host: on,
     output,
   });

@@ -12,7 +12,7 @@ import { memberHealth } from '../../state/member-health.ts';
 import { must } from '../lib/must.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { exchangeAgain, makeManifest, startApart } from './etcd-member.ts';
-import { memberDoes } from './member-does.ts';
+import { replyOrThrow } from './member-reply.ts';
 
 const POLL_MS = 200;
 const STARTS_MS = 60_000;
@@ -57,7 +57,7 @@ export async function othersAgree(world: World, view: View, on: HostId): Promise
   if (first === undefined || rest.length === 0) return;
   for (let left = COMPARISONS; left > 0; left -= 1) {
     const endpoint = clientEndpoint(view.desired, first);
-    const { revision } = memberDoes(
+    const { revision } = replyOrThrow(
       first,
       await world.etcd.get(endpoint, 'keelson/probe', world.signal, { linearizable: true }),
     );

@@ -1,5 +1,5 @@
+import { memoize } from '../../model/memoize.ts';
 import { withoutSecretValues } from '../../model/redact.ts';
-import { remembered } from '../../model/remembered.ts';
 
 /** Unchanged lines shown around a difference. */
 const CONTEXT = 2;
@@ -42,7 +42,7 @@ export function diffLines(before: string, after: string): string[] {
   return shorten(full);
 }
 
-const shown = remembered((text) => split(withoutSecretValues(text)));
+const shown = memoize((text) => split(withoutSecretValues(text)));
 
 function split(text: string): string[] {
   if (text === '') return [];

@@ -1,6 +1,6 @@
 import { patienceOf } from '../../config/patience.ts';
 import { CONTAINERD } from '../../desired/units.ts';
-import { serviceError } from '../../diagnosis/last-words.ts';
+import { serviceError } from '../../diagnosis/exit-reason.ts';
 import { askFact } from '../../facts/probe.ts';
 import { unitsProbe } from '../../facts/services.ts';
 import type { UnitFacts, View } from '../../facts/types.ts';
@@ -13,7 +13,7 @@ import { removePaths } from '../../ports/commands/files/files.ts';
 import { serviceLog, systemctl } from '../../ports/commands/services.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
-import { factOf, isThere, isUp } from '../../state/fact.ts';
+import { factOf, fileExists, isUp } from '../../state/fact.ts';
 import { must } from './must.ts';
 import { placeFiles } from './place-files.ts';
 import { waitUntil } from './wait.ts';
@@ -62,7 +62,7 @@ export function previousFiles(view: View, on: HostId, files: readonly FileSpec[]
   const found = factOf(view, on, 'files');
   return files.flatMap(({ path, content: next }): PreviousFile[] => {
     const [content, fact] = [found.text.get(path), found.at.get(path)];
-    if (!isThere(found, path)) return [path];
+    if (!fileExists(found, path)) return [path];
     return content === undefined || content === next || fact?.is !== 'file' ? [] : [{ path, content, mode: fact.mode }];
   });
 }

@@ -4,7 +4,7 @@ import type { FilesFact, View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { hasMark } from '../../model/mark.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { isMarked } from '../../state/owner.ts';
 
 const CONFIG = { haproxy: paths.haproxyConfig, keepalived: paths.keepalivedConfig } as const;
@@ -13,7 +13,7 @@ const CONFIG = { haproxy: paths.haproxyConfig, keepalived: paths.keepalivedConfi
  * Returns a finding when somebody else uses the machine's haproxy or keepalived, and keelson would overwrite its files. A file may be overwritten if keelson
  * has written it, if it is the package's unchanged default, or if it has no settings.
  */
-export function strangers(view: View, on: HostId): Finding | null {
+export function foreignBalancerUse(view: View, on: HostId): Finding | null {
   for (const program of PROGRAMS) {
     const finding = ownerOfFile(view, on, program) ?? (isOurs(view, on, program) ? null : besides(view, on, program));
     if (finding !== null) return finding;
@@ -76,7 +76,7 @@ const SAYS = /^[^\S\n]*[^\s#!]/m;
 function isSomebodys(files: FilesFact, path: string): boolean {
   const text = files.text.get(path);
   // A path that has no text content is a directory, a link or a device. It belongs to somebody else, because keelson creates only regular files here.
-  if (text === undefined) return isThere(files, path);
+  if (text === undefined) return fileExists(files, path);
   return !hasMark(text) && SAYS.test(text);
 }
 

@@ -5,7 +5,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { listenForRouters } from '../../ports/commands/load-balancer/load-balancer.ts';
 import type { World } from '../../ports/world.ts';
-import { isMade } from '../../state/cluster-complete.ts';
+import { wasEverComplete } from '../../state/cluster-complete.ts';
 import { foreignRouters, foreignRouterText } from '../../state/foreign-routers.ts';
 import { mustTell } from '../lib/must.ts';
 
@@ -18,7 +18,7 @@ const LISTEN_SECONDS = 1.3;
  */
 export async function mustBeAlone(world: World, view: View, on: HostId, balancer: HaproxyKeepalived): Promise<void> {
   const self = balancer.hosts.find(({ host }) => host === on);
-  if (self === undefined || isMade(view)) return;
+  if (self === undefined || wasEverComplete(view)) return;
   const { stdout } = await mustTell(world, listenForRouters(self.address, LISTEN_SECONDS));
   const [first] = foreignRouters(balancer, heardRoutersIn(stdout));
   if (first !== undefined)

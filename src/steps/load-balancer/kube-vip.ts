@@ -11,11 +11,11 @@ import { exchangeComponent } from '../../ports/commands/kubeadm/replace-static-p
 import type { World } from '../../ports/world.ts';
 import { kubeVipPod } from '../../render/kube-vip.ts';
 import { isAdopted } from '../../state/adopted.ts';
-import { isMade } from '../../state/cluster-complete.ts';
+import { wasEverComplete } from '../../state/cluster-complete.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
 import { hasOutlivedEtcd } from '../../state/control-plane.ts';
 import { endpointChange } from '../../state/endpoint-change.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { carriedAddresses } from '../../state/former-endpoint.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
@@ -55,7 +55,7 @@ export const kubeVip = defineStep<Params, Params>({
   judge: ({ config, former }, view, on) => {
     // kube-vip needs `super-admin.conf` only in a new cluster, until the first `kubeadm init` has given `admin.conf` its permissions. A cluster is no longer
     // new once it has been fully created. This holds even if one of kubeadm's objects is missing now, or no API server answers.
-    const isNew = !isMade(view) && !hasOutlivedEtcd(view, on);
+    const isNew = !wasEverComplete(view) && !hasOutlivedEtcd(view, on);
     const begins = config === 'super-admin' && isNew && clusterOf(view)?.lacking.length !== 0;
     if (config === 'super-admin' && !begins) return { is: 'satisfied' };
     const lacking = foreignPods(view, on, [paths.kubeVipManifest]) ?? lackingImages(view, on);
@@ -63,7 +63,7 @@ export const kubeVip = defineStep<Params, Params>({
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) return { is: 'blocked', finding: nic };
     const files = factOf(view, on, 'files');
-    const left = isThere(files, NEXT) ? [{ summary: 'finish the restart that an interrupted run has begun' }] : [];
+    const left = fileExists(files, NEXT) ? [{ summary: 'finish the restart that an interrupted run has begun' }] : [];
     return needed([...fileChanges(files, kubeVipFile(view, on, nic, config, former)), ...left]);
   },
   apply: async ({ config, former }, world, view, on) => {
@@ -73,9 +73,9 @@ export const kubeVip = defineStep<Params, Params>({
     await must(world, makeDirectory(paths.manifestDirectory, '700'));
     const file = kubeVipFile(view, on, nic, config, former);
     const files = factOf(view, on, 'files');
-    const runs = clusterOf(view)?.nodes.has(nodeOf(view, on).name) === true && isThere(files, file.path);
+    const runs = clusterOf(view)?.nodes.has(nodeOf(view, on).name) === true && fileExists(files, file.path);
     const old = files.text.get(file.path);
-    if (runs && old !== undefined && (old !== file.content || isThere(files, NEXT))) {
+    if (runs && old !== undefined && (old !== file.content || fileExists(files, NEXT))) {
       const before = (await podOf(world, view, on))?.uid;
       await placeFiles(world, view, on, [{ ...file, path: NEXT }]);
       await must(world, exchangeComponent('kube-vip', NEXT, file.path));
@@ -90,7 +90,7 @@ export const kubeVip = defineStep<Params, Params>({
       });
     }
     await placeFiles(world, view, on, [file]);
-    if (isThere(files, NEXT)) await must(world, removePaths([NEXT]));
+    if (fileExists(files, NEXT)) await must(world, removePaths([NEXT]));
   },
 });
 
@@ -113,7 +113,7 @@ export function kubeVipConfig(view: View, on: HostId): Kubeconfig | null {
  * `kubeVip` finishes such a restart.
  */
 export function isRestartLeft(view: View, on: HostId): boolean {
-  return view.desired.loadBalancer === null && isThere(factOf(view, on, 'files'), NEXT);
+  return view.desired.loadBalancer === null && fileExists(factOf(view, on, 'files'), NEXT);
 }
 
 /**

@@ -24,7 +24,7 @@ import { waitUntil } from '../lib/wait.ts';
 import { balancerFiles, balancerOf } from './balancer-files.ts';
 import { lackingImages } from './balancer-images.ts';
 import { type Nic, nicOf } from './balancer-nic.ts';
-import { foreignPods, servesOthers, strangers } from './balancer-owner.ts';
+import { foreignBalancerUse, foreignPods, servesOthers } from './balancer-owner.ts';
 import { mustBeAlone } from './foreign-routers.ts';
 import { holdsAddress, mustBeUnused } from './virtual-ip.ts';
 
@@ -61,7 +61,7 @@ export const loadBalancerPods = defineStep<FormerParams, FormerParams>({
   judge: ({ former }, view, on) => {
     const stopped = services(view, on).map(({ program }) => program);
     const finding =
-      strangers(view, on) ??
+      foreignBalancerUse(view, on) ??
       servesOthers(view, on, stopped) ??
       foreignPods(view, on, [paths.haproxyManifest, paths.keepalivedManifest]) ??
       lackingImages(view, on);

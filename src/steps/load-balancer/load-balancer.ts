@@ -28,7 +28,7 @@ import { type Change, defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { balancerFiles, balancerOf, groupOf, socketOf } from './balancer-files.ts';
 import { nicOf } from './balancer-nic.ts';
-import { strangers } from './balancer-owner.ts';
+import { foreignBalancerUse } from './balancer-owner.ts';
 import { mustBeAlone } from './foreign-routers.ts';
 import { mustStayDown } from './stays-down.ts';
 import { addressIsBack, mustBeUnused } from './virtual-ip.ts';
@@ -73,7 +73,8 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
     'vault',
   ],
   judge: ({ among, dead, former }, view, on) => {
-    const finding = strangers(view, on) ?? (view.desired.software.source === 'packages' ? null : uninstalled(view, on));
+    const finding =
+      foreignBalancerUse(view, on) ?? (view.desired.software.source === 'packages' ? null : uninstalled(view, on));
     if (finding !== null) return { is: 'blocked', finding };
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) return { is: 'blocked', finding: nic };

@@ -24,7 +24,7 @@ import { at, sameValue } from '../../render/fields.ts';
 import { yamlText } from '../../render/yaml.ts';
 import { isContainerdDown } from '../../state/bundle-runtime.ts';
 import { replacedSettings } from '../../state/containerd-additions.ts';
-import { factOf, isThere, newerThan } from '../../state/fact.ts';
+import { factOf, fileExists, newerThan } from '../../state/fact.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
@@ -78,7 +78,7 @@ export function concernsDropIns({ desired, facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;
   return (
     dropInsOf(desired.config, on).length > 0 ||
-    (files?.is === 'known' && isThere(files.value, paths.containerdReplaced))
+    (files?.is === 'known' && fileExists(files.value, paths.containerdReplaced))
   );
 }
 

@@ -5,7 +5,7 @@ import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { keepsRuntime } from '../../state/adopted-software.ts';
 import { isSomebodysConfig } from '../../state/containerd-owner.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { isMarked } from '../../state/owner.ts';
 
 const CONTAINERD = 'containerd.service';
@@ -51,7 +51,7 @@ export function foreignSoftware(view: View, on: HostId, manifest: BundleManifest
       const way = `Start the containerd that it belongs to and look (ctr namespaces ls), or move the directory away.`;
       return foreign(on, message, way);
     }
-    if (isThere(files, paths.kubeletUnit) && !isMarked(files, paths.kubeletUnit))
+    if (fileExists(files, paths.kubeletUnit) && !isMarked(files, paths.kubeletUnit))
       return foreign(on, `${paths.kubeletUnit} on ${on} is not from keelson`, removal(paths.kubeletUnit));
   }
   if (strange === undefined) return null;

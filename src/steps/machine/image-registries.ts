@@ -8,7 +8,7 @@ import { Secret } from '../../model/secret.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { sweepFolders } from '../../ports/commands/reset/reset.ts';
 import { registryHosts } from '../../render/registry-hosts.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { registryFiles, registryFolders } from '../../state/registry-files.ts';
 import { unheardRegistries } from '../../state/unheard-registries.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
@@ -111,5 +111,5 @@ function obsoleteFiles(view: View, on: HostId): readonly string[] {
   const files = factOf(view, on, 'files');
   const wanted = new Set(registriesOf(view.desired).flatMap(pathsOf));
   const left = registryFiles(files).filter((path) => !wanted.has(path));
-  return wanted.size === 0 && isThere(files, paths.registries) ? [...left, paths.registries] : left;
+  return wanted.size === 0 && fileExists(files, paths.registries) ? [...left, paths.registries] : left;
 }

@@ -9,7 +9,7 @@ import type { HostId } from '../../model/ids.ts';
 import { MARK } from '../../model/mark.ts';
 import { applySysctls } from '../../ports/commands/kubeadm/kubeadm.ts';
 import type { World } from '../../ports/world.ts';
-import { standsInAdopted } from '../../state/adopted.ts';
+import { isAdoptedMachine } from '../../state/adopted.ts';
 import { factOf } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
@@ -58,7 +58,7 @@ export const nodeSystem = defineStep({
  * may need other values than keelson would set.
  */
 function isOwners(view: View, on: HostId): boolean {
-  const isNode = standsInAdopted(view, on) && factOf(view, on, 'node')?.kubeletConfigured === true;
+  const isNode = isAdoptedMachine(view, on) && factOf(view, on, 'node')?.kubeletConfigured === true;
   return (
     isNode &&
     sysctlText(view, on) === '' &&

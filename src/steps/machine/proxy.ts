@@ -13,7 +13,7 @@ import { sweepFolders } from '../../ports/commands/reset/reset.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import type { World } from '../../ports/world.ts';
 import { proxyDropIn, proxyVariables } from '../../render/proxy.ts';
-import { factOf, isThere, newerThan } from '../../state/fact.ts';
+import { factOf, fileExists, newerThan } from '../../state/fact.ts';
 import { fileChanges, needed, restartRisk } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -40,10 +40,10 @@ export const machineProxy = defineStep({
     const own = [paths.proxyVariables, paths.proxyDropIn];
     const changes: Change[] =
       dropIn === null
-        ? own.filter((path) => isThere(files, path)).map((path) => ({ summary: `remove ${path}` }))
+        ? own.filter((path) => fileExists(files, path)).map((path) => ({ summary: `remove ${path}` }))
         : [
             ...fileChanges(files, dropIn),
-            ...(isThere(files, paths.proxyVariables) ? [] : [{ summary: `create ${paths.proxyVariables} (600)` }]),
+            ...(fileExists(files, paths.proxyVariables) ? [] : [{ summary: `create ${paths.proxyVariables} (600)` }]),
           ];
     const unit = factOf(view, on, 'units').get(CONTAINERD);
     const isUnread = newerThan(files, paths.proxyDropIn, unit?.startedAt ?? 0);
@@ -103,7 +103,7 @@ function exceptions({ desired }: View): readonly string[] {
 function isOnlyOpen(view: View, on: HostId): boolean {
   const files = factOf(view, on, 'files');
   const dropIn = dropInOf(view);
-  if (dropIn?.mode !== '600' || !isThere(files, paths.proxyVariables)) return false;
+  if (dropIn?.mode !== '600' || !fileExists(files, paths.proxyVariables)) return false;
   return fileChanges(files, dropIn).length === 1 && fileChanges(files, { ...dropIn, mode: '644' }).length === 0;
 }
 

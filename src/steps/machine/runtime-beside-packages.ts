@@ -1,7 +1,7 @@
 import { type Bundle, programOf } from '../../desired/bundle.ts';
 import { paths, socketPath } from '../../desired/paths.ts';
 import { CONTAINERD } from '../../desired/units.ts';
-import { lastWords } from '../../diagnosis/last-words.ts';
+import { exitReason } from '../../diagnosis/exit-reason.ts';
 import { readContainerdConfig } from '../../facts/containerd-config.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -16,7 +16,7 @@ import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
 import { withProgramsOf } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { containerdDropIn } from '../../render/systemd.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
@@ -56,7 +56,7 @@ export const runtimeBesidePackages = defineStep({
     ];
     const unit = factOf(view, on, 'units').get(CONTAINERD);
     const runs = unit?.active === 'active' && unit.argv[0] === programPath(view) && unit.former === undefined;
-    if (changes.length > 0 || !runs || isThere(factOf(view, on, 'files'), paths.runtimeTrial))
+    if (changes.length > 0 || !runs || fileExists(factOf(view, on, 'files'), paths.runtimeTrial))
       changes.push({ summary: `restart ${CONTAINERD} (containers keep running)` });
     const finding = changes.length === 0 ? null : foreignFile(view, on);
     if (finding !== null) return { is: 'blocked', finding };
@@ -72,7 +72,7 @@ export const runtimeBesidePackages = defineStep({
     await must(world, systemctl('daemon-reload'));
     // A rollback to the distribution's containerd also removes the bundle's binaries. Otherwise the old containerd would run the bundle's newer shim, which
     // comes first in PATH.
-    const isFirst = !isThere(factOf(view, on, 'files'), paths.runtimeDropIn);
+    const isFirst = !fileExists(factOf(view, on, 'files'), paths.runtimeDropIn);
     const previous = isFirst ? [paths.runtimeDropIn, ...files.map(({ install }) => install)] : [];
     await restartService(world, view, containerdService, { previous });
     await mustServe(world, view, on);
@@ -127,7 +127,7 @@ async function tryContainerd(world: World, view: View, on: HostId, file: BundleF
     (error: unknown) => {
       if (!(error instanceof KeelsonError) || error.code !== 'host.command-failed') throw error;
       const { output = '' } = error.details;
-      const message = `containerd ${file.version} on ${on} refuses ${paths.containerdConfig}: ${lastWords(output.split('\n'))}`;
+      const message = `containerd ${file.version} on ${on} refuses ${paths.containerdConfig}: ${exitReason(output.split('\n'))}`;
       const action = 'Correct that file. Then run the same command again.';
       throw new KeelsonError('check.runtime', message, { host: on, action, output });
     },

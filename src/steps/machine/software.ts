@@ -18,7 +18,7 @@ import { programsFor } from '../../state/adopted-software.ts';
 import { imagesOf } from '../../state/bundle-images.ts';
 import { bundledContainerd, runsOtherContainerd } from '../../state/bundle-runtime.ts';
 import { withAdditions } from '../../state/containerd-additions.ts';
-import { factOf, isThere, newerThan } from '../../state/fact.ts';
+import { factOf, fileExists, newerThan } from '../../state/fact.ts';
 import { changeOn } from '../../state/workers-behind.ts';
 import { fileChanges, needed, restartRisk } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
@@ -280,5 +280,5 @@ async function mustHaveStayed(world: World, view: View, on: HostId, bundle: Bund
  */
 function leftovers(view: View, on: HostId): string[] {
   const files = factOf(view, on, 'files');
-  return [paths.imageDirectory, paths.containerdSeen].filter((path) => isThere(files, path));
+  return [paths.imageDirectory, paths.containerdSeen].filter((path) => fileExists(files, path));
 }

@@ -9,7 +9,7 @@ import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts'
 import { systemctl } from '../../ports/commands/services.ts';
 import type { World } from '../../ports/world.ts';
 import { answerService, forwardService, metricsScript, metricsSocket } from '../../render/monitoring/units.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -50,7 +50,7 @@ export const metricsPorts = defineStep({
     const wrong = metricsOn(view.desired, on).filter((port) => changesOf(view, on, port).length > 0);
     const sockets = wrong.map(({ socket }) => socket);
     // A socket is stopped before its unit file changes, so that no socket keeps running with outdated settings.
-    const present = wrong.filter(({ socketPath }) => isThere(factOf(view, on, 'files'), socketPath));
+    const present = wrong.filter(({ socketPath }) => fileExists(factOf(view, on, 'files'), socketPath));
     await closeSockets(world, present);
     if (wrong.some(({ source }) => source === 'keelson')) await must(world, makeDirectory(paths.metricsFolder, '755'));
     if (wrong.length > 0) {
@@ -66,7 +66,7 @@ export const metricsPorts = defineStep({
 /** Returns the machine's systemd socket units for metrics that cluster.yaml no longer asks to expose. */
 export function endedSockets(view: View, on: HostId): readonly MetricsUnits[] {
   const files = view.facts.hosts.get(on)?.files;
-  const present = metricsUnits.filter(({ socketPath }) => files?.is === 'known' && isThere(files.value, socketPath));
+  const present = metricsUnits.filter(({ socketPath }) => files?.is === 'known' && fileExists(files.value, socketPath));
   if (present.length === 0) return [];
   const wanted = metricsOn(view.desired, on).map(({ source }) => source);
   return present.filter(({ source }) => !wanted.includes(source));

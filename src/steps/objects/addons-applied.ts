@@ -1,7 +1,7 @@
 import { isAddonName, LOCAL_DNS } from '../../config/fields/addons.ts';
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import { type Addon, addonFile, cacheIntercepts, namedAddons, podsAskCache } from '../../desired/addons.ts';
-import type { Release } from '../../desired/charts.ts';
+import type { HelmRelease } from '../../desired/charts.ts';
 import { withoutNamespace } from '../../desired/default-namespace.ts';
 import { APPLIED } from '../../desired/network.ts';
 import { serviceAddresses } from '../../desired/service-addresses.ts';
@@ -92,7 +92,7 @@ export const addonsApplied = defineStep({
   },
 });
 
-function releaseOf({ desired }: View, { entry, isChart }: Addon): Release | undefined {
+function releaseOf({ desired }: View, { entry, isChart }: Addon): HelmRelease | undefined {
   return desired.releases.find(({ id }) => isChart && id === entry);
 }
 

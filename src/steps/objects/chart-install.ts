@@ -1,11 +1,11 @@
-import type { Chart, Release } from '../../desired/charts.ts';
+import type { Chart, HelmRelease } from '../../desired/charts.ts';
 import { refOf } from '../../facts/kube-refs.ts';
 import { chartRequest, isSettled, readRevisions, readWorkloads, unfinished } from '../../facts/kube-releases.ts';
 import { hasAllPods } from '../../facts/kube-workloads.ts';
 import { readCrds } from '../../facts/release-preview.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { said } from '../../model/text.ts';
+import { sanitizedLine } from '../../model/text.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
@@ -29,7 +29,7 @@ export async function installChart(
   world: World,
   call: KubeCall,
   view: View,
-  release: Release,
+  release: HelmRelease,
   remove: readonly string[],
   followsOthers = false,
 ): Promise<void> {
@@ -52,7 +52,7 @@ export async function installChart(
     if (/\bhook .* already exists/is.test(failure) && ++tries < HOOK_TRIES)
       return 'waiting until the earlier hook is deleted';
     const mayPass = (followsOthers || crds.length > 0) && NOT_SERVED_YET.test(failure);
-    return mayPass ? `waiting for earlier add-ons: ${said(mask(failure))}` : null;
+    return mayPass ? `waiting for earlier add-ons: ${sanitizedLine(mask(failure))}` : null;
   });
   if (failure !== null)
     throw new KeelsonError('kube.chart', `helm cannot install ${chart.title} as ${id}: ${mask(failure)}`, {
@@ -68,7 +68,7 @@ async function runHelm(
   world: World,
   call: KubeCall,
   view: View,
-  release: Release,
+  release: HelmRelease,
   chart: Chart,
   remove: readonly string[],
 ): Promise<string | null> {
@@ -88,7 +88,7 @@ async function runHelm(
 }
 
 /** Waits for the release's pods. helm's own wait is not used, because with it every DaemonSet would fail the release while one node is down. */
-async function awaitPods(world: World, call: KubeCall, view: View, release: Release): Promise<void> {
+async function awaitPods(world: World, call: KubeCall, view: View, release: HelmRelease): Promise<void> {
   const isNodeDown = [...(clusterOf(view)?.nodes.values() ?? [])].some(({ ready }) => !ready);
   const { name, namespace } = release.entry;
   const before = clusterOf(view)?.releases?.get(release.id)?.workloads ?? [];

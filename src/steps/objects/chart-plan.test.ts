@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { maskOf } from '../../desired/chart-mask.ts';
-import type { Chart, Release } from '../../desired/charts.ts';
+import type { Chart, HelmRelease } from '../../desired/charts.ts';
 import type { Revision } from '../../facts/kube-releases.ts';
 import { withPreviews } from '../../facts/release-preview.ts';
 import type { KubeFacts, View } from '../../facts/types.ts';
@@ -39,7 +39,7 @@ async function findingsFor(kind: string, revisions: readonly Revision[]): Promis
     crds: [],
     hooks: [],
   };
-  const release: Release = { id: 'web/web', entry, field: [], isPodNetwork: false, chart };
+  const release: HelmRelease = { id: 'web/web', entry, field: [], isPodNetwork: false, chart };
   const kube = portWith<KubeApi>('kube', {
     get: async (_call, ref) => ({ is: 'ok', object: ref.kind === kind ? live : revision(2020, '').record }),
     preview: async (_call, sent) => ({ is: 'ok', object: sent, made: false }),

@@ -1,5 +1,5 @@
 import type { Mask } from '../../desired/chart-mask.ts';
-import type { Chart, Release } from '../../desired/charts.ts';
+import type { Chart, HelmRelease } from '../../desired/charts.ts';
 import { imagesIn } from '../../desired/images.ts';
 import { APPLIED } from '../../desired/network.ts';
 import { isSettled, otherManager, type Revision, unfinished, upgradedRevision } from '../../facts/kube-releases.ts';
@@ -7,7 +7,7 @@ import { type ChartCrd, OF_RELEASE } from '../../facts/release-preview.ts';
 import type { View } from '../../facts/types.ts';
 import { isMap } from '../../model/fields.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { list, said } from '../../model/text.ts';
+import { list, sanitizedLine } from '../../model/text.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import type { Change, Risk } from '../lib/types.ts';
 import { chartObjectChanges } from './chart-objects.ts';
@@ -24,7 +24,11 @@ export type ChartChange = Change & { risk?: Exclude<Risk, 'safe'> };
 export const NOT_SERVED_YET = /^(?!.*current release manifest).*(?:no matches for kind|failed calling webhook)/s;
 
 /** Returns the plan's lines for a release. The list is empty if helm has nothing to do. */
-export function chartChanges(view: View, { id, chart }: Release, remove: readonly string[]): readonly ChartChange[] {
+export function chartChanges(
+  view: View,
+  { id, chart }: HelmRelease,
+  remove: readonly string[],
+): readonly ChartChange[] {
   const fact = clusterOf(view)?.releases?.get(id);
   if (chart === undefined || isSettled(chart, fact)) return [];
   const { revisions = [], preview } = fact ?? {};
@@ -38,7 +42,7 @@ export function chartChanges(view: View, { id, chart }: Release, remove: readonl
     ...(deployed === undefined ? [] : changedValues(deployed.settings, chart)),
     ...(failure === undefined || (isNew && NOT_SERVED_YET.test(failure))
       ? []
-      : [`warning for ${id}: its dry run fails: ${said(mask(failure))}`]),
+      : [`warning for ${id}: its dry run fails: ${sanitizedLine(mask(failure))}`]),
     ...unbundled(view, chart),
   ];
   return [

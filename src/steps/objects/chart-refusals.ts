@@ -1,4 +1,4 @@
-import { type Chart, networkMistakes, type Release } from '../../desired/charts.ts';
+import { type Chart, type HelmRelease, networkMistakes } from '../../desired/charts.ts';
 import { isSettled } from '../../facts/kube-releases.ts';
 import type { ReleasePreview } from '../../facts/release-preview.ts';
 import type { View } from '../../facts/types.ts';
@@ -6,7 +6,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 
 /** Returns the first reason why helm must not run for one of these releases; otherwise null. */
-export function chartRefusal(view: View, releases: readonly Release[]): Finding | null {
+export function chartRefusal(view: View, releases: readonly HelmRelease[]): Finding | null {
   for (const release of releases) {
     const fact = clusterOf(view)?.releases?.get(release.id);
     const preview = fact?.preview;
@@ -21,7 +21,7 @@ export function chartRefusal(view: View, releases: readonly Release[]): Finding 
 
 function ofPodNetwork(
   { desired }: View,
-  { id, entry }: Release,
+  { id, entry }: HelmRelease,
   chart: Chart,
   deployed: ReleasePreview['deployed'],
 ): Finding | null {
@@ -52,7 +52,7 @@ function ofPodNetwork(
     : finding('kube.manifest', 'error', `the release ${id} would not work: ${problem}`, { action });
 }
 
-function ofDryRun({ id, entry: { name, namespace } }: Release, failure: string): Finding | null {
+function ofDryRun({ id, entry: { name, namespace } }: HelmRelease, failure: string): Finding | null {
   if (failure.includes('current release manifest'))
     return finding(
       'kube.chart',

@@ -1,4 +1,4 @@
-import type { Chart, Release } from '../../desired/charts.ts';
+import type { Chart, HelmRelease } from '../../desired/charts.ts';
 import { refOf } from '../../facts/kube-refs.ts';
 import { type Revision, upgradedRevision } from '../../facts/kube-releases.ts';
 import { nextRevision } from '../../facts/release-preview.ts';
@@ -78,7 +78,7 @@ export async function protectDropped(
     chart,
     revisions,
     remove,
-  }: { release: Release; chart: Chart; revisions: readonly Revision[]; remove: readonly string[] },
+  }: { release: HelmRelease; chart: Chart; revisions: readonly Revision[]; remove: readonly string[] },
 ): Promise<string | null> {
   const planned = clusterOf(view)?.releases?.get(release.id)?.preview?.deployed;
   if (upgradedRevision(revisions) === undefined || planned?.manifests.some(({ object }) => holdsData(object)) === false)

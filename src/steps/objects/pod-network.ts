@@ -1,5 +1,5 @@
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
-import type { Release } from '../../desired/charts.ts';
+import type { HelmRelease } from '../../desired/charts.ts';
 import type { View } from '../../facts/types.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { hasOldNetwork, networkChange, presentNodes } from '../../state/network-change.ts';
@@ -53,7 +53,7 @@ export const podNetwork = defineStep({
   },
 });
 
-function releases({ desired }: View): readonly Release[] {
+function releases({ desired }: View): readonly HelmRelease[] {
   return desired.releases.filter(({ isPodNetwork }) => isPodNetwork);
 }
 

@@ -9,14 +9,14 @@ import type { Fact, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { World } from '../../ports/world.ts';
-import { notAtWork } from '../../state/components-at-work.ts';
+import { unhealthyInstances } from '../../state/component-health.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { notJoined } from '../../state/new-member.ts';
 import { drainNode } from '../drain/drain-node.ts';
 import { letAnotherLead } from '../etcd/leadership.ts';
 
 /** Returns the machine's node if it has to be drained before a reboot; undefined when the machine is not a node, or is the only node. */
-export function movingNode({ desired }: View, on: HostId): Node | undefined {
+export function nodeToDrain({ desired }: View, on: HostId): Node | undefined {
   return desired.nodes.length > 1 ? desired.nodes.find(({ host }) => host === on) : undefined;
 }
 
@@ -37,7 +37,7 @@ export async function leaveMachine(world: World, view: View, on: HostId): Promis
     await letAnotherLead(world, now, on);
   };
   if (!view.desired.nodes.some(({ host }) => host === on)) return check();
-  await drainNode(world, view, on, { purpose: 'reboot', evicts: movingNode(view, on) !== undefined, check });
+  await drainNode(world, view, on, { purpose: 'reboot', evicts: nodeToDrain(view, on) !== undefined, check });
 }
 
 /** Returns the view with fresh facts about etcd, Kubernetes, and this machine's system, systemd units and images. */
@@ -77,7 +77,9 @@ export function whyMemberNeeded(view: View, on: HostId): string | null {
 }
 
 function whyServerNeeded(view: View, on: HostId): string | null {
-  const [down] = view.desired.controlPlanes.has(on) ? besides(view, on, notAtWork(view, 'kube-apiserver')) : [];
+  const [down] = view.desired.controlPlanes.has(on)
+    ? besides(view, on, unhealthyInstances(view, 'kube-apiserver'))
+    : [];
   return down === undefined ? null : `the API server on ${down.host} is not ready: ${down.why}`;
 }
 

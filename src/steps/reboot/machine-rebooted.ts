@@ -6,11 +6,11 @@ import type { ErrorCode } from '../../model/codes.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { list, said } from '../../model/text.ts';
+import { list, sanitizedLine } from '../../model/text.ts';
 import { reboot } from '../../ports/commands/node/reboot.ts';
 import type { World } from '../../ports/world.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { isClosed } from '../../state/cordoned.ts';
+import { isInMaintenance } from '../../state/cordoned.ts';
 import { nextBoot } from '../../state/next-boot.ts';
 import { isLeader } from '../../state/quorum.ts';
 import { balancerServices, machineFacts, notBack } from '../../state/reboot.ts';
@@ -19,7 +19,7 @@ import { must } from '../lib/must.ts';
 import { textParams } from '../lib/params.ts';
 import { type Change, type Check, defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
-import { leaveMachine, lookAgain, movingNode } from './leave-machine.ts';
+import { leaveMachine, lookAgain, nodeToDrain } from './leave-machine.ts';
 
 const POLL_MS = 1_000;
 /** How long a machine may still answer after the reboot command. Services may take 90 s to stop. */
@@ -52,7 +52,7 @@ export const machineRebooted = defineStep<{ from: string }, { from: string }>({
   reads: (_params, on) => [{ on, fact: 'machine' }, { on, fact: 'units' }, 'etcd', 'kube', 'vault'],
   judge: ({ from }, view, on): Check => {
     if (machineFacts(view, on)?.bootId !== from) return afterwards(view, on);
-    if (movingNode(view, on) !== undefined && clusterOf(view) === null)
+    if (nodeToDrain(view, on) !== undefined && clusterOf(view) === null)
       return { is: 'blocked', finding: refusal('kube.unreachable', 'no API server is ready to evict pods', on) };
     return { is: 'needed', changes: changesOf(view, on), ...effectOf(view, on) };
   },
@@ -93,7 +93,7 @@ function afterwards(view: View, on: HostId): Check {
   const why = notBack(view, on);
   const changes: Change[] = [
     ...(why === null ? [] : [{ summary: `wait, because ${why}` }]),
-    ...(isClosed(view, on) ? [{ summary: 'uncordon it, and wait for its pods' }] : []),
+    ...(isInMaintenance(view, on) ? [{ summary: 'uncordon it, and wait for its pods' }] : []),
   ];
   if (changes.length === 0) return { is: 'satisfied' };
   return { is: 'needed', changes, risk: 'safe', title: `wait until ${on} is back` };
@@ -101,11 +101,11 @@ function afterwards(view: View, on: HostId): Check {
 
 function changesOf(view: View, on: HostId): Change[] {
   const packages = machineFacts(view, on)?.rebootFor ?? [];
-  const reason = packages.length === 0 ? '' : `, for ${list(packages.map(said))}`;
+  const reason = packages.length === 0 ? '' : `, for ${list(packages.map(sanitizedLine))}`;
   return [
-    ...(movingNode(view, on) === undefined ? [] : [{ summary: 'drain the node, and uncordon it afterwards' }]),
+    ...(nodeToDrain(view, on) === undefined ? [] : [{ summary: 'drain the node, and uncordon it afterwards' }]),
     ...(view.desired.nodes.some(({ host }) => host === on)
-      ? usersCommandChanges(view, movingNode(view, on) !== undefined)
+      ? usersCommandChanges(view, nodeToDrain(view, on) !== undefined)
       : []),
     ...(isLeader(view, on) && view.desired.members.length > 1
       ? [{ summary: 'transfer etcd’s leadership to another member' }]

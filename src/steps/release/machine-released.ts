@@ -16,7 +16,7 @@ import { forgetMachine, sweepFolders } from '../../ports/commands/reset/reset.ts
 import { systemctl } from '../../ports/commands/services.ts';
 import { encryptionText } from '../../ports/encryption.ts';
 import type { World } from '../../ports/world.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { isListedNode } from '../../state/known-machine.ts';
 import { hasPatches, releasedPatches } from '../../state/release.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
@@ -86,8 +86,8 @@ export const machineReleased = defineStep({
 
 function unitsOn(view: View, on: HostId) {
   const files = factOf(view, on, 'files');
-  const timers = ownTimers.filter(({ timerPath }) => isThere(files, timerPath));
-  const sockets = metricsUnits.filter(({ socketPath }) => isThere(files, socketPath));
+  const timers = ownTimers.filter(({ timerPath }) => fileExists(files, timerPath));
+  const sockets = metricsUnits.filter(({ socketPath }) => fileExists(files, socketPath));
   const unitFiles = [
     ...timers.flatMap(({ servicePath, timerPath }) => [servicePath, timerPath]),
     ...sockets.flatMap(({ servicePath, socketPath }) => [servicePath, socketPath]),
@@ -141,7 +141,7 @@ function secretsOf(view: View, on: HostId): readonly SecretFile[] {
   const files = factOf(view, on, 'files');
   const found: SecretFile[] = [];
   // Only the first member's machine gets the key of etcd's CA, as in kubeadm's guide for an external etcd.
-  if (members[0]?.host === on && !isThere(files, etcdCa.keyPath))
+  if (members[0]?.host === on && !fileExists(files, etcdCa.keyPath))
     found.push({
       path: etcdCa.keyPath,
       what: 'the key of etcd’s CA',
@@ -157,7 +157,7 @@ function secretsOf(view: View, on: HostId): readonly SecretFile[] {
         return keys.size > encryption.reads.length ? encryptionText({ state, keys }) : null;
       },
     });
-  if (isThere(files, paths.proxyVariables))
+  if (fileExists(files, paths.proxyVariables))
     found.push({
       path: plainPaths.proxyVariables,
       what: 'containerd’s proxy variables',

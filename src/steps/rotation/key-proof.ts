@@ -2,7 +2,7 @@ import pLimit from 'p-limit';
 import { keyTitles, signerOf } from '../../desired/key-rotation.ts';
 import type { Desired } from '../../desired/types.ts';
 import type { View } from '../../facts/types.ts';
-import { hasEnded } from '../../model/authority.ts';
+import { hasExpired } from '../../model/authority.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { tokenKeyId } from '../../model/token-key.ts';
@@ -69,7 +69,7 @@ async function questions(world: World, desired: Desired): Promise<readonly Quest
     const other = await world.vault.otherClusterKey(name);
     found.push(...(await ofClients(world, desired, name, await world.vault.clusterKey(name), true)));
     // An expired CA is skipped: it cannot issue client certificates, and no server would accept them.
-    if (other !== null && !hasEnded(other.public, world.clock.now()))
+    if (other !== null && !hasExpired(other.public, world.clock.now()))
       found.push(...(await ofClients(world, desired, name, other, desired.keyRotation?.pass !== 'drop')));
     if (name === 'kubernetes-ca') found.push(...ofServers(desired, (on) => servedOn(world, desired, on)));
   }

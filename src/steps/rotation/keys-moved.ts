@@ -14,7 +14,7 @@ import { takeCa, takingOf } from '../kubernetes/control-plane/company-ca.ts';
 import { textParams, wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { keysMustBeProved } from './key-proof.ts';
-import { passWords, stampOf, stateOf, type Word, wordOf } from './pass-words.ts';
+import { passWords, stampOf, stateOf, type Word, wordOf } from './pass-names.ts';
 
 /** How long pods need to pick up new service account tokens. Programs reread their token once a minute, and the kubelet takes seconds to write them. */
 const TOKENS_READ_MS = 90_000;

@@ -4,7 +4,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { chainsTo } from '../../model/x509.ts';
 import { chainIn } from '../../ports/rotation.ts';
 import type { World } from '../../ports/world.ts';
-import { lacking, refusesOther } from '../../state/rotation.ts';
+import { refusesOther, rotationWorkLeft } from '../../state/rotation.ts';
 
 /**
  * Rejects unless every process uses the CAs that the current pass of the CA rotation requires. The check opens new connections to the client port and the peer
@@ -12,7 +12,7 @@ import { lacking, refusesOther } from '../../state/rotation.ts';
  * requires.
  */
 export async function mustBeProved(world: World, view: View): Promise<void> {
-  const missing = [...lacking(view), ...(await Promise.all(asked(world, view))).flat()];
+  const missing = [...rotationWorkLeft(view), ...(await Promise.all(asked(world, view))).flat()];
   if (missing.length === 0) return;
   throw new KeelsonError('rotate.not-proved', `this pass of the rotation is not complete: ${missing.join('; ')}`);
 }

@@ -4,7 +4,7 @@ import type { View } from '../../facts/types.ts';
 import type { CaSpec } from '../../ports/issuer.ts';
 import { wordParam } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
-import { passWords, stampOf, stateOf, type Word, wordOf } from './pass-words.ts';
+import { passWords, stampOf, stateOf, type Word, wordOf } from './pass-names.ts';
 import { mustBeProved } from './proof.ts';
 
 const TRUST =

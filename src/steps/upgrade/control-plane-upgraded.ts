@@ -9,18 +9,18 @@ import type { HostId } from '../../model/ids.ts';
 import { compareVersions, isSameMinor } from '../../model/version.ts';
 import { exchangeControlPlane, exchangeKubelet } from '../../ports/commands/upgrade/other-version.ts';
 import { argumentsDigest } from '../../state/arguments-digest.ts';
-import { isAwaited } from '../../state/awaited-programs.ts';
+import { needsManualInstall } from '../../state/awaited-programs.ts';
 import { nodeOf } from '../../state/cluster-view.ts';
-import { componentProblem } from '../../state/components-at-work.ts';
-import { isClosed } from '../../state/cordoned.ts';
+import { componentProblem } from '../../state/component-health.ts';
+import { isInMaintenance } from '../../state/cordoned.ts';
 import { configuredEtcd, etcdStop, presentEtcd } from '../../state/etcd-change.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { notJoined } from '../../state/new-member.ts';
 import { longShutdownDelayMs } from '../../state/shutdown-delay.ts';
 import {
   isControlPlaneAt,
-  isDrained,
   kubeletVersion,
+  needsDrain,
   type VersionChange,
   versionsOfManifests,
 } from '../../state/upgrade.ts';
@@ -72,7 +72,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
   ],
   judge: (hop, view, on) => {
     if (isExchanged(view, on, hop))
-      return isClosed(view, on)
+      return isInMaintenance(view, on)
         ? {
             is: 'needed',
             changes: [{ summary: 'uncordon it, and wait for its pods' }],
@@ -86,11 +86,11 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     const toJoin = notJoined(view);
     const alone = [...view.desired.controlPlanes.keys()].every((host) => host === on || toJoin.includes(host));
     const drain = [
-      ...(isDrained(view, on, to) ? [{ summary: `drain the node, and uncordon it afterwards` }] : []),
-      ...usersCommandChanges(view, isDrained(view, on, to)),
+      ...(needsDrain(view, on, to) ? [{ summary: `drain the node, and uncordon it afterwards` }] : []),
+      ...usersCommandChanges(view, needsDrain(view, on, to)),
     ];
     const kubelet = [
-      ...(isAwaited(view, on, 'kubelet')
+      ...(needsManualInstall(view, on, 'kubelet')
         ? []
         : [{ summary: `kubelet ${kubeletVersion(view, on) ?? 'unknown'} -> ${to}` }]),
       ...runtimeChanges(view, on, to),
@@ -135,7 +135,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
       if (why !== null)
         throw new KeelsonError('safety.others-unhealthy', `${on} cannot be upgraded now: ${why}`, { host: on });
     };
-    await drainNode(world, view, on, { purpose: 'upgrade', evicts: isDrained(view, on, to), check });
+    await drainNode(world, view, on, { purpose: 'upgrade', evicts: needsDrain(view, on, to), check });
     if (keepsStaticPods(view, on, to)) {
       await configureRuntime(world, view, on, to);
       await placeKubeletConfig(world, view, on, to);

@@ -8,7 +8,7 @@ import type { World } from '../../ports/world.ts';
 import { manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { presentEtcd } from '../../state/etcd-change.ts';
 import { lacksSpace } from '../../state/etcd-disk-space.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { bringApiServerBack, makeManifest, memberBack, swapMember } from '../etcd/etcd-member.ts';
@@ -103,7 +103,7 @@ function isPatched(view: View, on: HostId, version: string): boolean {
   // etcd version of the machine's kubeadm.
   if (present === null || compareVersions(present, version) < 0 || lossOf(view, on) !== null) return false;
   if (manifestVersion(manifestOn(view, on) ?? '') !== version) return true;
-  return memberHealth(view, on) === null && !isThere(factOf(view, on, 'files'), paths.heldApiServer);
+  return memberHealth(view, on) === null && !fileExists(factOf(view, on, 'files'), paths.heldApiServer);
 }
 
 /** Imports the image if a bundle has it, and otherwise pulls it. */

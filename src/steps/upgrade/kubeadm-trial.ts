@@ -7,8 +7,8 @@ import type { World } from '../../ports/world.ts';
 import { settingIn } from '../../render/cluster-configuration.ts';
 import { runsOtherContainerd } from '../../state/bundle-runtime.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
-import { notAtWork } from '../../state/components-at-work.ts';
-import { hasReached, standingControlPlanes, type VersionChange, versionsOfManifests } from '../../state/upgrade.ts';
+import { unhealthyInstances } from '../../state/component-health.ts';
+import { hasReached, joinedControlPlanes, type VersionChange, versionsOfManifests } from '../../state/upgrade.ts';
 import { skipsDns } from '../../state/upgrade-images.ts';
 import { runKubeadm } from './run-kubeadm.ts';
 
@@ -51,7 +51,7 @@ export async function tryKubeadmOnCluster(world: World, view: View, on: HostId, 
 }
 
 function triesCluster(view: View, hop: VersionChange): boolean {
-  const versions = standingControlPlanes(view).flatMap(({ host }) => versionsOfManifests(view, host));
+  const versions = joinedControlPlanes(view).flatMap(({ host }) => versionsOfManifests(view, host));
   return canTry(view, hop) && !versions.some((version) => hasReached(version, hop));
 }
 
@@ -59,5 +59,7 @@ function canTry(view: View, { from, to }: VersionChange): boolean {
   const told = settingIn(clusterOf(view)?.kubeadmConfig ?? '', ['kubernetesVersion']);
   // kubeadm cannot read the configuration of a cluster that is more than one minor version behind.
   const canRead = typeof told === 'string' && parseVersion(told) !== null && minorOf(told) >= minorOf(to) - 1;
-  return canRead && compareVersions(to, from) > 0 && components.every((name) => notAtWork(view, name).length === 0);
+  return (
+    canRead && compareVersions(to, from) > 0 && components.every((name) => unhealthyInstances(view, name).length === 0)
+  );
 }

@@ -1,13 +1,13 @@
 import { goneKubeletFlags } from '../../desired/kubernetes-versions.ts';
 import { paths } from '../../desired/paths.ts';
-import { lastWords } from '../../diagnosis/last-words.ts';
+import { exitReason } from '../../diagnosis/exit-reason.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { WriteCommand } from '../../ports/command.ts';
 import { tryKubelet } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
-import { isAwaited } from '../../state/awaited-programs.ts';
+import { needsManualInstall } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';
 import { folderOf } from './new-manifests.ts';
 import { nextKubeletConfig } from './next-kubelet-config.ts';
@@ -23,7 +23,7 @@ export async function mustRead(
   const { exitCode, stdout, stderr } = await world.host.run(command, world.signal);
   if (exitCode === 0) return;
   const output = `${stdout}\n${stderr}`.trim();
-  const message = `${what} on ${on} was tested before the upgrade, and rejects its current settings: ${lastWords(output.split('\n'))}`;
+  const message = `${what} on ${on} was tested before the upgrade, and rejects its current settings: ${exitReason(output.split('\n'))}`;
   throw new KeelsonError('upgrade.refused', message, {
     host: on,
     output,
@@ -46,6 +46,6 @@ export async function kubeletMustRead(world: World, view: View, on: HostId, to: 
 
 function folderOfKubelet(view: View, on: HostId, to: string): string | null {
   if (view.desired.software.source !== 'preinstalled') return folderOf(to);
-  const path = isAwaited(view, on, 'kubelet') ? undefined : factOf(view, on, 'tools').get('kubelet')?.path;
+  const path = needsManualInstall(view, on, 'kubelet') ? undefined : factOf(view, on, 'tools').get('kubelet')?.path;
   return path?.replace(/\/[^/]*$/, '') ?? null;
 }

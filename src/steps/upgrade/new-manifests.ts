@@ -15,7 +15,7 @@ import { withProgramsOf } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { withoutOmitted } from '../../render/omitted-flags.ts';
-import { isAwaited } from '../../state/awaited-programs.ts';
+import { needsManualInstall } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';
 
 /** Returns the directory where the programs and manifests of a version are stored until the machine is upgraded. */
@@ -89,7 +89,7 @@ function refuses(on: HostId, version: string, exitCode: number, output: string):
 export function preparedText(view: View, on: HostId, version: string): string {
   // With preinstalled software, the user installs the new kubeadm first and the new kubelet later. Until the new kubelet is installed, the line ends in
   // "without kubelet". Afterwards the line changes, so the preparation runs again and tests the new kubelet.
-  const tried = isAwaited(view, on, 'kubelet') ? ' without kubelet' : '';
+  const tried = needsManualInstall(view, on, 'kubelet') ? ' without kubelet' : '';
   return `${version} ${digestOf(manifestConfigsFor(view.desired, on, version))}${tried}\n`;
 }
 

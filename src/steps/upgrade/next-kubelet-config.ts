@@ -9,7 +9,7 @@ import { ask } from '../../ports/answer.ts';
 import { readFiles } from '../../ports/commands/files/files.ts';
 import type { World } from '../../ports/world.ts';
 import { parsedFields, withFields } from '../../render/fields.ts';
-import { isAwaited } from '../../state/awaited-programs.ts';
+import { needsManualInstall } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';
 import { recordedKubelet } from '../../state/own-kubelet.ts';
 import { withKubeletSettings } from '../kubernetes/kubelet/kubelet-config.ts';
@@ -58,7 +58,7 @@ export async function placeKubeletConfig(world: World, view: View, on: HostId, t
 function forVersion(view: View, on: HostId, to: string, text: string): string {
   const { config, files } = view.desired;
   // The feature gates in cluster.yaml are set only for the final version of the upgrade, because an older kubelet may not know them.
-  const isFinal = to === config.spec.kubernetesVersion && !isAwaited(view, on, 'kubelet');
+  const isFinal = to === config.spec.kubernetesVersion && !needsManualInstall(view, on, 'kubelet');
   const early = ['failCgroupV1', ...(isFinal ? ['featureGates'] : [])];
   const patched = patchedKubeletFields(files.patches[on] ?? []);
   const edited = withKubeletSettings(view, text, on, { has: (field) => patched.has(field) || !early.includes(field) });

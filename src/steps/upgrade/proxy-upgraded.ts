@@ -7,7 +7,7 @@ import type { World } from '../../ports/world.ts';
 import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { isDrained } from '../../state/upgrade.ts';
+import { needsDrain } from '../../state/upgrade.ts';
 import { type Api, imageIn, nameOf, patchProxy, readProxy } from '../kube-proxy/objects.ts';
 import {
   alreadyFailing,
@@ -87,7 +87,7 @@ export async function upgradeProxy(world: World, view: View, to: string): Promis
     to: revision(image),
     isRolling: daemonSet.spec?.updateStrategy?.type !== 'OnDelete' && nameOf(before.image) !== nameOf(image),
     failed,
-    until: view.desired.nodes.some(({ host }) => isDrained(view, host, to)) ? 'ready' : 'first',
+    until: view.desired.nodes.some(({ host }) => needsDrain(view, host, to)) ? 'ready' : 'first',
     advice: {
       byHand: `Roll kube-proxy back with kubectl -n kube-system set image daemonset/kube-proxy kube-proxy=${before.image}`,
       otherCause: REPAIR_SERVICES,

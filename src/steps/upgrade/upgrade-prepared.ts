@@ -11,7 +11,7 @@ import { tryArguments, tryServer } from '../../ports/commands/upgrade/other-vers
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestMounts, manifestVersion } from '../../render/manifest.ts';
 import { etcdObstacle, etcdStop } from '../../state/etcd-change.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { sourceFiles } from '../../state/package-source.ts';
 import {
   hasReached,
@@ -126,7 +126,7 @@ function changesUntil(line: string, view: View, on: HostId, hop: VersionChange):
 
 async function bringAndTry(world: World, view: View, on: HostId, to: string, marker: string): Promise<void> {
   // The marker file is created first. If the upgrade is abandoned during this step, the marker tells the next apply that files have to be cleaned up.
-  if (!isThere(factOf(view, on, 'files'), paths.upgradePrepared)) await record(world, [marker]);
+  if (!fileExists(factOf(view, on, 'files'), paths.upgradePrepared)) await record(world, [marker]);
   for (const bundle of intermediateBundles(view, on, to)) await importImages(world, view, on, bundle);
   // An abandoned upgrade leaves the new images on the machine, and unpins them. They are not imported again, so this step pins them.
   if (view.desired.software.source === 'bundle' && factOf(view, on, 'images') !== null)

@@ -6,8 +6,8 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { exchangeKubelet } from '../../ports/commands/upgrade/other-version.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
-import { isClosed } from '../../state/cordoned.ts';
-import { hasReached, isDrained, kubeletVersion, type VersionChange } from '../../state/upgrade.ts';
+import { isInMaintenance } from '../../state/cordoned.ts';
+import { hasReached, kubeletVersion, needsDrain, type VersionChange } from '../../state/upgrade.ts';
 import { anyServer } from '../drain/any-server.ts';
 import { drainNode, returnNode, usersCommandChanges } from '../drain/drain-node.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
@@ -52,11 +52,11 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
     const present = kubeletVersion(view, on);
     if (isExchanged(view, on, hop)) {
       const changes = [{ summary: 'uncordon it, and wait for its pods' }];
-      return isClosed(view, on)
+      return isInMaintenance(view, on)
         ? { is: 'needed', changes, risk: 'safe', title: `wait for the pods of ${on}` }
         : { is: 'satisfied' };
     }
-    const moves = present === null || isDrained(view, on, hop.to);
+    const moves = present === null || needsDrain(view, on, hop.to);
     const mayReboot = view.desired.config.spec.upgrade?.onDrainedNode !== undefined;
     return {
       is: 'needed',
@@ -84,7 +84,7 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
     if (isOld) await kubeletMustRead(world, view, on, to);
     // kubeadm runs before the drain, so that its failure disturbs no pod. The current kubelet also works with the files that kubeadm writes.
     if (!isSettled(view, on, hop)) await settleNode(world, view, on, to);
-    if (isOld) await drainNode(world, view, on, { purpose: 'upgrade', evicts: isDrained(view, on, to) });
+    if (isOld) await drainNode(world, view, on, { purpose: 'upgrade', evicts: needsDrain(view, on, to) });
     await configureRuntime(world, view, on, to);
     if (isOld) await placeKubeletConfig(world, view, on, to);
     if (isOld) await must(world, exchangeKubelet(folderOf(to), placedPrograms(view, on, to), goneKubeletFlags(to)));

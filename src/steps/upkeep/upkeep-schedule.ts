@@ -17,7 +17,7 @@ import { upkeepJob } from '../../render/upkeep-job.ts';
 import { leafProblems, readAt } from '../../state/certificates.ts';
 import { recordedEncryption } from '../../state/encryption.ts';
 import { spaceBounds } from '../../state/etcd-space.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { renewalWindow } from '../../state/renewal.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
@@ -107,7 +107,7 @@ export const upkeepSchedule = defineStep({
 export function endedTimers(view: View, on: HostId): readonly OwnTimer[] {
   const files = factOf(view, on, 'files');
   const wanted: readonly string[] = ['backup', ...dutiesOf(view.desired, on)];
-  return ownTimers.filter(({ name, timerPath }) => !wanted.includes(name) && isThere(files, timerPath));
+  return ownTimers.filter(({ name, timerPath }) => !wanted.includes(name) && fileExists(files, timerPath));
 }
 
 /**

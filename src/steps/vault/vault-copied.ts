@@ -4,14 +4,14 @@ import { digestOf } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
 import { makeDirectory } from '../../ports/commands/files/files.ts';
 import { backupKeysOf } from '../../state/backup-keys.ts';
-import { factOf, isThere } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { historyOf } from '../../state/history.ts';
 import { needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { textParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
-import { wordOf } from '../rotation/pass-words.ts';
+import { wordOf } from '../rotation/pass-names.ts';
 
 /**
  * Copies the vault's history of key rotations to a machine, so that keelson can recognise an outdated vault. A machine that makes backups
@@ -30,7 +30,7 @@ export const vaultCopied = defineStep<{ after: string }, { after: 'inventory' | 
     const files = factOf(view, on, 'files');
     const isOld = ({ path, content }: Marker): boolean => files.text.get(path) !== content;
     const [history, keys] = [historyFile(view), keysFile(view, on)];
-    const copies = keys.length > 0 && (keys.some(isOld) || !isThere(files, paths.backupVault));
+    const copies = keys.length > 0 && (keys.some(isOld) || !fileExists(files, paths.backupVault));
     return needed([
       ...history.filter(isOld).map(({ path }) => ({ summary: `write ${path}: the history of rotations and thefts` })),
       ...(copies

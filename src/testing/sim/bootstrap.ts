@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import type { Entry, MemberData, SimMember } from './raft.ts';
 
 /** Parses etcd's command line into a map from flag name (without dashes) to value. */
@@ -80,6 +80,4 @@ export function firstEntries(clusterId: string, members: readonly SimMember[]): 
   return entries;
 }
 
-export const idOf = remembered((text) =>
-  createHash('sha256').update(text).digest('hex').slice(0, 16).replace(/^0+/, ''),
-);
+export const idOf = memoize((text) => createHash('sha256').update(text).digest('hex').slice(0, 16).replace(/^0+/, ''));

@@ -1,7 +1,7 @@
 import { componentManifests } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import { CLUSTER_INFO, dataIn, EXTENSION_TRUST, RESTARTED_FOR } from '../../facts/kube-trust.ts';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import { certificatesIn, publicHalvesIn } from '../../model/trusted.ts';
 import { publicKeySha256 } from '../../model/x509.ts';
 import type { KubeRef } from '../../ports/kube-api.ts';
@@ -22,7 +22,7 @@ interface Held {
 }
 
 const textOn = ({ files }: SimMachine, path: string): string => files.get(path)?.content ?? '';
-const flagsIn = remembered((manifest) => flagsOf(manifestCommand(manifest)));
+const flagsIn = memoize((manifest) => flagsOf(manifestCommand(manifest)));
 
 /**
  * Simulates who publishes Kubernetes' keys inside a cluster, and who holds a copy. CoreDNS reads its CA only when it

@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import type { Software } from '../../desired/types.ts';
 import type { RunEvent } from '../../model/events.ts';
 import { type HostId, hostId, type RunId } from '../../model/ids.ts';
-import { rememberedByIdentity } from '../../model/remembered.ts';
+import { rememberedByIdentity } from '../../model/memoize.ts';
 import type { Cache } from '../../ports/cache.ts';
 import { entryFor, isStolen, NO_HISTORY } from '../../ports/history.ts';
 import type { Issuer } from '../../ports/issuer.ts';

@@ -1,6 +1,6 @@
 import { parse } from 'yaml';
 import { inPki } from '../../desired/installers.ts';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import { manifestCommand } from '../../render/manifest.ts';
 import type { SimMachine } from './machine.ts';
 
@@ -15,7 +15,7 @@ interface Configuration {
   resources: { resources: string[]; providers: { secretbox?: { keys: { name: string }[] } }[] }[];
 }
 
-const parsed = remembered(
+const parsed = memoize(
   (text): Envelopes =>
     new Map(
       ((parse(text) as Partial<Configuration> | null)?.resources ?? []).flatMap(({ resources, providers }) => {
@@ -27,7 +27,7 @@ const parsed = remembered(
     ),
 );
 
-const pathIn = remembered(
+const pathIn = memoize(
   (manifest) =>
     manifestCommand(inPki(manifest))
       .findLast((one) => one.startsWith(`${FLAG}/etc/kubernetes/pki/`))

@@ -1,5 +1,5 @@
 import { SURVIVOR_COPY, SURVIVOR_PORT } from '../../desired/survivor.ts';
-import { hasEnded } from '../../model/authority.ts';
+import { hasExpired } from '../../model/authority.ts';
 import type { HostId } from '../../model/ids.ts';
 import { certificatesIn, isTrusted } from '../../model/trusted.ts';
 import type {
@@ -245,7 +245,7 @@ export function simEtcdAdmin(own: InProcess, borrowed?: { ca: string; cert: stri
         const { other } = authoritiesIn(rotation);
         const lent = lentIn(rotation);
         const shown = lent?.signs === false ? lent.client : other;
-        return okay(!hasEnded(shown.certificate, clock.now()) && acceptsFrom(e.host, other));
+        return okay(!hasExpired(shown.certificate, clock.now()) && acceptsFrom(e.host, other));
       }),
     servedPeerCertificate: (e) => served('peer certificate', e, 'peer'),
   };

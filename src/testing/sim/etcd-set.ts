@@ -2,7 +2,7 @@ import { ports } from '../../etcd-cluster/render/names.ts';
 import { formOfPod } from '../../etcd-cluster/render/tls-form.ts';
 import { refOf as ownRef } from '../../facts/kube-refs.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import { publicKeySha256 } from '../../model/x509.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { EtcdAdmin } from '../../ports/etcd-admin.ts';
@@ -572,12 +572,12 @@ function accepts(trusted: string | undefined, shown: string): boolean {
   return blocks.some((block) => keyIn(block) === keyIn(shown));
 }
 
-const keyIn = remembered(publicKeySha256);
+const keyIn = memoize(publicKeySha256);
 
-const templateIn = remembered((revision): PodTemplate => JSON.parse(revision));
+const templateIn = memoize((revision): PodTemplate => JSON.parse(revision));
 
 /** Returns the TLS settings of a pod template that is given as JSON. */
-const formIn = remembered((revision) => formOfPod(JSON.parse(revision)));
+const formIn = memoize((revision) => formOfPod(JSON.parse(revision)));
 
 /** Returns a promise that never settles. All calls of a killed process return it. */
 function never(): Promise<never> {

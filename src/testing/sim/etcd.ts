@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { ETCD_SERVICE } from '../../desired/installers.ts';
 import type { HostId } from '../../model/ids.ts';
+import { memoize } from '../../model/memoize.ts';
 import { quorumOf } from '../../model/quorum.ts';
-import { remembered } from '../../model/remembered.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { beginMember, firstEntries, flagsOf, idOf, membersIn } from './bootstrap.ts';
@@ -36,7 +36,7 @@ const BACK_OFF_MS = { first: 10_000, longest: 300_000 };
 const CONNECTED_MS = 5_000;
 /** The disk space that etcd preallocates for each write-ahead log file. */
 const LOG_FILE_BYTES = 64 * 2 ** 20;
-const parsed = remembered((text) => ({ command: manifestCommand(text), image: manifestImage(text) }));
+const parsed = memoize((text) => ({ command: manifestCommand(text), image: manifestImage(text) }));
 
 interface SimProcess {
   readonly argv: readonly string[];

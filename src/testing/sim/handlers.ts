@@ -14,14 +14,14 @@ import { resetBeginnings, resetHandlers } from './reset-handlers.ts';
 import { restoreHandlers } from './restore-handlers.ts';
 import { settleUnits } from './systemd.ts';
 import { upgradeHandlers, upgradeWork } from './upgrade-handlers.ts';
-import { swapManifest, writeHandlers } from './write-handlers.ts';
+import { replaceStaticPod, writeHandlers } from './write-handlers.ts';
 
 /** The commands that pause while they run. */
 const works = {
   ...upgradeWork,
   kubeadm: runKubeadm,
-  'swap-manifest': swapManifest,
-  'exchange-component': swapManifest,
+  'swap-manifest': replaceStaticPod,
+  'exchange-component': replaceStaticPod,
   'service-to-pod': serviceToPod,
 };
 

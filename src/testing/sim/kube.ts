@@ -2,7 +2,7 @@ import { componentManifests, components } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { EtcdEnvelope } from '../../ports/etcd-admin.ts';
 import type { KubeDeprecatedUse } from '../../ports/kube-api.ts';
@@ -75,7 +75,7 @@ export type SimServer =
 /** After a recording is loaded, new certificates are numbered from this value. No recording has this many, so new numbers never collide with recorded ones. */
 const ISSUED_BEFORE = 10_000;
 
-const commandOf = remembered((manifest) => flagsOf(manifestCommand(manifest)));
+const commandOf = memoize((manifest) => flagsOf(manifestCommand(manifest)));
 
 /**
  * Simulates Kubernetes on the machines: the API servers, the kubelets that register nodes, and the controller behaviour that keelson can observe. The state is
@@ -605,10 +605,10 @@ export class SimKube {
 }
 
 /** Returns the address in `host:port`. */
-const addressIn = remembered((endpoint) => endpoint.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''));
+const addressIn = memoize((endpoint) => endpoint.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''));
 
 /** Returns the addresses at which an API server with this manifest finds etcd. */
-const etcdAddresses = remembered((manifest) =>
+const etcdAddresses = memoize((manifest) =>
   (commandOf(manifest).get('etcd-servers') ?? '')
     .split(',')
     .map((url) => new URL(url || 'https://127.0.0.1:2379').hostname.replace(/^\[|\]$/g, '')),

@@ -1,5 +1,5 @@
 import { parseAllDocuments } from 'yaml';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import type { ControlPlaneComponent } from '../../render/kubeadm-cluster.ts';
 import type { SimTaint } from './kubelet.ts';
 
@@ -88,7 +88,7 @@ const KINDS: readonly string[] = [
 ];
 
 /** Parses a kubeadm configuration. `config` is null when kubeadm would refuse it, because a document is invalid YAML or has an unknown kind. */
-export const readKubeadmConfig = remembered((text): { config: KubeadmConfig | null } => {
+export const readKubeadmConfig = memoize((text): { config: KubeadmConfig | null } => {
   const documents = parseAllDocuments(text).map((document) => ({
     text: document.toString({ lineWidth: 0, indentSeq: false }).replace(/^# [^\n]*\n/, ''),
     value: document.errors.length === 0 ? (document.toJS() as KubeadmDocument | null) : null,

@@ -1,5 +1,5 @@
 import { parse, parseAllDocuments, stringify } from 'yaml';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import { flagsOf } from './bootstrap.ts';
 import type { KubeadmDocument } from './kubeadm-config.ts';
 import { jsonPatched, strategicallyPatched } from './merge-patch.ts';
@@ -12,7 +12,7 @@ export function simulateKubeadm(config: string, etcdTag: string): string {
   return makeManifest(`${etcdTag}\n${config}`);
 }
 
-const makeManifest = remembered((text): string => {
+const makeManifest = memoize((text): string => {
   const end = text.indexOf('\n');
   const [etcdTag, config] = [text.slice(0, end), text.slice(end + 1)];
   const documents = parseAllDocuments(config).map((d) => d.toJS() as KubeadmDocument);

@@ -1,5 +1,5 @@
 import { parse } from 'yaml';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import type { SimMachine } from './machine.ts';
 import { KUBELET_FLAGS, unitOf } from './systemd.ts';
 
@@ -40,7 +40,7 @@ interface Kubeconfig {
   users?: [{ name?: string; user?: { token?: string } }];
 }
 
-const configured = remembered((text): SimLogin => {
+const configured = memoize((text): SimLogin => {
   const { clusters, users } = (parse(text) ?? {}) as Kubeconfig;
   return {
     token: users?.[0].user?.token ?? '',
@@ -75,7 +75,7 @@ export function bootstrapOf(machine: SimMachine): SimLogin | null {
   return { ...configured(text), nodeName: name ?? machine.id };
 }
 
-const flagsIn = remembered((text): Pick<SimKubelet, 'labels' | 'taints'> => {
+const flagsIn = memoize((text): Pick<SimKubelet, 'labels' | 'taints'> => {
   const given = (name: string): string[] =>
     (new RegExp(`--${name}=([^\\s"]+)`).exec(text)?.[1] ?? '').split(',').filter((item) => item !== '');
   return {
@@ -91,7 +91,7 @@ const flagsIn = remembered((text): Pick<SimKubelet, 'labels' | 'taints'> => {
 });
 
 /** Returns the CAs that a kubeconfig trusts; empty when it names none. */
-export const authorityIn = remembered((text) => atob(/certificate-authority-data: (\S+)/.exec(text)?.[1] ?? ''));
+export const authorityIn = memoize((text) => atob(/certificate-authority-data: (\S+)/.exec(text)?.[1] ?? ''));
 
 /** Returns the text of a kubeconfig like kubeadm's, but without a client certificate. */
 export function kubeconfigText(user: string, server: string, ca: string, token?: string): string {

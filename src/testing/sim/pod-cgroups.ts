@@ -1,11 +1,11 @@
 import { parse } from 'yaml';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import type { SimMachine } from './machine.ts';
 
 /** The time after which a newly started kubelet stops the pods that are outside its own pod cgroup. */
 export const PODS_MOVE_MS = 2_000;
 
-const rootOf = remembered((config) => {
+const rootOf = memoize((config) => {
   const { cgroupRoot = '/' } = (parse(config) ?? {}) as { cgroupRoot?: string };
   return cgroupRoot.replace(/\/$/, '');
 });

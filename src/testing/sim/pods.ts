@@ -106,7 +106,7 @@ function place(store: KubeStore, pod: KubeObject, nowMs: number): void {
   const { tolerations = [] } = shapeOf(pod).spec ?? {};
   const [node] = store
     .all('Node')
-    .filter((n) => isReady(n) && (tolerations.length > 0 || !isClosed(n)))
+    .filter((n) => isReady(n) && (tolerations.length > 0 || !isUnschedulable(n)))
     .filter((n) => admits(n, pod, () => podsOn(n.metadata.name)))
     .map(({ metadata }) => metadata.name)
     .sort((a, b) => podsOn(a).length - podsOn(b).length || (a < b ? -1 : 1));
@@ -207,7 +207,7 @@ function isOutOfService(node: KubeObject): boolean {
 }
 
 /** Whether the node is cordoned or tainted, so that no new pod is scheduled on it. */
-function isClosed(node: KubeObject): boolean {
+function isUnschedulable(node: KubeObject): boolean {
   const { unschedulable = false, taints = [] } = (node as NodeShape).spec ?? {};
   return unschedulable || taints.some(({ effect }) => effect !== 'PreferNoSchedule');
 }

@@ -1,6 +1,6 @@
 import { createPublicKey } from 'node:crypto';
 import { components } from '../../desired/components.ts';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import type { BuilderName } from '../../ports/command.ts';
 import {
   args,
@@ -320,13 +320,13 @@ function listeners(m: SimMachine, world: HandlerWorld): string[] {
   );
 }
 
-const encoded = remembered(base64);
+const encoded = memoize(base64);
 
 /**
  * Returns the public key of a private key; an empty string for any other text. The result is cached, because parsing keys would dominate the time of a
  * simulated run.
  */
-const publicHalf = remembered((pem) => {
+const publicHalf = memoize((pem) => {
   try {
     return createPublicKey(pem).export({ type: 'spki', format: 'der' }).toString('base64');
   } catch {

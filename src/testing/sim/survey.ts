@@ -1,5 +1,5 @@
 import { ETCD_SERVICE } from '../../desired/installers.ts';
-import { hasEnded } from '../../model/authority.ts';
+import { hasExpired } from '../../model/authority.ts';
 import { base64, type HandlerWorld, text } from './handler.ts';
 import type { SimMachine } from './machine.ts';
 import { unitOf } from './systemd.ts';
@@ -14,7 +14,7 @@ export function surveyOf(m: SimMachine, { etcd, wallMs }: HandlerWorld): string 
   const [process, data] = [etcd.process(m.id), etcd.data(m.id)];
   const unit = unitOf(m, ETCD_SERVICE).state === 'active' ? ETCD_SERVICE : '';
   const certificate = m.files.get('/etc/kubernetes/pki/etcd/server.crt')?.content;
-  const stored = certificate !== undefined && hasEnded(certificate, new Date(wallMs())) ? (data?.members ?? []) : [];
+  const stored = certificate !== undefined && hasExpired(certificate, new Date(wallMs())) ? (data?.members ?? []) : [];
   return text([
     ...stored.map(({ name, peerUrl }) => `member=${name}=${peerUrl}`),
     ...manifests.map(([path, { content }]) => `manifest=${path}|${base64(content)}`),

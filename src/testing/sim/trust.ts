@@ -1,7 +1,7 @@
 import { createPublicKey } from 'node:crypto';
 import { paths } from '../../desired/paths.ts';
 import type { HostId } from '../../model/ids.ts';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import { certificatesIn, isTrusted, publicHalvesIn } from '../../model/trusted.ts';
 import { chainsTo, publicKeySha256, tryParseCertificate } from '../../model/x509.ts';
 import { authorityIn, KUBECONFIG, KUBELET_CERTIFICATE, kubeletOf } from './kubelet.ts';
@@ -57,7 +57,7 @@ export function distrust(all: ReadonlyMap<HostId, SimMachine>, keys: ReadonlyMap
 }
 
 /** Returns the SHA-256 of a private key's public half; null when the text is no key. */
-export const signerOf = remembered((key): string | null => {
+export const signerOf = memoize((key): string | null => {
   try {
     return publicKeySha256(createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString());
   } catch {

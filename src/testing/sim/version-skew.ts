@@ -1,11 +1,11 @@
 import type { HostId } from '../../model/ids.ts';
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import { minorOf } from '../../model/version.ts';
 
 /** How many minor versions a kubelet may be behind an API server. */
 const KUBELET_BEHIND = 3;
 
-const minorIn = remembered(minorOf);
+const minorIn = memoize(minorOf);
 
 export interface KubeletOf {
   machine: HostId;

@@ -1,4 +1,4 @@
-import { remembered } from '../../model/remembered.ts';
+import { memoize } from '../../model/memoize.ts';
 import { minorOf, parseVersion } from '../../model/version.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import type { ClusterDocument } from './kubeadm-config.ts';
@@ -75,7 +75,7 @@ export function refusedByKubeadm(kubeadm: string, wanted: string): string | null
 }
 
 /** Returns the version of a static pod, from the tag of its image. */
-export const versionOfPod = remembered(
+export const versionOfPod = memoize(
   (manifest): string => /:(v?\d+\.\d+\.\d+)/.exec(manifestImage(manifest) ?? '')?.[1] ?? '',
 );
 
@@ -110,7 +110,7 @@ function gatesIn(argv: readonly string[]): readonly string[] {
 }
 
 /** Whether the process of a static pod starts and keeps running. */
-export const podStarts = remembered((manifest): boolean => {
+export const podStarts = memoize((manifest): boolean => {
   const [version, argv] = [versionOfPod(manifest), manifestCommand(manifest)];
   const isFatal = gatesIn(argv).some((gate) => isGone(fatalGates, version, gate));
   return refusedByComponent(version, argv) === null && refusedAtStart(argv) === null && !isFatal;

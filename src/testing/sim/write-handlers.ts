@@ -75,7 +75,7 @@ export const writeHandlers = {
 } satisfies Partial<Record<BuilderName, Handler>>;
 
 /** Replaces a static pod: removes the old manifest, and installs the new one after the kubelet has removed the old pod. */
-export function* swapManifest(m: SimMachine, c: Command, world: HandlerWorld): Work {
+export function* replaceStaticPod(m: SimMachine, c: Command, world: HandlerWorld): Work {
   const [prepared = '', target = '', , beside, , , , kubelet = ''] = args(c);
   const isEtcd = c.builder === 'swap-manifest';
   const isPrepared = m.files.has(prepared);

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { paths } from '../../../src/desired/paths.ts';
 import { KeelsonError } from '../../../src/model/errors.ts';
-import { undoAdoption } from '../../../src/operations/foreign/end-adoption.ts';
+import { undoAdoption } from '../../../src/operations/unmanaged/end-adoption.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { age, endedCertificates } from '../sim/ageing.ts';
 import { releaseOnce } from '../sim/release.ts';

@@ -1,5 +1,5 @@
-import { adoptedVault } from '../../../src/operations/foreign/adopted-vault.ts';
-import { surveyCluster } from '../../../src/operations/foreign/survey.ts';
+import { adoptedVault } from '../../../src/operations/unmanaged/adopted-vault.ts';
+import { surveyCluster } from '../../../src/operations/unmanaged/survey.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { emptyVault } from '../../../src/testing/sim/vault.ts';
 import type { RecoveredVault } from '../../../src/vault/recover.ts';

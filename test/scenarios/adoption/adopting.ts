@@ -6,14 +6,14 @@ import { onTestFinished } from 'vitest';
 import { configDigest } from '../../../src/config/digest.ts';
 import type { Software } from '../../../src/desired/types.ts';
 import { hostId } from '../../../src/model/ids.ts';
-import { type AdoptionMeans, adoptWith } from '../../../src/operations/foreign/adopt.ts';
-import type { AdoptionReport } from '../../../src/operations/foreign/adoption-report.ts';
-import type { ForeignBackupReport } from '../../../src/operations/foreign/backup.ts';
-import { finishAdoption } from '../../../src/operations/foreign/end-adoption.ts';
-import type { Reach } from '../../../src/operations/foreign/survey.ts';
 import { readConfig } from '../../../src/operations/open/context.ts';
 import { filesOf } from '../../../src/operations/open/operator-files.ts';
 import { makePlan, type Subject } from '../../../src/operations/run/run.ts';
+import { type AdoptionDeps, adoptWith } from '../../../src/operations/unmanaged/adopt.ts';
+import type { AdoptionReport } from '../../../src/operations/unmanaged/adoption-report.ts';
+import type { ForeignBackupReport } from '../../../src/operations/unmanaged/backup.ts';
+import { finishAdoption } from '../../../src/operations/unmanaged/end-adoption.ts';
+import type { Reach } from '../../../src/operations/unmanaged/survey.ts';
 import type { PlanResult } from '../../../src/plan/types.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimProcess } from '../../../src/testing/sim/process.ts';
@@ -57,7 +57,7 @@ export async function adoptIn(
   file: string,
   { named, confirm = async () => true, process = sim.process(), reach = reachOf(sim, named, process) }: Adopting = {},
 ): Promise<AdoptionReport | null> {
-  const means: AdoptionMeans = {
+  const deps: AdoptionDeps = {
     reach: {
       targetOf: (address) => ({ id: hostId(address), address, user: 'root', port: 22 }),
       hostKeys: async () => [],
@@ -73,7 +73,7 @@ export async function adoptIn(
       return { file: out } as ForeignBackupReport;
     },
   };
-  const adopted = adoptWith(means, { file }, { name: 'lab', confirm, signal: never });
+  const adopted = adoptWith(deps, { file }, { name: 'lab', confirm, signal: never });
   return withFiles(sim, Promise.race([adopted, process.gate.death.then(() => null)]));
 }
 

@@ -4,7 +4,7 @@ import { paths } from '../../../src/desired/paths.ts';
 import { manifestPaths, type StaticPod } from '../../../src/facts/survey/cluster.ts';
 import { KeelsonError } from '../../../src/model/errors.ts';
 import { hostId } from '../../../src/model/ids.ts';
-import type { Reach } from '../../../src/operations/foreign/survey.ts';
+import type { Reach } from '../../../src/operations/unmanaged/survey.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { simEtcdAdmin } from '../../../src/testing/sim/etcd-admin.ts';
 import { simKubeApi } from '../../../src/testing/sim/kube-api.ts';

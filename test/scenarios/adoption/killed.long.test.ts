@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
-import { undoAdoption } from '../../../src/operations/foreign/end-adoption.ts';
+import { undoAdoption } from '../../../src/operations/unmanaged/end-adoption.ts';
 import { shapeOf } from '../sim/world.ts';
 import { adoptIn, applyIn, finishIn, newFile, planIn } from './adopting.ts';
 import { editAsUsual, madeByHand } from './by-hand.ts';

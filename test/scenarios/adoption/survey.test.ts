@@ -3,15 +3,15 @@ import { stringify } from 'yaml';
 import { describeCluster } from '../../../src/adoption/describe.ts';
 import { draftOf } from '../../../src/adoption/draft.ts';
 import { validated } from '../../../src/adoption/file.ts';
-import { adoptionRefusals, hasExpired } from '../../../src/adoption/refusals.ts';
+import { adoptionRefusals, hasExpiredCertificates } from '../../../src/adoption/refusals.ts';
 import { dropped } from '../../../src/checks/inspect/dropped.ts';
 import { installerPaths } from '../../../src/desired/installers.ts';
 import { paths } from '../../../src/desired/paths.ts';
 import { seenIn } from '../../../src/facts/survey/cluster.ts';
 import type { Survey } from '../../../src/facts/survey/types.ts';
 import { hostId } from '../../../src/model/ids.ts';
-import { dryRuns } from '../../../src/operations/foreign/dry-run.ts';
-import { surveyCluster } from '../../../src/operations/foreign/survey.ts';
+import { dryRuns } from '../../../src/operations/unmanaged/dry-run.ts';
+import { surveyCluster } from '../../../src/operations/unmanaged/survey.ts';
 import { textAt } from '../../../src/render/fields.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { age } from '../sim/ageing.ts';
@@ -73,7 +73,7 @@ describe.each(usualShapes)('A cluster made by hand, %s', (shape) => {
     await age(sim, 400);
     sim.stopClients();
     const survey = await surveyOf(sim);
-    expect([hasExpired(survey), survey.api.is, survey.borrowed]).toEqual([true, 'unknown', []]);
+    expect([hasExpiredCertificates(survey), survey.api.is, survey.borrowed]).toEqual([true, 'unknown', []]);
     // Only the machines that flags or etcd's database name can be found.
     const found = shape.startsWith('external') ? /^(?:cp-0|etcd-)/ : /^cp-/;
     expect(machinesIn(survey).sort()).toEqual(

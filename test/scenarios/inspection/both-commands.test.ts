@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Finding } from '../../../src/model/finding.ts';
 import { hostId } from '../../../src/model/ids.ts';
-import { inspectThrough } from '../../../src/operations/foreign/inspect.ts';
+import { inspectThrough } from '../../../src/operations/unmanaged/inspect.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { control } from '../../../src/testing/sim/systemd.ts';
 import { adopted, applyIn } from '../adoption/adopting.ts';

@@ -3,8 +3,8 @@ import { inspectionOf } from '../../../src/checks/inspect/index.ts';
 import { run } from '../../../src/cli/testing/run.ts';
 import { DNS } from '../../../src/facts/kube-dns.ts';
 import { hostId } from '../../../src/model/ids.ts';
-import type { Inspection } from '../../../src/operations/foreign/inspect.ts';
-import { type Reach, surveyCluster } from '../../../src/operations/foreign/survey.ts';
+import type { Inspection } from '../../../src/operations/unmanaged/inspect.ts';
+import { type Reach, surveyCluster } from '../../../src/operations/unmanaged/survey.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { control } from '../../../src/testing/sim/systemd.ts';
 import {
@@ -24,12 +24,12 @@ import { editFile } from '../sim/tuned.ts';
 import { shapeOf } from '../sim/world.ts';
 
 const fake = vi.hoisted(() => ({ reach: null as object | null }));
-vi.mock('../../../src/operations/foreign/reach.ts', () => ({
+vi.mock('../../../src/operations/unmanaged/reach.ts', () => ({
   openReach: async () => ({ ...fake.reach, asked: () => [], [Symbol.asyncDispose]: async () => {} }),
 }));
 // The command is loaded now, because the simulated clock does not wait for an import.
 await import('../../../src/cli/commands/inspect.ts');
-const { readInspection } = await import('../../../src/operations/foreign/inspect.ts');
+const { readInspection } = await import('../../../src/operations/unmanaged/inspect.ts');
 
 const byHand = (shape: string) => madeByHand(shapeOf(shape, 'preinstalled'));
 

@@ -3,7 +3,7 @@ import { inspectionPage } from '../../../src/cli/views/html/index.ts';
 import { inspectionLines } from '../../../src/cli/views/human/inspection.ts';
 import { plainStyle } from '../../../src/cli/views/human/style.ts';
 import { paths } from '../../../src/desired/paths.ts';
-import type { Inspection } from '../../../src/operations/foreign/inspect.ts';
+import type { Inspection } from '../../../src/operations/unmanaged/inspect.ts';
 import { edit, inheritedCluster, leafFor, on, PKI, plainCluster, reportOf, setFlags, setKubelet } from './surveys.ts';
 
 const shown = (report: Inspection, verbose = false): string =>

@@ -2,7 +2,7 @@ import type { Ports } from '../../../src/engine/types.ts';
 import type { ErrorCode } from '../../../src/model/codes.ts';
 import { asKeelsonError, type KeelsonError } from '../../../src/model/errors.ts';
 import type { StepId } from '../../../src/model/ids.ts';
-import { rememberedByIdentity } from '../../../src/model/remembered.ts';
+import { rememberedByIdentity } from '../../../src/model/memoize.ts';
 import { type ApplyRequest, apply as applyTo } from '../../../src/operations/apply.ts';
 import { prepare } from '../../../src/operations/prepare.ts';
 import { reboot } from '../../../src/operations/reboot.ts';

@@ -2,7 +2,7 @@ import { controlPlaneCertificateFiles } from '../../../src/desired/cluster-keys.
 import { componentKubeconfigs } from '../../../src/desired/components.ts';
 import { paths } from '../../../src/desired/paths.ts';
 import type { HostId } from '../../../src/model/ids.ts';
-import { remembered } from '../../../src/model/remembered.ts';
+import { memoize } from '../../../src/model/memoize.ts';
 import { Secret } from '../../../src/model/secret.ts';
 import { tryParseCertificate } from '../../../src/model/x509.ts';
 import type { CertificatePair, LeafSpec } from '../../../src/ports/issuer.ts';
@@ -31,7 +31,7 @@ const renewable = new Map<string, { path: string; ca: string }>([
 ]);
 
 /** Returns when the certificate in a file or in a kubeconfig ends; infinity when the text has none. */
-export const endOf = remembered((content): number => {
+export const endOf = memoize((content): number => {
   const data = DATA.exec(content)?.[1];
   const certificate = tryParseCertificate(data === undefined ? content : Buffer.from(data, 'base64').toString());
   return certificate === null ? Number.POSITIVE_INFINITY : Date.parse(certificate.notAfter);

@@ -6,7 +6,7 @@ import { type BackupReport, createBackup } from '../../../src/operations/backup/
 import { backupFromMember } from '../../../src/operations/backup/from-member.ts';
 import { isGone, planRebirth, type Rebirth } from '../../../src/operations/backup/rebuild-cluster.ts';
 import { planRestore, restoreIntent } from '../../../src/operations/backup/restore.ts';
-import type { Means } from '../../../src/operations/means.ts';
+import type { OperationDeps } from '../../../src/operations/deps.ts';
 import { systemClock } from '../../../src/operations/open/local.ts';
 import { restore as restoreTo } from '../../../src/operations/restore/restore.ts';
 import { makePlan, type Subject } from '../../../src/operations/run/run.ts';
@@ -132,13 +132,13 @@ export async function saveFirst(
 export async function saveSurvivor(sim: SimCluster, shape: Shape, own: Backups): Promise<BackupReport> {
   const process = sim.process();
   let saved: BackupReport | undefined;
-  const means: Partial<Means> = {
+  const deps: Partial<OperationDeps> = {
     backupFromMember: async (context, view, request, signal) => {
       saved = await backupFromMember(context, view, { ...request, folder: own.folder }, signal);
       return saved;
     },
   };
-  const target = targetIn(process, subjectOf(shape), means, { identityFile: own.identityFile, folder: own.folder });
+  const target = targetIn(process, subjectOf(shape), deps, { identityFile: own.identityFile, folder: own.folder });
   const ended = await meanwhile(
     sim,
     reported(process, () => restoreTo(target, { fromMember: true, confirm: async () => false })),

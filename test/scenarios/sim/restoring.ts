@@ -5,7 +5,7 @@ import type { View } from '../../../src/facts/types.ts';
 import { KeelsonError } from '../../../src/model/errors.ts';
 import type { HostId } from '../../../src/model/ids.ts';
 import { latestMember } from '../../../src/operations/backup/from-member.ts';
-import type { Means } from '../../../src/operations/means.ts';
+import type { OperationDeps } from '../../../src/operations/deps.ts';
 import { restore } from '../../../src/operations/restore/restore.ts';
 import { makePlan, type Subject } from '../../../src/operations/run/run.ts';
 import type { Policy } from '../../../src/plan/policy.ts';
@@ -103,8 +103,8 @@ export function restoreWith(
   own: Policy = policy,
   cancel = never,
 ): Promise<Applied> {
-  const means = { policy: own, restoreIntent: async () => intent };
-  const target = targetIn(process, subject, means, { reopen: leaveOutApply });
+  const deps = { policy: own, restoreIntent: async () => intent };
+  const target = targetIn(process, subject, deps, { reopen: leaveOutApply });
   const signals = { cancel, stop: never };
   return reported(process, () => restore(target, { ...agreed, signals, file: intent.backup.file, skipBackup: true }));
 }
@@ -174,7 +174,7 @@ export class Restores {
     const subject = subjectOf(shape);
     const [was, wasEnding] = [this.#is, sim.ending];
     let runsBefore: number | null = null;
-    const restoreIntent: Means['restoreIntent'] = async () => {
+    const restoreIntent: OperationDeps['restoreIntent'] = async () => {
       if (file !== undefined && file !== '--from-member') this.#saved = this.#find(file) ?? this.#saved;
       if (this.#saved === null) throw new Error('there is no backup');
       // A restore ends all members. Until it is done there is no quorum to keep.
@@ -211,7 +211,7 @@ export class Restores {
   }
 
   /** Returns the means that write and find backups. */
-  #files(): Pick<Means, 'saveBeforeRestore' | 'backupFromMember' | 'lastSaved'> {
+  #files(): Pick<OperationDeps, 'saveBeforeRestore' | 'backupFromMember' | 'lastSaved'> {
     const sim = this.#sim;
     return {
       saveBeforeRestore: async ({ ports }, view) => {

@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
 import { KeelsonError } from '../../../src/model/errors.ts';
+import { type OperationDeps, standardDeps } from '../../../src/operations/deps.ts';
 import { machinesTarget } from '../../../src/operations/machines-target.ts';
-import { type Means, standardMeans } from '../../../src/operations/means.ts';
 import type { Context } from '../../../src/operations/open/context.ts';
 import type { PlannedRun, Restorer } from '../../../src/operations/restore/restorer.ts';
 import type { Subject } from '../../../src/operations/run/run.ts';
@@ -38,8 +38,8 @@ export function contextOf(process: SimProcess, subject: Subject, more: Partial<C
 }
 
 /** These means touch no file and no real timer, so that a seed decides everything. An upgrade makes no backup with them. */
-const simulatedMeans: Means = {
-  ...standardMeans,
+const simulatedMeans: OperationDeps = {
+  ...standardDeps,
   policy,
   probedRun: async (_ports, _run, signals, run) => {
     const ran = await run(signals);
@@ -59,10 +59,10 @@ const simulatedMeans: Means = {
 export function targetIn(
   process: SimProcess,
   subject: Subject,
-  means: Partial<Means> = {},
+  deps: Partial<OperationDeps> = {},
   more: Partial<Context> = {},
 ): Target {
-  const target = machinesTarget(contextOf(process, subject, more), { ...simulatedMeans, ...means });
+  const target = machinesTarget(contextOf(process, subject, more), { ...simulatedMeans, ...deps });
   const { gate } = process;
   gate.numbers(false);
   return {

@@ -1,5 +1,5 @@
 import { withoutSecrets } from '../../../model/redact.ts';
-import { harmless } from '../human/text.ts';
+import { escapeControls } from '../human/text.ts';
 
 /** Markup. Only {@link html} makes it, so no text from a report can become markup. */
 class Markup {
@@ -32,7 +32,7 @@ function textOf(value: Content): string {
   if (value instanceof Markup) return value.toString();
   if (Array.isArray(value)) return value.map(textOf).join('');
   return (
-    withoutSecrets(harmless(String(value)))
+    withoutSecrets(escapeControls(String(value)))
       // These characters reorder text, so they could make a diff appear to say something else.
       .replace(/\p{Bidi_Control}/gu, '�')
       .replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`)

@@ -1,4 +1,4 @@
-import type { InspectedFinding, InspectedMachine, Inspection, Topic } from '../../../operations/foreign/inspect.ts';
+import type { InspectedFinding, InspectedMachine, Inspection, Topic } from '../../../operations/unmanaged/inspect.ts';
 import { afterVerdict, borrowedText, gapsOf, subjectOf, summaryOf, titles, verdictOf } from '../human/inspection.ts';
 import { certificateRows, certificatesSection } from './certificates.ts';
 import { type Content, type Html, html } from './html.ts';

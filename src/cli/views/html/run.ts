@@ -7,7 +7,7 @@ import {
 } from '../../../operations/reports/run-report.ts';
 import { nameOf } from '../human/live-frame.ts';
 import { outcomeText, processLines, stateText, took } from '../human/runs.ts';
-import { count, harmless, stopwatch } from '../human/text.ts';
+import { count, escapeControls, stopwatch } from '../human/text.ts';
 import { type Content, type Html, html } from './html.ts';
 import { nameList } from './machines.ts';
 import { page } from './page.ts';
@@ -73,7 +73,7 @@ function failuresOf({ steps, error }: RunReport): Html[] {
     return [failure(head, step.error, `${step.output ?? ''}${step.error.output ?? ''}`)];
   });
   if (error === undefined) return ofSteps;
-  if (steps.some((step) => harmless(step.error?.message ?? '') === harmless(error.message))) return ofSteps;
+  if (steps.some((step) => escapeControls(step.error?.message ?? '') === escapeControls(error.message))) return ofSteps;
   const { findings = [], output = '' } = error;
   return [...ofSteps, ...(findings.length > 1 ? findingEntries(findings) : [failure(null, error, output)])];
 }

@@ -1,5 +1,5 @@
 import { isAbsolute, relative } from 'node:path';
-import type { AdoptionProposal, AdoptionReport } from '../../../operations/foreign/adoption-report.ts';
+import type { AdoptionProposal, AdoptionReport } from '../../../operations/unmanaged/adoption-report.ts';
 import { findingsBlock } from './finding.ts';
 import type { Style } from './style.ts';
 import { count, list, wrap } from './text.ts';

@@ -1,4 +1,4 @@
-import { list, moment, said } from '../../../model/text.ts';
+import { list, moment, sanitizedLine } from '../../../model/text.ts';
 import type { AuditEvent, AuditReport, AuditRequest, AuditSource } from '../../../operations/audit.ts';
 import type { Style } from './style.ts';
 import { type Column, table } from './table.ts';
@@ -14,7 +14,7 @@ const columns: readonly Column<AuditEvent>[] = [
 ];
 
 function userText({ user, operator, as }: AuditEvent): string {
-  const name = operator === undefined ? user || '-' : `${user} (${said(operator)})`;
+  const name = operator === undefined ? user || '-' : `${user} (${sanitizedLine(operator)})`;
   return as === undefined ? name : `${name} as ${as}`;
 }
 

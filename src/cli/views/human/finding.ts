@@ -3,7 +3,7 @@ import { explanations } from '../../../model/explanations.ts';
 import type { Finding } from '../../../model/finding.ts';
 import { type Folded, fold } from './fold.ts';
 import type { Style } from './style.ts';
-import { harmless, list, wrap } from './text.ts';
+import { escapeControls, list, wrap } from './text.ts';
 
 const MARK = { error: '✖', warning: '!', info: '·' } as const;
 
@@ -17,12 +17,12 @@ export function findingLines({ finding, others }: Folded, style: Style, columns:
   const { severity, code, host, message, action } = finding;
   const paint = severity === 'error' ? style.red : severity === 'warning' ? style.yellow : style.dim;
   const where = host === undefined || message.includes(host) ? '' : `${host}: `;
-  const [first = '', ...rest] = wrap(`${where}${harmless(message)}`, columns - 4);
+  const [first = '', ...rest] = wrap(`${where}${escapeControls(message)}`, columns - 4);
   return [
     `  ${paint(MARK[severity])} ${first}`,
     ...rest.map((line) => `    ${line}`),
     ...(others.length === 0 ? [] : wrap(`the same on ${list(others)}`, columns - 2, '    ')),
-    ...wrap(`next: ${harmless(action)}`, columns - 2, '    ').map((line) => style.dim(line)),
+    ...wrap(`next: ${escapeControls(action)}`, columns - 2, '    ').map((line) => style.dim(line)),
     style.dim(`    ${moreOf(code) ?? `[${code}]`}`),
   ];
 }

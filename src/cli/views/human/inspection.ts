@@ -1,5 +1,5 @@
 import { list } from '../../../model/text.ts';
-import type { InspectedFinding, InspectedMachine, Inspection, Topic } from '../../../operations/foreign/inspect.ts';
+import type { InspectedFinding, InspectedMachine, Inspection, Topic } from '../../../operations/unmanaged/inspect.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
 import { count, harmlessReport, wrap } from './text.ts';

@@ -8,7 +8,7 @@ import type {
 } from '../../../operations/report-types.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { count, harmless, list, wrap } from './text.ts';
+import { count, escapeControls, list, wrap } from './text.ts';
 
 /** Returns the lines about API servers, nodes, and the active controller manager and scheduler. `joining` lists machines that no apply has added yet. */
 export function kubernetesLines(
@@ -70,13 +70,13 @@ function serverTable(servers: readonly ApiServerReport[], style: Style, room: nu
 function nodeTable(nodes: readonly NodeReport[], style: Style, verbose: boolean, room: number): string[] {
   return table<NodeReport>(
     [
-      { head: 'NODE', cell: (n) => harmless(n.name) },
+      { head: 'NODE', cell: (n) => escapeControls(n.name) },
       ...(nodes.some((n) => n.host === null || n.host !== n.name)
         ? [{ head: 'HOST', cell: (n: NodeReport) => n.host ?? style.red('not configured') }]
         : []),
       { head: 'ROLE', cell: (n) => n.role },
       { head: 'READY', cell: (n) => readyText(n.ready, style) },
-      { head: 'KUBELET', cell: (n) => harmless(n.kubeletVersion ?? '-') },
+      { head: 'KUBELET', cell: (n) => escapeControls(n.kubeletVersion ?? '-') },
       { head: 'PODS', cell: (n) => (n.unschedulable ? style.yellow('none new (cordoned)') : taintText(n, verbose)) },
     ],
     nodes,
@@ -89,7 +89,7 @@ function taintText({ ready, taints }: NodeReport, verbose: boolean): string {
   if (ready === null) return '-';
   if (taints.length === 0) return 'any';
   if (!verbose) return count(taints.length, 'taint');
-  return harmless(taints.map((t) => `${t.key}${t.value === '' ? '' : `=${t.value}`} ${t.effect}`).join(', '));
+  return escapeControls(taints.map((t) => `${t.key}${t.value === '' ? '' : `=${t.value}`} ${t.effect}`).join(', '));
 }
 
 export function readyText(ready: boolean | null, style: Style): string {
@@ -109,13 +109,13 @@ function nodeProblem({ name, ready, problem }: NodeReport, style: Style, columns
 
 function problemLines(what: string, problem: string, ready: boolean | null, style: Style, columns: number): string[] {
   const mark = ready === null ? style.yellow('!') : style.red('✖');
-  const [first = '', ...rest] = wrap(`${harmless(what)}: ${harmless(problem)}`, columns - 4);
+  const [first = '', ...rest] = wrap(`${escapeControls(what)}: ${escapeControls(problem)}`, columns - 4);
   return [`  ${mark} ${first}`, ...rest.map((line) => `    ${line}`)];
 }
 
 /** Formats the holder of a leader election lease, for example `kube-scheduler: cp-0`. */
 export function leaseText({ name, holder, held }: LeaseReport, style: Style): string {
-  const where = harmless(holder ?? '').replace(/_[^_]*$/, '');
+  const where = escapeControls(holder ?? '').replace(/_[^_]*$/, '');
   if (held) return `${name}: ${where}`;
   return `${name}: ${style.red(holder === null ? 'nobody' : `nobody, last ${where}`)}`;
 }
@@ -124,7 +124,7 @@ export function leaseText({ name, holder, held }: LeaseReport, style: Style): st
 function workloadLines(workloads: readonly WorkloadReport[], style: Style, room: number): string[] {
   if (workloads.length === 0) return [];
   const each = workloads.map(({ name, ready, wanted }) => {
-    const text = `${harmless(name)} ${ready} of ${wanted}`;
+    const text = `${escapeControls(name)} ${ready} of ${wanted}`;
     return ready < wanted ? style.yellow(text) : text;
   });
   return wrap(`pods ready: ${each.join(', ')}`, room);

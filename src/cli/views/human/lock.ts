@@ -1,7 +1,7 @@
 import type { HostLock, LockReport, StealReport } from '../../../operations/lock.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { duration, harmless, harmlessReport, moment, wrap, wrapped } from './text.ts';
+import { duration, escapeControls, harmlessReport, moment, wrap, wrapped } from './text.ts';
 
 export function lockLines(given: LockReport, now: Date, style: Style, columns: number): string[] {
   const report = harmlessReport(given);
@@ -29,7 +29,7 @@ function headLines({ holder, hosts, dead }: LockReport, now: Date, style: Style)
   if (holder !== null) {
     const ago = duration(now.getTime() - Date.parse(holder.since));
     return [
-      `${style.yellow('Locked')} by ${harmless(`${holder.user}@${holder.operator}`)}: ${holder.command}, run ${holder.run}`,
+      `${style.yellow('Locked')} by ${escapeControls(`${holder.user}@${holder.operator}`)}: ${holder.command}, run ${holder.run}`,
       `  since ${moment(holder.since)} (${ago} ago), process ${holder.pid}, fencing number ${holder.fence}`,
       ...(dead.includes(holder.run)
         ? [
@@ -69,7 +69,7 @@ function freeLines(hosts: readonly HostLock[], style: Style): string[] {
 }
 
 function reasonLines(host: string, because: string, style: Style, columns: number): string[] {
-  const said = harmless(because).replaceAll('\n', ' ');
+  const said = escapeControls(because).replaceAll('\n', ' ');
   const [first = '', ...rest] = wrap(said.startsWith(host) ? said : `${host}: ${said}`, columns - 4);
   return [`  ${style.red('✖')} ${first}`, ...rest.map((line) => `    ${line}`)];
 }
@@ -96,12 +96,12 @@ function runsText(host: HostLock, style: Style): string {
 export function unlockLines(given: StealReport, style: Style): string[] {
   const report = harmlessReport(given);
   return [
-    `The lock of run ${report.from.run} (${harmless(`${report.from.user}@${report.from.operator}`)}, ${report.from.command}) was released${report.complete ? '' : style.red(', but not everywhere')}.`,
+    `The lock of run ${report.from.run} (${escapeControls(`${report.from.user}@${report.from.operator}`)}, ${report.from.command}) was released${report.complete ? '' : style.red(', but not everywhere')}.`,
     ...report.hosts.map((h) => {
       if (h.is === 'raised') return `  ${h.host}: fencing number raised to ${h.fence}; its commands were ended`;
       if (h.is === 'held-by-another') return `  ${h.host}: left alone, held by run ${h.holder.run}`;
       return style.yellow(
-        `  ${h.host}: not reached (${harmless(h.because)}); the next run first raises the fencing number there`,
+        `  ${h.host}: not reached (${escapeControls(h.because)}); the next run first raises the fencing number there`,
       );
     }),
   ];

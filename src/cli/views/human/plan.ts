@@ -7,7 +7,7 @@ import { findingsBlock } from './finding.ts';
 import { MOST_TWINS, namesOf } from './host-names.ts';
 import { fieldLines, rightsChanges, riskySteps, UNCHANGED } from './plan-summary.ts';
 import type { Style } from './style.ts';
-import { count, harmless, harmlessReport, padStart, roughly, width, wrap } from './text.ts';
+import { count, escapeControls, harmlessReport, padStart, roughly, width, wrap } from './text.ts';
 
 export interface PlanViewOptions {
   style: Style;
@@ -275,10 +275,10 @@ function stepLines(
   const beneath = (text: string, paint: (line: string) => string): string[] =>
     wrap(text, columns, '        ').map(paint);
   return [
-    ...hanging(`${style.dim(number)}  `, `${harmless(step.title)}${risk}`, columns),
+    ...hanging(`${style.dim(number)}  `, `${escapeControls(step.title)}${risk}`, columns),
     ...(verbose ? beneath(`why: ${step.why}; ${step.kind}, id ${step.id}`, style.dim) : []),
     ...step.changes.flatMap((change) => changeLines(change, { style, columns, diff, verbose })),
-    ...(step.effect === undefined ? [] : beneath(harmless(step.effect), style.dim)),
+    ...(step.effect === undefined ? [] : beneath(escapeControls(step.effect), style.dim)),
     ...marginText(step, numbers, voters, plan).flatMap((text) => beneath(text, style.yellow)),
   ];
 }
@@ -323,14 +323,14 @@ export function marginOf(
 }
 
 function changeLines(change: Change, { style, diff, columns }: PlanViewOptions, indent = '        '): string[] {
-  const summary = harmless(change.summary);
+  const summary = escapeControls(change.summary);
   const head = (more: string): string[] => hanging(`${indent}${signOf(summary, style)} `, `${summary}${more}`, columns);
   if (change.diff === undefined || change.diff.length === 0) return head('');
   if (!diff) {
-    const values = newValues(change).map((line) => `${indent}  ${diffLine(harmless(line), style)}`);
+    const values = newValues(change).map((line) => `${indent}  ${diffLine(escapeControls(line), style)}`);
     return values.length > 0 ? [...head(''), ...values] : head(` ${style.dim(sizeOf(change.diff))}`);
   }
-  return [...head(''), ...change.diff.map((line) => `${indent}  ${diffLine(harmless(line), style)}`)];
+  return [...head(''), ...change.diff.map((line) => `${indent}  ${diffLine(escapeControls(line), style)}`)];
 }
 
 /** The maximum number of changed lines of a diff that a plan shows without --diff. */

@@ -3,14 +3,14 @@ import type { RecoveryReport } from '../../../operations/recover/recover.ts';
 import { findingsBlock } from './finding.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { count, harmless, list } from './text.ts';
+import { count, escapeControls, list } from './text.ts';
 
 /** Describes the vault that a recovery will rebuild. The user sees this before confirming. */
 export function recoveryLines(plan: RecoveryPlan, style: Style, columns: number): string[] {
   const { cluster, clusterUid, folder, lost, etcdClusterId, kubernetesVersion, hosts, keys, findings } = plan;
   return [
     style.bold(`New vault for cluster ${cluster} (${clusterUid})`),
-    `  why       ${harmless(lost)}`,
+    `  why       ${escapeControls(lost)}`,
     `  folder    ${folder}`,
     `  machines  ${hosts.join(', ')}`,
     `  versions  Kubernetes ${kubernetesVersion}, etcd cluster ${etcdClusterId}`,
@@ -66,6 +66,6 @@ export function recoveredLines(
 function nextLines(next: RecoveryReport['next']): string[] {
   if (next === null) return [];
   if ('refusals' in next)
-    return next.refusals.slice(0, 1).map(({ message }) => `keelson apply refuses: ${harmless(message)}`);
+    return next.refusals.slice(0, 1).map(({ message }) => `keelson apply refuses: ${escapeControls(message)}`);
   return [next.steps === 0 ? 'There is nothing to apply.' : `keelson apply has ${count(next.steps, 'step')} to do.`];
 }

@@ -1,7 +1,7 @@
 import type { CertificateReport, StatusReport } from '../../../operations/report-types.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { count, harmless, wrap } from './text.ts';
+import { count, escapeControls, wrap } from './text.ts';
 
 interface HostCertificates {
   host: string;
@@ -66,8 +66,8 @@ function everyLine(certificates: readonly CertificateReport[], style: Style, roo
     [
       { head: 'HOST', cell: (c) => c.host },
       { head: 'PATH', cell: (c) => c.path },
-      { head: 'SUBJECT', cell: (c) => harmless(c.subject) },
-      { head: 'ISSUER', cell: (c) => harmless(c.issuer) },
+      { head: 'SUBJECT', cell: (c) => escapeControls(c.subject) },
+      { head: 'ISSUER', cell: (c) => escapeControls(c.issuer) },
       { head: 'EXPIRES', cell: (c) => expiry(c, style) },
       { head: 'SERVED', cell: ({ served }) => (served === null ? '-' : served ? 'yes' : style.red('no')) },
     ],

@@ -6,7 +6,7 @@ import { kubernetesLines } from './kubernetes.ts';
 import { certificateLines } from './status-certificates.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { bytes, count, harmless, harmlessReport, wrap } from './text.ts';
+import { bytes, count, escapeControls, harmlessReport, wrap } from './text.ts';
 import { verdictLines } from './verdict.ts';
 
 export interface StatusViewOptions {
@@ -67,7 +67,7 @@ function problemsOf({ health, problems }: MemberReport): readonly string[] {
 
 function problemLines(member: MemberReport, problem: string, style: Style, columns: number): string[] {
   const mark = member.health === 'ill' ? style.red('✖') : style.yellow('!');
-  const [first = '', ...rest] = wrap(`${label(member)}: ${harmless(problem)}`, columns - 4);
+  const [first = '', ...rest] = wrap(`${label(member)}: ${escapeControls(problem)}`, columns - 4);
   return [`  ${mark} ${first}`, ...rest.map((line) => `    ${line}`)];
 }
 

@@ -57,13 +57,13 @@ export function wrapped(line: string, columns: number): string[] {
 }
 
 /** Removes control sequences, and makes other control characters visible, because a machine's output must not move the cursor or change colours. */
-export function harmless(text: string): string {
+export function escapeControls(text: string): string {
   return stripVTControlCharacters(text).replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, '�');
 }
 
-/** Applies {@link harmless} to all strings in a report, because they may come from machines, backups, journals and clusters. */
+/** Applies {@link escapeControls} to all strings in a report, because they may come from machines, backups, journals and clusters. */
 export function harmlessReport<T>(report: T): T {
-  if (typeof report === 'string') return harmless(report) as T;
+  if (typeof report === 'string') return escapeControls(report) as T;
   if (Array.isArray(report)) return report.map(harmlessReport) as T;
   // An instance of a class, such as an error, is returned unchanged.
   if (typeof report !== 'object' || report === null || Object.getPrototypeOf(report) !== Object.prototype)
@@ -74,7 +74,7 @@ export function harmlessReport<T>(report: T): T {
 /** Removes all control codes except keelson's own colours. */
 export function onlyColours(text: string): string {
   const pieces = text.split(/(\u001b\[(?:0|1|2|22|31|32|33|36|39)m)/);
-  return pieces.map((piece, n) => (n % 2 === 1 ? piece : harmless(piece))).join('');
+  return pieces.map((piece, n) => (n % 2 === 1 ? piece : escapeControls(piece))).join('');
 }
 
 /** Joins words into an English list: `a`, `a and b`, `a, b and c`. */

@@ -1,7 +1,7 @@
 import type { HostKeyScan, ScannedHost } from '../../../operations/machines/trust.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { harmless } from './text.ts';
+import { escapeControls } from './text.ts';
 
 export function hostKeyLines({ scanned }: HostKeyScan, style: Style, columns: number): string[] {
   const rows = scanned.map((host) => ({ host, twins: twinsOf(host, scanned) }));
@@ -12,7 +12,7 @@ export function hostKeyLines({ scanned }: HostKeyScan, style: Style, columns: nu
     ...table(
       [
         { head: 'HOST', cell: ({ host }) => host.host ?? 'jump host' },
-        { head: 'ADDRESS', cell: ({ host }) => harmless(host.place) },
+        { head: 'ADDRESS', cell: ({ host }) => escapeControls(host.place) },
         { head: 'KEY', cell: ({ host }) => keyText(host) },
         { head: 'STATE', cell: ({ host }) => stateText(host, style) },
       ],
@@ -20,7 +20,7 @@ export function hostKeyLines({ scanned }: HostKeyScan, style: Style, columns: nu
       style,
       columns,
     ),
-    ...told.map(({ message }) => `${style.red('✖')} ${harmless(message.split('\n')[0] ?? '')}`),
+    ...told.map(({ message }) => `${style.red('✖')} ${escapeControls(message.split('\n')[0] ?? '')}`),
     ...rows
       .filter(({ twins }) => twins.length > 0)
       .map(({ host, twins }) =>

@@ -4,7 +4,7 @@ import type { View } from '../../../facts/types.ts';
 import { finding } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { list } from '../../../model/text.ts';
-import { hasOtherRuntime, standsInAdopted } from '../../../state/adopted.ts';
+import { hasOtherRuntime, isAdoptedMachine } from '../../../state/adopted.ts';
 import { keepsRuntime, uncopiedPrograms } from '../../../state/adopted-software.ts';
 import { convertsSoftware } from '../../../state/conversion.ts';
 import { foreignSoftware } from '../../../steps/machine/foreign-software.ts';
@@ -25,7 +25,7 @@ export const adoptedSoftware: PlanRefusal = (view) => {
   const { source } = view.desired.software;
   if (source === 'preinstalled' || (source === 'bundle' && lacksBundle(view.desired.files))) return [];
   const found = view.desired.machines.flatMap(({ id, role }) => {
-    const what = role !== 'load-balancer' && standsInAdopted(view, id) ? obstacleOn(view, id) : null;
+    const what = role !== 'load-balancer' && isAdoptedMachine(view, id) ? obstacleOn(view, id) : null;
     return what === null ? [] : [{ id, what }];
   });
   return [...Map.groupBy(found, ({ what }) => what)].map(([what, same]) => {

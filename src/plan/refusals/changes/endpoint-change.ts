@@ -9,7 +9,7 @@ import { list } from '../../../model/text.ts';
 import { nodeFactOf } from '../../../state/cluster-view.ts';
 import { droppedName, endpointChange, isOnMachines, runningEndpoint } from '../../../state/endpoint-change.ts';
 import { formerAddresses, retiredPlaces, unmanagedNodes } from '../../../state/former-endpoint.ts';
-import { isSilent } from '../../../state/leaving-machine.ts';
+import { isUnreachable } from '../../../state/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { hasAddress, isSameAddress } from '../../../state/virtual-ip.ts';
 import type { PlanRefusal } from '../types.ts';
@@ -33,7 +33,7 @@ export const endpointChanges: PlanRefusal = (view) => {
           ),
         ];
   const going = leaving.filter(
-    ({ host, role }) => ['control-plane', 'load-balancer'].includes(role) && !isSilent(view, host),
+    ({ host, role }) => ['control-plane', 'load-balancer'].includes(role) && !isUnreachable(view, host),
   );
   if (going.length > 0)
     return [

@@ -3,7 +3,7 @@ import { networkManifests } from '../../../desired/network.ts';
 import { FLANNEL_FILE } from '../../../desired/pod-network.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, finding } from '../../../model/finding.ts';
-import { list, said } from '../../../model/text.ts';
+import { list, sanitizedLine } from '../../../model/text.ts';
 import { hasOtherRuntime } from '../../../state/adopted.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { endpointChange } from '../../../state/endpoint-change.ts';
@@ -88,7 +88,7 @@ function unknownFiles(view: View, change: NetworkChange): readonly Finding[] {
     if (node?.is !== 'known') return [refused(change, `the CNI files of ${host} are unknown`, 'Run keelson status.')];
     const other = [...(node.value?.cniFiles ?? [])].find((name) => !known.includes(name));
     if (other === undefined) return [];
-    const why = `${host} has ${CNI_FOLDER}/${said(other)}, and keelson can remove only its own flannel and Cilium’s chart`;
+    const why = `${host} has ${CNI_FOLDER}/${sanitizedLine(other)}, and keelson can remove only its own flannel and Cilium’s chart`;
     const action =
       'If no pod uses that file, move it to another directory. Otherwise remove the old network by hand first: the guide pod-network.md shows how.';
     return [{ ...refused(change, why, action), host }];
@@ -116,10 +116,10 @@ function ofNewNetwork(view: View, change: NetworkChange): readonly Finding[] {
   );
   const problems = [
     ...networkMistakes(config, networkManifests(view.desired)),
-    ...(failure === undefined || isEarly ? [] : [`helm’s dry run fails: ${said(mask(failure))}`]),
+    ...(failure === undefined || isEarly ? [] : [`helm’s dry run fails: ${sanitizedLine(mask(failure))}`]),
     ...[...ofManifests, ...changes].flatMap(({ sent, live, dryRun }) =>
       live === null && dryRun?.is === 'refused' && dryRun.status !== 404
-        ? [`the dry run of ${titleOf(sent)} fails: ${said(mask(dryRun.message))}`]
+        ? [`the dry run of ${titleOf(sent)} fails: ${sanitizedLine(mask(dryRun.message))}`]
         : [],
     ),
   ];

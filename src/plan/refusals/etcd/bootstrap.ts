@@ -4,8 +4,8 @@ import type { Finding } from '../../../model/finding.ts';
 import { refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
-import { givenUpBy } from '../../../state/given-up.ts';
 import { holdsData } from '../../../state/new-member.ts';
+import { givenUpBy } from '../../../state/replaced-cluster-id.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
@@ -37,7 +37,7 @@ export const founding: PlanRefusal = (view) => {
     // `strangers` looks for the files of another cluster's control plane. It is skipped for a stacked etcd: those machines are also Kubernetes nodes, and
     // `foreignNodes` already does this check for nodes.
     const stacked = view.desired.config.spec.etcd.topology === 'stacked';
-    return [...dataFindings(view, host, record !== null), ...(stacked ? [] : strangers(view, host))];
+    return [...dataFindings(view, host, record !== null), ...(stacked ? [] : foreignControlPlaneFiles(view, host))];
   });
 };
 
@@ -86,7 +86,7 @@ function dataFindings(view: View, host: HostId, recorded: boolean): Finding[] {
 }
 
 /** Finds static pod manifests and CA keys on the machine that belong to another cluster's control plane. */
-function strangers(view: View, host: HostId): Finding[] {
+function foreignControlPlaneFiles(view: View, host: HostId): Finding[] {
   const files = view.facts.hosts.get(host)?.files;
   if (files?.is !== 'known') return [];
   const managed = new Set(files.value.at.keys());

@@ -5,7 +5,7 @@ import { refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import { readAt } from '../../../state/certificates.ts';
-import { isMade, kubeadmBegan } from '../../../state/cluster-complete.ts';
+import { kubeadmBegan, wasEverComplete } from '../../../state/cluster-complete.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { isKnownMachine } from '../../../state/known-machine.ts';
 import { holdsData } from '../../../state/new-member.ts';
@@ -22,18 +22,19 @@ export const expiredRemains: PlanRefusal = (view) =>
     if (end === null || isKnownMachine(view, host)) return [];
     // If kubeadm has finished on a control plane, other steps renew its certificates, so no refusal is needed. The exception is the first control plane of a
     // new cluster: there, the plan runs `kubeadm init` before the renewal.
-    if (isControlPlane(view, host) && (isMade(view) || place > 0)) return [];
+    if (isControlPlane(view, host) && (wasEverComplete(view) || place > 0)) return [];
     const message = `kubeadm has yet to finish on ${host}, and would keep the certificates there, which expired at ${end}`;
     return [{ ...refusal('kubeadm.expired', message, host), action: actionFor(view, host) }];
   });
 
 function actionFor(view: View, host: HostId): string {
   // `kubeadm reset` is advised only for a machine without etcd data, because it deletes that data, which the quorum may need.
-  if (isMade(view) && !holdsData(view, host)) return `Run kubeadm reset on ${host}, and then the same command again.`;
+  if (wasEverComplete(view) && !holdsData(view, host))
+    return `Run kubeadm reset on ${host}, and then the same command again.`;
   const renew = `Run kubeadm certs renew all on ${host}, reboot it, and run the same command again.`;
   const anew =
     'If the cluster has nothing of value, you can instead start over: run keelson reset, and then keelson apply.';
-  return isMade(view) || view.desired.cluster.seed !== null ? renew : `${renew} ${anew}`;
+  return wasEverComplete(view) || view.desired.cluster.seed !== null ? renew : `${renew} ${anew}`;
 }
 
 /** Returns when the certificate of the API server or of a stacked member expired; null if both are valid, or kubeadm has not run on the machine. */

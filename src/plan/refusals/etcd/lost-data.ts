@@ -6,7 +6,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { quorumOf } from '../../../model/quorum.ts';
 import { list } from '../../../model/text.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
-import { isSilent } from '../../../state/leaving-machine.ts';
+import { isUnreachable } from '../../../state/leaving-machine.ts';
 import { lossOf } from '../../../state/lost-member.ts';
 import { memberHealth } from '../../../state/member-health.ts';
 import { memberLists } from '../../../state/member-lists.ts';
@@ -58,7 +58,7 @@ function totalLoss(view: View, { members, gone, aside, former }: Losses): Findin
   if (moved.length > 0) return unfinished('safety.all-data-gone', moved);
   // `members` is empty when cluster.yaml lists none of etcd's existing members. In that case the data counts as lost only if every machine in `former` answers
   // and has no data.
-  if (members.length === 0 && former.some(({ host }) => !isEmpty(view, host) || isSilent(view, host))) return null;
+  if (members.length === 0 && former.some(({ host }) => !isEmpty(view, host) || isUnreachable(view, host))) return null;
   const { cluster, config } = view.desired;
   const message = `no machine of ${cluster.name} has data in ${config.spec.etcd.dataDir} any more: only a backup can bring it back`;
   return refusal('safety.all-data-gone', message);
@@ -78,7 +78,7 @@ function withoutQuorum(view: View, losses: Losses): Finding[] {
   if (isBeginning(view)) return gone.map(lostTooEarly);
   // If no member in cluster.yaml has lost its data (`gone` is empty), the refusals name the leaving members that have lost theirs. Those members still count
   // towards the quorum.
-  const lost = gone.length > 0 ? gone : all.filter(({ host }) => emptied.includes(host) && !isSilent(view, host));
+  const lost = gone.length > 0 ? gone : all.filter(({ host }) => emptied.includes(host) && !isUnreachable(view, host));
   return lost.map(({ host }) => {
     const message = `${host} has lost etcd’s data in ${view.desired.config.spec.etcd.dataDir}: keelson does not start this member again, and can replace it only when the others have a quorum`;
     return { ...refusal('safety.data-gone', message, host), ...listAgain(view, losses) };

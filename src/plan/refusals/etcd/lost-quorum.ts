@@ -4,7 +4,7 @@ import { type Finding, refusal } from '../../../model/finding.ts';
 import { quorumOf } from '../../../model/quorum.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { isSilent } from '../../../state/leaving-machine.ts';
+import { isUnreachable } from '../../../state/leaving-machine.ts';
 import { lossOf } from '../../../state/lost-member.ts';
 import { currentLists } from '../../../state/member-lists.ts';
 import { holdsData, presentMembers, voters } from '../../../state/new-member.ts';
@@ -21,7 +21,7 @@ export const lostQuorum: PlanRefusal<IntentOf<'apply'>> = (view) => {
   // If all machines in cluster.yaml are new, no member can report etcd's member list. The leaving members are then taken as the voters.
   const former = leaving.flatMap(({ member }) => (member === null ? [] : [member]));
   const all = presentMembers(view).length === 0 ? former : voters(view);
-  const away = all.filter(({ host }) => leaving.some((one) => one.host === host) && isSilent(view, host));
+  const away = all.filter(({ host }) => leaving.some((one) => one.host === host) && isUnreachable(view, host));
   const hasData = ({ host }: Member): boolean =>
     leaving.some((one) => one.host === host) ? holdsData(view, host) : lossOf(view, host) !== 'data';
   const able = all.filter((member) => !away.includes(member) && hasData(member));

@@ -1,6 +1,6 @@
 import { commandOf, keyTitles, signerOf } from '../../../desired/key-rotation.ts';
 import type { View } from '../../../facts/types.ts';
-import { hasEnded } from '../../../model/authority.ts';
+import { hasExpired } from '../../../model/authority.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { list } from '../../../model/text.ts';
 import type { KeyRotation } from '../../../ports/key-rotation.ts';
@@ -67,7 +67,7 @@ function wrongDirection({ desired, facts }: View, keyRotation: KeyRotation, undo
   const now = new Date(facts.vault.is === 'known' ? facts.vault.at : 0);
   const ended = [...others].find(
     ([name, other]) =>
-      name !== 'service-account' && hasEnded(formerSigns(keyRotation) ? signerOf(desired, name) : other, now),
+      name !== 'service-account' && hasExpired(formerSigns(keyRotation) ? signerOf(desired, name) : other, now),
   );
   return ended === undefined ? [] : wrong(`the old certificate of ${keyTitles[ended[0]]} has expired`);
 }

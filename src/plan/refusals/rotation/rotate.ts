@@ -1,6 +1,6 @@
 import { isSameCertificate } from '../../../desired/authority.ts';
 import { sharedWithEtcd } from '../../../desired/company-ca-problems.ts';
-import { hasEnded } from '../../../model/authority.ts';
+import { hasExpired } from '../../../model/authority.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { formerSigns, type Rotation } from '../../../ports/rotation.ts';
 import type { IntentOf } from '../../types.ts';
@@ -43,7 +43,7 @@ export function wrongDirection(
     return [refusal('rotate.direction', 'the last pass has begun: members already refuse the old CA')];
   if (undo && rotation !== undefined && rotation.back !== true && now !== null) {
     const former = formerSigns(rotation) ? (caCertificate ?? '') : rotation.other;
-    if (hasEnded(former, now))
+    if (hasExpired(former, now))
       return [refusal('rotate.direction', 'the old CA of etcd has expired: nobody would accept its certificates')];
   }
   if (!undo && rotation?.back === true) {

@@ -1,9 +1,15 @@
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { awaitedOn, isAwaited } from '../../../state/awaited-programs.ts';
+import { awaitedOn, needsManualInstall } from '../../../state/awaited-programs.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { hasReached, isControlPlaneAt, isWayBack, kubeletVersion, type VersionChange } from '../../../state/upgrade.ts';
+import {
+  hasReached,
+  isControlPlaneAt,
+  isDowngrade,
+  kubeletVersion,
+  type VersionChange,
+} from '../../../state/upgrade.ts';
 import { workersBehind, workersChangeOf } from '../../../state/workers-behind.ts';
 import { isSettled } from '../../../steps/upgrade/settings-upgraded.ts';
 
@@ -16,7 +22,7 @@ export function awaitedPrograms(view: View, change: VersionChange): readonly Fin
   const kubelets = awaitedOn(view, 'kubelet');
   // During an upgrade, old kubelets do not cause this refusal if they are only on workers. keelson records the cluster's new version anyway, and upgrades these
   // workers later.
-  const isDue = isWayBack(change) || (!isWorkLeft(view, change) && kubelets.some((on) => !isWorker(view, on)));
+  const isDue = isDowngrade(change) || (!isWorkLeft(view, change) && kubelets.some((on) => !isWorker(view, on)));
   return nextToInstall(view, change, awaitedOn(view, 'kubeadm'), isDue ? kubelets : []);
 }
 
@@ -42,7 +48,7 @@ function nextToInstall(
   const { to } = change;
   if (kubeadms.length > 0) {
     const message = `Kubernetes ${to} first needs the kubeadm of that version, which is not installed on ${kubeadms.join(', ')}`;
-    const leave = isWayBack(change) ? '' : ' Leave the kubelets as they are: keelson tells you when to upgrade them.';
+    const leave = isDowngrade(change) ? '' : ' Leave the kubelets as they are: keelson tells you when to upgrade them.';
     const action = `Install kubeadm ${to} on ${these(kubeadms)}, in any order: no service uses it.${leave} Then run the same command again.`;
     return [{ ...refusal('upgrade.programs-awaited', message), action }];
   }
@@ -65,7 +71,7 @@ function isWorkLeft(view: View, change: VersionChange): boolean {
     if (role === 'control-plane') return !isControlPlaneAt(view, host, change) || !isSettled(view, host, change);
     const present = kubeletVersion(view, host);
     return (
-      !isAwaited(view, host, 'kubelet') &&
+      !needsManualInstall(view, host, 'kubelet') &&
       !(present !== null && hasReached(present, change) && isSettled(view, host, change))
     );
   });

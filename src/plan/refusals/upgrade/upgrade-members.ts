@@ -9,7 +9,7 @@ import { restoredOn } from '../../../state/restored-on.ts';
 import {
   intermediateMinors,
   isControlPlaneAt,
-  standingControlPlanes,
+  joinedControlPlanes,
   versionChangeOf,
   versionsOfManifests,
 } from '../../../state/upgrade.ts';
@@ -26,7 +26,7 @@ export const upgradeMembers: PlanRefusal = (view, intent) => {
   const [next] = intermediateMinors(view, change);
   if (joining.length > 0 && next !== undefined) return [joinsWithNext(view, joining.join(', '), next)];
   const { etcd } = view.desired.config.spec;
-  const isDone = standingControlPlanes(view).every(({ host }) => isControlPlaneAt(view, host, change));
+  const isDone = joinedControlPlanes(view).every(({ host }) => isControlPlaneAt(view, host, change));
   if (joining.length > 0 || isDone || etcd.topology !== 'stacked' || votersLeft(view) !== 2) return [];
   const message = `etcd has only 2 members left, and would lose its quorum while a control plane changes to ${change.to}`;
   const action =
@@ -44,7 +44,7 @@ export const upgradeAfterRestore: PlanRefusal = (view) => {
   const { config, controlPlanes, leaving } = view.desired;
   if (change === null || config.spec.etcd.topology !== 'stacked' || compareVersions(change.from, change.to) > 0)
     return [];
-  const standing = standingControlPlanes(view).map(({ host }) => host);
+  const standing = joinedControlPlanes(view).map(({ host }) => host);
   const isOnlyOne = controlPlanes.size === 1 && !leaving.some(({ role }) => role === 'control-plane');
   const isOld = standing.every((host) => versionsOfManifests(view, host).every((one) => one === change.from));
   if (isOnlyOne || !isOld || standing.length === 0) return [];

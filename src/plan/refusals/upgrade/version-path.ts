@@ -8,11 +8,11 @@ import { quote } from '../../../model/shell-word.ts';
 import { compareVersions, isSameMinor, minorOf } from '../../../model/version.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { lacksControlPlanes } from '../../../state/control-plane.ts';
-import { isSilent } from '../../../state/leaving-machine.ts';
+import { isUnreachable } from '../../../state/leaving-machine.ts';
 import {
   intermediateMinors,
+  joinedControlPlanes,
   savedBeforeUpgrade,
-  standingControlPlanes,
   versionChangeOf,
   versionsOfManifests,
 } from '../../../state/upgrade.ts';
@@ -27,7 +27,7 @@ function leavingServers(view: View): readonly string[] {
     return node?.is === 'known' && components.every((name) => node.value?.manifests.has(name) === false);
   };
   return view.desired.leaving
-    .filter(({ host, role }) => role === 'control-plane' && !isSilent(view, host) && !hasNone(host))
+    .filter(({ host, role }) => role === 'control-plane' && !isUnreachable(view, host) && !hasNone(host))
     .map(({ host }) => host);
 }
 
@@ -39,7 +39,9 @@ const MOST_BEHIND = 3;
  * because its Node is deleted before the upgrade.
  */
 function kubeletsBehind(view: View, to: string): readonly string[] {
-  const dead = new Set<string>(view.desired.leaving.filter(({ host }) => isSilent(view, host)).map(({ host }) => host));
+  const dead = new Set<string>(
+    view.desired.leaving.filter(({ host }) => isUnreachable(view, host)).map(({ host }) => host),
+  );
   return [...(clusterOf(view)?.nodes ?? [])]
     .filter(([name, { kubeletVersion }]) => !dead.has(name) && minorOf(to) - minorOf(kubeletVersion) > MOST_BEHIND)
     .map(([name, { kubeletVersion }]) => `${name} has ${kubeletVersion}`);
@@ -124,7 +126,7 @@ function notOffered(view: View, to: string): readonly Finding[] {
  * cluster version, and older members no longer start. The version in the vault is not used here, because the vault may be an old copy.
  */
 function isWayOpen(view: View, to: string): boolean {
-  return standingControlPlanes(view).some(({ host }) =>
+  return joinedControlPlanes(view).some(({ host }) =>
     versionsOfManifests(view, host).some((version) => isSameMinor(version, to)),
   );
 }

@@ -7,7 +7,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { quorumOf } from '../../../model/quorum.ts';
 import { recordedHosts } from '../../../ports/vault.ts';
 import { wasCleared } from '../../../state/control-plane.ts';
-import { isSilent } from '../../../state/leaving-machine.ts';
+import { isUnreachable } from '../../../state/leaving-machine.ts';
 import { memberLists } from '../../../state/member-lists.ts';
 import { isMember } from '../../../state/new-member.ts';
 import { restoredOn } from '../../../state/restored-on.ts';
@@ -23,7 +23,7 @@ export const oldCluster: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }
   const known = knownMembers(view);
   // Replaced machines are left out of `silent`: they are permanently gone, so they cannot still run etcd.
   const replaced = view.desired.leaving.filter((machine) => machine.replaced).map(({ host }) => host);
-  const silent = known.filter((host) => !replaced.includes(host) && isSilent(view, host));
+  const silent = known.filter((host) => !replaced.includes(host) && isUnreachable(view, host));
   if (silent.length === known.length)
     return silent.map((host) => refusal('host.unreachable', `${host} does not answer`, host));
   const alive = silent.filter((host) => !destroyed.includes(host));

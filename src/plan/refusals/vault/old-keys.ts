@@ -1,4 +1,4 @@
-import { ownHalves } from '../../../desired/key-rotation.ts';
+import { trustedPublicKeys } from '../../../desired/key-rotation.ts';
 import { inventoryIn } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
@@ -31,7 +31,7 @@ function isLater(view: View, mark: RotationMark): boolean {
   // key, but must not count as outdated.
   const isAfterApply = mark.begunAt > (inventoryIn(view)?.appliedAt ?? '');
   return clusterKeyNames.some((name) => {
-    const known: readonly (string | null)[] = ownHalves(desired, name).map(publicKeySha256);
+    const known: readonly (string | null)[] = trustedPublicKeys(desired, name).map(publicKeySha256);
     const trusted = Array.isArray(mark.keys[name]) ? mark.keys[name] : [];
     return known.length > 0 && trusted.slice(0, isAfterApply ? 2 : 1).some((digest) => !known.includes(digest));
   });

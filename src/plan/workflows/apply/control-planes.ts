@@ -2,7 +2,7 @@ import { hasCompanyCa } from '../../../desired/company-ca.ts';
 import { components } from '../../../desired/components.ts';
 import type { Node } from '../../../desired/nodes.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { notAtWork } from '../../../state/components-at-work.ts';
+import { unhealthyInstances } from '../../../state/component-health.ts';
 import { votersLeft } from '../../../state/leaving-members.ts';
 import { keeperOfKeys } from '../../../steps/kubernetes/control-plane/secret-keys.ts';
 import { controlPlaneJoin } from '../../../steps/kubernetes/kubeadm/control-plane-join.ts';
@@ -46,7 +46,9 @@ export function joinControlPlanes(
   // Whether the repair of the existing control planes is postponed until the new ones have joined. That is allowed only if all components work. Otherwise a
   // join might need a component that is still broken.
   const keepsLater =
-    joinsFirst && standing.length > 0 && components.every((component) => notAtWork(view, component).length === 0);
+    joinsFirst &&
+    standing.length > 0 &&
+    components.every((component) => unhealthyInstances(view, component).length === 0);
   let joined = reached;
   // Existing control planes are repaired before new ones depend on them.
   if (standing.length > 0 && !keepsLater)

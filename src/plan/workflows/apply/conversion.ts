@@ -1,6 +1,6 @@
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { convertsKubelet, convertsSoftware, isConverting, isService } from '../../../state/conversion.ts';
+import { convertsKubelet, convertsSoftware, isConverting, isEtcdSystemdUnit } from '../../../state/conversion.ts';
 import { careOrder } from '../../../state/quorum.ts';
 import { directoriesConverted } from '../../../steps/conversion/directories-converted.ts';
 import { etcdConverted } from '../../../steps/conversion/etcd-converted.ts';
@@ -21,7 +21,7 @@ export function convertLayout(view: View, after: readonly string[], add: Add): v
     add(directoriesConverted, id, after, 'only root may replace keys and manifests'),
     ...(convertsSoftware(view, id) ? [add(softwareConverted, id, after, 'keelson installs it from now on')] : []),
   ]);
-  const services = careOrder(view).flatMap(({ host }) => (isService(view, host) ? [host] : []));
+  const services = careOrder(view).flatMap(({ host }) => (isEtcdSystemdUnit(view, host) ? [host] : []));
   // All members are prepared for their static pods before the first etcd service is stopped.
   let last = services.flatMap((on) => [
     add(etcdCertificates, on, owned, 'the static pod reads them at kubeadm’s paths'),

@@ -11,7 +11,7 @@ import {
 } from '../../../state/encryption.ts';
 import { leaderOf } from '../../../state/quorum.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { standingControlPlanes } from '../../../state/upgrade.ts';
+import { joinedControlPlanes } from '../../../state/upgrade.ts';
 import { encryptionFilePlaced, encryptionFilesRemoved } from '../../../steps/encryption/encryption-file.ts';
 import { encryptionKept } from '../../../steps/encryption/encryption-kept.ts';
 import { encryptionInUse, encryptionMoved, encryptionRotated } from '../../../steps/encryption/encryption-moved.ts';
@@ -58,7 +58,7 @@ export function encryptionKeys(view: View, ready: (on: HostId) => readonly strin
       noteIn(view) === undefined
         ? moved
         : [add(encryptionKept, OPERATOR, moved, 'encrypted objects cannot be read without the keys')];
-    return [...kept, ...standingControlPlanes(view).flatMap(({ host }) => give(host, kept))];
+    return [...kept, ...joinedControlPlanes(view).flatMap(({ host }) => give(host, kept))];
   };
   return { begin, give };
 }

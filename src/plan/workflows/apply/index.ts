@@ -1,7 +1,7 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { awaitsRestoredData } from '../../../state/encryption.ts';
-import { isSilent } from '../../../state/leaving-machine.ts';
+import { isUnreachable } from '../../../state/leaving-machine.ts';
 import { networkChange } from '../../../state/network-change.ts';
 import { awaitingQuota } from '../../../state/raised-quota.ts';
 import { isRelocating } from '../../../state/relocation.ts';
@@ -19,7 +19,7 @@ import { inventory } from '../../../steps/vault/inventory.ts';
 import { keepersOfCopies, vaultCopied } from '../../../steps/vault/vault-copied.ts';
 import { vaultReseal } from '../../../steps/vault/vault-reseal.ts';
 import { type Add, type Candidate, candidateList } from '../../candidate.ts';
-import { heldIn } from '../../held.ts';
+import { excludedNodes } from '../../held.ts';
 import { makeBackupKey, scheduleBackups } from './backups.ts';
 import { makeCluster } from './cluster.ts';
 import { convertLayout } from './conversion.ts';
@@ -43,7 +43,11 @@ import { scheduleUpkeep } from './upkeep-schedule.ts';
  * Lists, in order, all steps that create a cluster or update it to match cluster.yaml. The listed steps wait for the steps whose keys are in `after`. The nodes
  * in `held` are not upgraded. By default, `held` contains every node.
  */
-export function applyCandidates(view: View, after: readonly string[] = [], held = heldIn(view)): readonly Candidate[] {
+export function applyCandidates(
+  view: View,
+  after: readonly string[] = [],
+  held = excludedNodes(view),
+): readonly Candidate[] {
   const { found, add } = candidateList();
   const { change, etcd, layout, api } = situationOf(view);
   const network = api === 'answers' ? networkChange(view) : null;
@@ -128,7 +132,9 @@ function forgotten(view: View): { forget?: string } {
   const { etcd, api } = situationOf(view);
   if (etcd === 'stopped') return {};
   const { leaving } = view.desired;
-  const members = leaving.filter(({ host, role }) => role === 'etcd' && (api !== 'silent' || isSilent(view, host)));
+  const members = leaving.filter(
+    ({ host, role }) => role === 'etcd' && (api !== 'silent' || isUnreachable(view, host)),
+  );
   const gone = api === 'answers' ? leaving : members;
   const names = gone.map(({ host }): HostId => host);
   return names.length === 0 ? {} : { forget: names.join(',') };

@@ -2,7 +2,7 @@ import { isNodeRole } from '../../../desired/nodes.ts';
 import type { Leaving } from '../../../desired/types.ts';
 import type { View } from '../../../facts/types.ts';
 import { OPERATOR } from '../../../model/ids.ts';
-import { isSilent } from '../../../state/leaving-machine.ts';
+import { isUnreachable } from '../../../state/leaving-machine.ts';
 import { removedFirst } from '../../../state/leaving-members.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { etcdMemberRemove } from '../../../steps/etcd/etcd-member-remove.ts';
@@ -17,7 +17,7 @@ export function goingMachines(view: View): readonly Leaving[] {
   if (situationOf(view).etcd === 'stopped') return [];
   const order: readonly Leaving['role'][] = ['worker', 'control-plane', 'load-balancer', 'etcd'];
   const rank = ({ role }: Leaving): number => order.indexOf(role);
-  return view.desired.leaving.filter(({ host }) => !isSilent(view, host)).toSorted((a, b) => rank(a) - rank(b));
+  return view.desired.leaving.filter(({ host }) => !isUnreachable(view, host)).toSorted((a, b) => rank(a) - rank(b));
 }
 
 /**
@@ -45,7 +45,7 @@ export function forgetDead(view: View, after: readonly string[], add: Add): read
   for (const machine of view.desired.leaving) {
     const { host, role } = machine;
     // Only dead control planes and workers have a Node to delete here.
-    if (!isNodeRole(role) || !isSilent(view, host)) continue;
+    if (!isNodeRole(role) || !isUnreachable(view, host)) continue;
     const params = { ...paramsOf(machine), machine: 'away' as const };
     const drained = add(nodeDrain, OPERATOR, last, 'its pods are created again elsewhere', params);
     last = [removeNode(machine, [drained], add)];

@@ -4,10 +4,10 @@ import type { HostId } from '../../../model/ids.ts';
 import { isInUse } from '../../../state/cluster-complete.ts';
 import { endpointChange } from '../../../state/endpoint-change.ts';
 import { appliedLast, isKnown } from '../../../state/last-applied.ts';
-import { isSilent } from '../../../state/leaving-machine.ts';
+import { isUnreachable } from '../../../state/leaving-machine.ts';
 import { moveOf } from '../../../state/relocation.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { standingControlPlanes } from '../../../state/upgrade.ts';
+import { joinedControlPlanes } from '../../../state/upgrade.ts';
 import { controlPlaneEndpoint } from '../../../steps/kubernetes/control-plane/control-plane-endpoint.ts';
 import { kubeVip } from '../../../steps/load-balancer/kube-vip.ts';
 import { loadBalancer } from '../../../steps/load-balancer/load-balancer.ts';
@@ -108,7 +108,7 @@ function servingOnes(view: View): readonly HostId[] {
  */
 function deadOnes(view: View): { dead?: string } {
   const dead = view.desired.leaving.filter(
-    ({ host, role, replaced }) => role === 'load-balancer' && !replaced && isSilent(view, host),
+    ({ host, role, replaced }) => role === 'load-balancer' && !replaced && isUnreachable(view, host),
   );
   return dead.length === 0 ? {} : { dead: dead.map(({ host }) => host).join(',') };
 }
@@ -119,9 +119,9 @@ function deadOnes(view: View): { dead?: string } {
  * An unreachable machine is ignored, with one exception: while no API server answers, an unreachable control plane may still be booting after a power cut.
  */
 export function hasLeavingPeer(view: View): boolean {
-  const awaitsApi = situationOf(view).api === 'silent' && standingControlPlanes(view).length > 0;
+  const awaitsApi = situationOf(view).api === 'silent' && joinedControlPlanes(view).length > 0;
   return view.desired.leaving.some(({ host, role }) =>
-    isSilent(view, host) ? awaitsApi && role === 'control-plane' : mayBalance(role),
+    isUnreachable(view, host) ? awaitsApi && role === 'control-plane' : mayBalance(role),
   );
 }
 
@@ -234,5 +234,5 @@ export function carryEndpoint(
 /** Returns the control planes whose kube-vip must know a new endpoint before it is tested. Any of them may hold the Lease. */
 export function earlyCarriers(view: View): readonly HostId[] {
   if (view.desired.loadBalancer?.kind !== 'kube-vip' || endpointChange(view) === null) return [];
-  return standingControlPlanes(view).map(({ host }) => host);
+  return joinedControlPlanes(view).map(({ host }) => host);
 }

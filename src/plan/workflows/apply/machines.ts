@@ -7,7 +7,7 @@ import { keepsRuntime } from '../../../state/adopted-software.ts';
 import { isContainerdDown, runsOtherContainerd } from '../../../state/bundle-runtime.ts';
 import { hasRepairableCertificates } from '../../../state/certificates.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
-import { isThere } from '../../../state/fact.ts';
+import { fileExists } from '../../../state/fact.ts';
 import { flagsWithNodeName, hasMoved, wrongNodeName } from '../../../state/kubelet-flags.ts';
 import { machineFacts } from '../../../state/reboot.ts';
 import { changeOn, hasOldKubelet, isUnfinished, workersBehind } from '../../../state/workers-behind.ts';
@@ -127,7 +127,7 @@ function bringRuntime(on: HostId, after: readonly string[], why: string, add: Ad
 function reachSources(view: View, on: HostId, begin: readonly string[], add: Add): readonly string[] {
   const { proxy, registries } = view.desired.config.spec;
   const files = view.facts.hosts.get(on)?.files;
-  const has = (path: string): boolean => files?.is === 'known' && isThere(files.value, path);
+  const has = (path: string): boolean => files?.is === 'known' && fileExists(files.value, path);
   const way =
     proxy !== undefined || has(paths.proxyDropIn)
       ? [

@@ -3,7 +3,7 @@ import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { isFull } from '../../../state/etcd-space.ts';
 import { isPending } from '../../../state/minority.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { standingControlPlanes } from '../../../state/upgrade.ts';
+import { joinedControlPlanes } from '../../../state/upgrade.ts';
 import { etcdSpace } from '../../../steps/etcd/etcd-space.ts';
 import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-servers-back.ts';
 import { kubeletConfig } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
@@ -26,7 +26,7 @@ export function candidatesWithout(view: View, down: readonly HostId[]): readonly
   revokeRights(view, writable, add);
   const members = view.desired.members.flatMap(({ host }) => (down.includes(host) ? [] : [host]));
   const repaired = repairCertificates(view, members, claims([], add), add);
-  const { issued, renew } = renewals(view, standingControlPlanes(view), [...writable, ...repaired.values()], add);
+  const { issued, renew } = renewals(view, joinedControlPlanes(view), [...writable, ...repaired.values()], add);
   const renewed = renew(
     members.filter((on) => !repaired.has(on)),
     issued,

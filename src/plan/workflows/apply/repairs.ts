@@ -4,7 +4,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { lossOf } from '../../../state/lost-member.ts';
 import { currentLists } from '../../../state/member-lists.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { standingControlPlanes } from '../../../state/upgrade.ts';
+import { joinedControlPlanes } from '../../../state/upgrade.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
 import { etcdMemberReplace } from '../../../steps/etcd/etcd-member-join.ts';
 import type { Add } from '../../candidate.ts';
@@ -39,7 +39,7 @@ export function repairCluster(
   const hosts = members.map(({ host }) => host);
   const repaired = repairCertificates(view, hosts, claimOf, add);
   const forgotten = goal === 'bootstrap' ? [] : forgetDead(view, [...after, ...repaired.values()], add);
-  const standing = standingControlPlanes(view);
+  const standing = joinedControlPlanes(view);
   const stacked = view.desired.config.spec.etcd.topology === 'stacked';
   const lost = stacked ? hosts.filter((on) => lossOf(view, on) !== null) : [];
   // `cleared` lists the machines that have lost both their etcd member and the kubelet that could run a new one. This happens after a manual `kubeadm reset` or

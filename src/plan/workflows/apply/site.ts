@@ -4,7 +4,7 @@ import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { isCutOff } from '../../../state/cut-off-member.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { standingControlPlanes } from '../../../state/upgrade.ts';
+import { joinedControlPlanes } from '../../../state/upgrade.ts';
 import { clusterKeys, controlPlaneKeys } from '../../../steps/kubernetes/control-plane/cluster-keys.ts';
 import { etcdClientCertificate } from '../../../steps/kubernetes/control-plane/etcd-client-certificate.ts';
 import type { Add } from '../../candidate.ts';
@@ -62,7 +62,7 @@ export function prepareSite(view: View, identity: string, add: Add): Site {
     prepared.set(host, prepareNode(view, host, [claim, ...repaired.values()], claim, add));
   }
   const ready = (on: HostId): readonly string[] => prepared.get(on)?.ready ?? [];
-  const standing = standingControlPlanes(view);
+  const standing = joinedControlPlanes(view);
   const cleared = repairs.replaceLost(repairs.forgotten, ready);
   const place = placing(view, [keys], ready, add);
   const installed = balancerPackages(view, add);

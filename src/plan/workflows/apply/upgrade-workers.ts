@@ -1,10 +1,10 @@
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { compareVersions } from '../../../model/version.ts';
-import { isAwaited } from '../../../state/awaited-programs.ts';
-import { isClosed } from '../../../state/cordoned.ts';
+import { needsManualInstall } from '../../../state/awaited-programs.ts';
+import { isInMaintenance } from '../../../state/cordoned.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { hasReached, isWayBack, kubeletVersion, type VersionChange } from '../../../state/upgrade.ts';
+import { hasReached, isDowngrade, kubeletVersion, type VersionChange } from '../../../state/upgrade.ts';
 import { workersAtOnce } from '../../../state/worker-budget.ts';
 import { isUnfinished, workersBehind, workersChangeOf } from '../../../state/workers-behind.ts';
 import { packagesUpgraded } from '../../../steps/upgrade/next-packages.ts';
@@ -38,14 +38,14 @@ export function upgradeWorkers(
   add: Add,
 ): ReadonlyMap<HostId, string> {
   // A worker whose upgrade was interrupted comes first, so that no other worker is disturbed until this one works again.
-  const rank = (on: HostId): number => (isUnfinished(view, on) || isClosed(view, on) ? 0 : 1);
+  const rank = (on: HostId): number => (isUnfinished(view, on) || isInMaintenance(view, on) ? 0 : 1);
   const hosts = [...prepared.keys()].filter((on) => canChange(view, on, hop)).toSorted((a, b) => rank(a) - rank(b));
   const atOnce = workersAtOnce(view);
   // A faulty containerd must not reach all workers, but the disruption budget does not limit the steps that replace containerd. So the first `atOnce` workers
   // get the new containerd, and each further worker waits until an earlier one is upgraded. In a downgrade, containerd changes in the next plan.
   const renewed: string[] = [];
   const addWorker = (on: HostId, before: readonly string[]): string => {
-    const isRenewed = !isWayBack(hop) && renewsRuntime(view, on);
+    const isRenewed = !isDowngrade(hop) && renewsRuntime(view, on);
     const begin = [prepared.get(on) ?? '', ...before];
     const needs = isRenewed ? renewRuntime(view, on, begin.concat(renewed[renewed.length - atOnce] ?? []), add) : begin;
     const key = add(workerUpgraded, on, needs, 'a kubelet must not be newer than an API server', hop);
@@ -63,7 +63,7 @@ export function upgradeWorkers(
  * 1.36.3 to 1.36.2.
  */
 function canChange(view: View, on: HostId, hop: VersionChange): boolean {
-  if (isAwaited(view, on, 'kubelet') || isAwaited(view, on, 'kubeadm')) return false;
+  if (needsManualInstall(view, on, 'kubelet') || needsManualInstall(view, on, 'kubeadm')) return false;
   const present = view.desired.software.source === 'preinstalled' ? null : kubeletVersion(view, on);
   return present === null || compareVersions(present, hop.to) === 0 || !hasReached(present, hop);
 }

@@ -2,8 +2,8 @@ import { components } from '../../../desired/components.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { awaitedOn } from '../../../state/awaited-programs.ts';
-import { componentProblem, isBroken, notAtWork } from '../../../state/components-at-work.ts';
-import { isClosed } from '../../../state/cordoned.ts';
+import { componentProblem, isBroken, unhealthyInstances } from '../../../state/component-health.ts';
+import { isInMaintenance } from '../../../state/cordoned.ts';
 import { etcdStop } from '../../../state/etcd-change.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { joinsOrLeaves } from '../../../state/lost-control-plane.ts';
@@ -15,8 +15,8 @@ import {
   hasToJoinAgain,
   intermediateMinors,
   isControlPlaneAt,
-  isWayBack,
-  standingControlPlanes,
+  isDowngrade,
+  joinedControlPlanes,
   type VersionChange,
 } from '../../../state/upgrade.ts';
 import { workersBehind } from '../../../state/workers-behind.ts';
@@ -86,14 +86,14 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   last = restartComponents(view, hop, last, add);
   if (!waits || servers.length > 0) last = patchEtcd(view, last, add);
   // In a downgrade the workers go first, unless no API server answers (as after a restore). Draining a worker needs an API server.
-  const workersFirst = isWayBack(hop) && situationOf(view).api !== 'silent';
+  const workersFirst = isDowngrade(hop) && situationOf(view).api !== 'silent';
   const back = workersFirst ? upgradeWorkers(view, hop, unheld, last, add) : null;
   last = [...last, ...(back?.values() ?? [])];
   const upgraded = new Map<HostId, string>();
   for (const one of hops) {
     const exchange = (after: readonly string[], on: HostId): readonly string[] => {
       // Each control plane gets the new containerd right before its own upgrade. In a downgrade, containerd changes in the next plan.
-      const begin = one === hops[0] && !isWayBack(hop) ? renewRuntime(view, on, after, add) : after;
+      const begin = one === hops[0] && !isDowngrade(hop) ? renewRuntime(view, on, after, add) : after;
       const key = add(controlPlaneUpgraded, on, begin, 'one control plane at a time', one);
       upgraded.set(on, key);
       return [key];
@@ -191,15 +191,15 @@ export function importInTurn(
  * cordoned, so that no two are cordoned at once. The leader of etcd comes last, so that the leadership moves only once.
  */
 function inOrder(view: View): readonly HostId[] {
-  const down = new Set(notAtWork(view, 'kube-apiserver').map(({ host }) => host));
+  const down = new Set(unhealthyInstances(view, 'kube-apiserver').map(({ host }) => host));
   const leader = leaderOf(view);
   const isMember = (host: HostId): boolean => view.desired.members.some((member) => member.host === host);
   const rank = (host: HostId): number => {
     if (down.has(host) || (isMember(host) && memberHealth(view, host) !== null)) return 0;
     if (isBroken(view, host)) return 1;
-    return isClosed(view, host) ? 2 : host === leader ? 4 : 3;
+    return isInMaintenance(view, host) ? 2 : host === leader ? 4 : 3;
   };
-  return standingControlPlanes(view)
+  return joinedControlPlanes(view)
     .map(({ host }) => host)
     .toSorted((a, b) => rank(a) - rank(b));
 }

@@ -2,7 +2,7 @@ import { type Component, components, kubeconfigsOf } from '../../../desired/comp
 import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { notAtWork } from '../../../state/components-at-work.ts';
+import { unhealthyInstances } from '../../../state/component-health.ts';
 import { isClosedForKubelet } from '../../../state/cordoned.ts';
 import { workersBehind } from '../../../state/workers-behind.ts';
 import { apiServerCertificate } from '../../../steps/kubernetes/control-plane/api-server-certificate.ts';
@@ -44,7 +44,9 @@ export function controlPlaneUpkeep(
   place: (on: HostId) => readonly string[],
   add: Add,
 ): ControlPlaneUpkeep {
-  const down = new Map(components.map((name) => [name, new Set(notAtWork(view, name).map(({ host }) => host))]));
+  const down = new Map(
+    components.map((name) => [name, new Set(unhealthyInstances(view, name).map(({ host }) => host))]),
+  );
   const hosts = standing.map(({ host }) => host);
   const isDown = (on: HostId, component: Component): boolean => down.get(component)?.has(on) === true;
   const files = new Map<HostId, readonly string[]>();

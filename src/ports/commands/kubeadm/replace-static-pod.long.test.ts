@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { WriteCommand } from '../../command.ts';
-import { exchangeComponent, swapManifest } from './replace-static-pod.ts';
+import { exchangeComponent, replaceEtcdPod } from './replace-static-pod.ts';
 
 const canRun = process.platform === 'linux' && process.getuid?.() === 0;
 let folder: string;
@@ -30,7 +30,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const commands = {
   'etcd, and the API server beside it': () =>
-    swapManifest(
+    replaceEtcdPod(
       at('keelson/etcd.yaml'),
       at('manifests/etcd.yaml'),
       '/run/no.sock',

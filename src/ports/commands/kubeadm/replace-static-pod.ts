@@ -53,7 +53,7 @@ export interface HeldManifest {
  * `kubelet` is the kubelet's systemd unit, if a newer kubelet binary is installed but not running yet. A kubelet of another minor version recreates all static
  * pods when it starts. The unit is therefore restarted while etcd is down anyway.
  */
-export function swapManifest(
+export function replaceEtcdPod(
   prepared: string,
   manifest: string,
   socket: string,

@@ -19,7 +19,7 @@ import { factOf } from '../../../state/fact.ts';
 import { formerNames } from '../../../state/former-endpoint.ts';
 import { leafLacks } from '../../../state/key-files.ts';
 import { lastApplied } from '../../../state/last-applied.ts';
-import { endsSoon } from '../../../state/renewal.ts';
+import { expiryIfRenewalDue } from '../../../state/renewal.ts';
 import { needed } from '../../lib/compare.ts';
 import { type FormerParams, formerParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
@@ -123,7 +123,13 @@ function endOf(view: View, on: HostId, text: string, issuer: ClusterKeyName): st
   const certificate = tryParseCertificate(text);
   if (certificate === null) return null;
   if (Date.parse(certificate.notAfter) <= readAt(view, on)) return `it expired at ${certificate.notAfter}`;
-  const ends = endsSoon(view, on, certificate, view.desired.clusterKeys.get(issuer) ?? null, readAt(view, on));
+  const ends = expiryIfRenewalDue(
+    view,
+    on,
+    certificate,
+    view.desired.clusterKeys.get(issuer) ?? null,
+    readAt(view, on),
+  );
   return ends === null ? null : `it expires on ${ends}`;
 }
 

@@ -2,7 +2,7 @@ import { type Component, componentManifests, components, nextManifest } from '..
 import { changedByPass } from '../../../desired/key-rotation.ts';
 import { causeIn, complaintOf } from '../../../diagnosis/component-cause.ts';
 import { errorIn } from '../../../diagnosis/kubeadm-failure.ts';
-import { type NodeWords, nodeWordsText } from '../../../diagnosis/node-words.ts';
+import { type NodeLogs, nodeLogsText } from '../../../diagnosis/node-logs.ts';
 import { askComponents, componentsOf } from '../../../facts/components.ts';
 import { nodeProbe } from '../../../facts/node.ts';
 import { askFact } from '../../../facts/probe.ts';
@@ -18,7 +18,7 @@ import { keptManifest } from '../../../render/manifest-difference.ts';
 import { argumentsDigest } from '../../../state/arguments-digest.ts';
 import { isInUse } from '../../../state/cluster-complete.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
-import { factOf, isThere } from '../../../state/fact.ts';
+import { factOf, fileExists } from '../../../state/fact.ts';
 import { getsOtherKeys } from '../../../state/key-files.ts';
 import { serverLags } from '../../../state/rotation.ts';
 import { longShutdownDelayMs } from '../../../state/shutdown-delay.ts';
@@ -69,7 +69,7 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const changes: Change[] = fileChanges(files, manifestFile(component, text));
     const running = factOf(view, on, 'node')?.componentArguments.get(component) ?? [];
     const other = running.length > 0 && !running.includes(argumentsDigest(text));
-    const left = isThere(files, nextManifest(component));
+    const left = fileExists(files, nextManifest(component));
     const hasOtherKeys = getsOtherKeys(view, on, component);
     // If a component's keys will change, a restart is planned even if the component is down now. It might start before the key files are replaced, and so load
     // the old keys.
@@ -89,7 +89,7 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     else if (left) changes.push({ summary: `remove ${nextManifest(component)}, left by an interrupted run` });
     // Editing the manifest can be disruptive even if the component is down now. The kubelet keeps trying to start the component, so it may be up by the time of
     // the edit, which would restart it.
-    const mayStart = edited && isThere(files, componentManifests[component]);
+    const mayStart = edited && fileExists(files, componentManifests[component]);
     const disturbs = (restarts || mayStart) && isInUse(view);
     const effect = disturbs ? effectOf(component, view, restarts) : undefined;
     return {
@@ -107,9 +107,9 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const runs = (factOf(view, on, 'node')?.componentArguments.get(component) ?? []).length > 0;
     const next = nextManifest(component);
     const lags = component === 'kube-apiserver' && serverLags(view, on);
-    if (!runs || old === undefined || (old === manifest.content && !isThere(files, next) && !lags)) {
+    if (!runs || old === undefined || (old === manifest.content && !fileExists(files, next) && !lags)) {
       await placeFiles(world, view, on, [manifest]);
-      if (isThere(files, next)) await must(world, removePaths([next]));
+      if (fileExists(files, next)) await must(world, removePaths([next]));
       await started(world, view, on, component, argumentsDigest(manifest.content));
     } else {
       await mustAccept(world, view, on, component, manifest.content);
@@ -221,7 +221,7 @@ export async function started(
  * Returns the error for a component that does not start. If the machine's logs can be read, the error quotes the container's log, or the kubelet's messages
  * about the container.
  */
-function down(on: HostId, component: Component, state: string, words: NodeWords | null): KeelsonError {
+function down(on: HostId, component: Component, state: string, words: NodeLogs | null): KeelsonError {
   // The cause is looked for in etcd, the API server and this component. Controller manager and scheduler exit whenever their API server is down.
   const cause = words === null ? null : causeIn(words, on, '', ['etcd', 'kube-apiserver', component]);
   const complaint = words === null ? null : complaintOf(words, component);
@@ -230,7 +230,7 @@ function down(on: HostId, component: Component, state: string, words: NodeWords 
   return new KeelsonError('kube.component-down', message, {
     host: on,
     ...(cause === null ? {} : { action: cause.action }),
-    ...(words === null ? {} : { output: nodeWordsText(words) }),
+    ...(words === null ? {} : { output: nodeLogsText(words) }),
   });
 }
 

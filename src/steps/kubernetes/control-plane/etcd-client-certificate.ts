@@ -11,7 +11,7 @@ import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { leafProblems } from '../../../state/certificates.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
-import { factOf, isThere } from '../../../state/fact.ts';
+import { factOf, fileExists } from '../../../state/fact.ts';
 import { attributeChanges, fileChanges, needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
@@ -32,7 +32,7 @@ export const etcdClientCertificate = defineStep({
   judge: (_params, view, on) => {
     const files = factOf(view, on, 'files');
     const spec = specOf(view, on);
-    const verb = isThere(files, spec.certPath) ? 'replace' : 'issue';
+    const verb = fileExists(files, spec.certPath) ? 'replace' : 'issue';
     return needed([
       ...leafProblems(view, on, spec).map(({ why }) => ({ summary: `${verb} ${spec.certPath}: ${why}` })),
       ...attributeChanges(files, spec.certPath, CERTIFICATE_MODE),

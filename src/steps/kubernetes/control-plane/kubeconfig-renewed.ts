@@ -5,9 +5,9 @@ import { tryParseCertificate } from '../../../model/x509.ts';
 import { readAt } from '../../../state/certificates.ts';
 import { isInUse } from '../../../state/cluster-complete.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
-import { factOf, isThere } from '../../../state/fact.ts';
+import { factOf, fileExists } from '../../../state/fact.ts';
 import { downMinority } from '../../../state/minority.ts';
-import { endsSoon } from '../../../state/renewal.ts';
+import { expiryIfRenewalDue } from '../../../state/renewal.ts';
 import { wordParam } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { restartPrepared } from './control-plane-component.ts';
@@ -32,7 +32,7 @@ export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
     // `controlPlaneComponent` finishes an interrupted restart, but does not run while a machine is down.
     const isLeft =
       component !== null &&
-      isThere(factOf(view, on, 'files'), nextManifest(component)) &&
+      fileExists(factOf(view, on, 'files'), nextManifest(component)) &&
       downMinority(view).length > 0;
     if (ends === null && !isLeft) return { is: 'satisfied' };
     const why = ends === null ? 'a run was interrupted' : `its certificate expires on ${ends}`;
@@ -57,5 +57,5 @@ function endOf(view: View, on: HostId, name: Name): string | null {
   if (!isControlPlane(view, on)) return null;
   const certificate = tryParseCertificate(factOf(view, on, 'node')?.kubeconfigCertificates.get(name) ?? '');
   const ca = view.desired.clusterKeys.get('kubernetes-ca') ?? null;
-  return certificate === null ? null : endsSoon(view, on, certificate, ca, readAt(view, on));
+  return certificate === null ? null : expiryIfRenewalDue(view, on, certificate, ca, readAt(view, on));
 }

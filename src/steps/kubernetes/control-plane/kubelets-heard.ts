@@ -2,7 +2,7 @@ import type { View } from '../../../facts/types.ts';
 import { isMap } from '../../../model/fields.ts';
 import type { HostId } from '../../../model/ids.ts';
 import type { World } from '../../../ports/world.ts';
-import { componentProblem } from '../../../state/components-at-work.ts';
+import { componentProblem } from '../../../state/component-health.ts';
 import { machineFacts } from '../../../state/reboot.ts';
 import { waitUntil } from '../../lib/wait.ts';
 

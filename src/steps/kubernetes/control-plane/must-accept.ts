@@ -1,6 +1,6 @@
 import type { Component } from '../../../desired/components.ts';
 import { socketPath } from '../../../desired/paths.ts';
-import { lastWords } from '../../../diagnosis/last-words.ts';
+import { exitReason } from '../../../diagnosis/exit-reason.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
@@ -31,7 +31,7 @@ export async function mustAccept(
       : tryArguments(socket, image, argv);
   const { exitCode, stdout } = await world.host.run(command, world.signal);
   if (exitCode === 0 || !REFUSES.test(stdout)) return;
-  const why = lastWords(stdout.split('\n'));
+  const why = exitReason(stdout.split('\n'));
   throw new KeelsonError(
     'kube.component-down',
     `${component} on ${on} refuses its new settings, and keeps running with the current ones: ${why}`,

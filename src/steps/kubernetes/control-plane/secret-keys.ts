@@ -13,9 +13,9 @@ import { ask } from '../../../ports/answer.ts';
 import { makeDirectory, readSecretFiles } from '../../../ports/commands/files/files.ts';
 import type { World } from '../../../ports/world.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
-import { factOf, isThere } from '../../../state/fact.ts';
+import { factOf, fileExists } from '../../../state/fact.ts';
 import { memberHealth } from '../../../state/member-health.ts';
-import { memberDoes } from '../../etcd/member-does.ts';
+import { replyOrThrow } from '../../etcd/member-reply.ts';
 import { needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
@@ -58,7 +58,7 @@ export const secretKeys = defineStep({
     const member =
       view.desired.members.find(({ host }) => memberHealth(view, host) === null) ?? view.desired.members[0];
     if (path === null || member === undefined) throw new Error('there are no keys, or there is no etcd');
-    if (isThere(factOf(view, on, 'files'), path)) await save(world, view, member, path);
+    if (fileExists(factOf(view, on, 'files'), path)) await save(world, view, member, path);
     else await place(world, view, member, path);
   },
 });
@@ -70,19 +70,19 @@ async function save(world: World, view: View, member: Member, path: string): Pro
   if (text === undefined || sha256?.is !== 'file') throw new Error(`${path} has gone`);
   const sealed = await world.vault.seal(new Secret(text));
   const value = `${digestFor(view, sha256.sha256 ?? '')}\n${sealed}`;
-  memberDoes(member, await world.etcd.put(clientEndpoint(view.desired, member), SECRET_KEYS, value, world.signal));
+  replyOrThrow(member, await world.etcd.put(clientEndpoint(view.desired, member), SECRET_KEYS, value, world.signal));
 }
 
 async function place(world: World, view: View, member: Member, path: string): Promise<void> {
   const on = world.host.id;
   const endpoint = clientEndpoint(view.desired, member);
-  const { value } = memberDoes(
+  const { value } = replyOrThrow(
     member,
     await world.etcd.get(endpoint, SECRET_KEYS, world.signal, { linearizable: true }),
   );
   if (value === null) throw new KeelsonError('kube.secret-keys', lacks(on, path), { host: on });
   const folder = posix.dirname(path);
-  if (!isThere(factOf(view, on, 'files'), folder)) await must(world, makeDirectory(folder, '700'));
+  if (!fileExists(factOf(view, on, 'files'), folder)) await must(world, makeDirectory(folder, '700'));
   const content = await world.vault.unseal(value.slice(value.indexOf('\n') + 1));
   await placeFiles(world, view, on, [{ path, content, mode: '600' }]);
 }

@@ -1,5 +1,5 @@
 import { removePaths } from '../../../ports/commands/files/files.ts';
-import { isMade } from '../../../state/cluster-complete.ts';
+import { wasEverComplete } from '../../../state/cluster-complete.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
 import { must } from '../../lib/must.ts';
@@ -26,7 +26,7 @@ export const superAdminRemoved = defineStep({
     // super-admin.conf must not be removed while `kubeadm init` is unfinished, because the file is needed to repeat the init. The removal can still be planned
     // in that state, because an earlier step of the plan finishes the init.
     const cluster = clusterOf(view);
-    const isWhole = cluster !== null && (cluster.lacking.length === 0 || isMade(view));
+    const isWhole = cluster !== null && (cluster.lacking.length === 0 || wasEverComplete(view));
     if (isWhole && state?.kubeconfigs.has('super-admin') !== true) return { is: 'satisfied' };
     // The file stays if somebody else's static pod reads it, because that pod could not restart without it.
     if (isWhole && (state?.superAdminUsers.size ?? 0) > 0) return { is: 'satisfied' };

@@ -15,7 +15,7 @@ import { endComponent } from '../../../ports/commands/kubeadm/replace-static-pod
 import { endStaticPod } from '../../../ports/commands/reset/reset.ts';
 import type { World } from '../../../ports/world.ts';
 import { kubeadmInitConfig } from '../../../render/kubeadm-cluster.ts';
-import { isMade, kubeadmBegan } from '../../../state/cluster-complete.ts';
+import { kubeadmBegan, wasEverComplete } from '../../../state/cluster-complete.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
 import { lacksControlPlanes } from '../../../state/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
@@ -59,17 +59,17 @@ export const kubeadmInit = defineStep({
   judge: (_params, view, on): Check => {
     const lacking = lackingOf(view);
     // In an existing cluster, `objectsPutBack` creates missing objects, and overwrites nothing.
-    if (lacking !== null && isMade(view)) return { is: 'satisfied' };
+    if (lacking !== null && wasEverComplete(view)) return { is: 'satisfied' };
     if (lacking?.length === 0) return needed(memberConfigChanges(view, on));
     const state = factOf(view, on, 'node');
     const begun = state?.manifests.has('kube-apiserver') === true;
     // A wiped machine blocks the init only with a stacked etcd, because the cluster's data was lost with the machine. An external etcd still has the data, so a
     // repeated init brings back the same cluster.
     const holdsData = view.desired.config.spec.etcd.topology === 'stacked';
-    if (isMade(view) && !kubeadmBegan(state) && state?.kubeconfigs.has('admin') !== true && holdsData)
+    if (wasEverComplete(view) && !kubeadmBegan(state) && state?.kubeconfigs.has('admin') !== true && holdsData)
       return { is: 'blocked', finding: gone(on) };
     // `kubeadm init` never runs on an existing cluster that has control planes. If its API servers are not ready, other steps repair them.
-    if (isMade(view) && !lacksControlPlanes(view)) return { is: 'satisfied' };
+    if (wasEverComplete(view) && !lacksControlPlanes(view)) return { is: 'satisfied' };
     const { kubernetesVersion } = view.desired.config.spec;
     const what = begun ? 'finish kubeadm init, which was cut off' : `kubeadm init, Kubernetes ${kubernetesVersion}`;
     return {
@@ -127,9 +127,9 @@ export const kubeadmInit = defineStep({
         cluster: withExistingEtcd(kubeadmClusterOf(config, view.desired)),
         cgroupDriver: spec.runtime.cgroupDriver ?? (runtime.is === 'containerd' ? runtime.cgroupDriver : 'systemd'),
         kubelet: nodeKubeletSettings(config),
-        // null means that `kubeadm init` does not install kube-proxy. This also applies when it runs again for an existing cluster (`isMade`): it would
+        // null means that `kubeadm init` does not install kube-proxy. This also applies when it runs again for an existing cluster (`wasEverComplete`): it would
         // overwrite kube-proxy's objects.
-        kubeProxy: spec.network.withoutKubeProxy === true || isMade(view) ? null : spec.kubeProxy,
+        kubeProxy: spec.network.withoutKubeProxy === true || wasEverComplete(view) ? null : spec.kubeProxy,
       }),
       [token, token.slice(token.indexOf('.') + 1)],
     );

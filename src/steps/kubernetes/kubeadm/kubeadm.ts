@@ -1,6 +1,6 @@
 import { FIRST_WITH_LOCAL_SERVER } from '../../../desired/kubernetes-versions.ts';
 import { kubeadmFailure, mayBeExplained } from '../../../diagnosis/kubeadm-failure.ts';
-import { type NodeWords, nodeWordsIn } from '../../../diagnosis/node-words.ts';
+import { type NodeLogs, nodeLogsIn } from '../../../diagnosis/node-logs.ts';
 import { asKeelsonError } from '../../../model/errors.ts';
 import { Secret } from '../../../model/secret.ts';
 import { plainText, withoutPasswords } from '../../../model/text.ts';
@@ -13,7 +13,7 @@ import {
   kubeadmBeginJoin,
   kubeadmEndJoin,
 } from '../../../ports/commands/kubeadm/kubeadm.ts';
-import { nodeWords } from '../../../ports/commands/node/node-words.ts';
+import { nodeLogs } from '../../../ports/commands/node/node-logs.ts';
 import type { World } from '../../../ports/world.ts';
 
 const KEPT = 16_000;
@@ -73,10 +73,10 @@ async function mustJoinOrMake(
 }
 
 /** Reads the machine's container and kubelet logs. Returns null when they cannot be read, so that the caller can still report its original error. */
-export async function wordsOf(world: World, without: (text: string) => string): Promise<NodeWords | null> {
+export async function wordsOf(world: World, without: (text: string) => string): Promise<NodeLogs | null> {
   try {
-    const { stdout } = await ask(world.host, nodeWords(WORDS_MINUTES), world.signal);
-    return nodeWordsIn(without(stdout));
+    const { stdout } = await ask(world.host, nodeLogs(WORDS_MINUTES), world.signal);
+    return nodeLogsIn(without(stdout));
   } catch (error) {
     world.signal.throwIfAborted();
     const { code, message } = asKeelsonError(error);

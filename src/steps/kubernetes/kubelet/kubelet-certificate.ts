@@ -6,7 +6,7 @@ import { tryParseCertificate } from '../../../model/x509.ts';
 import { useKubeletCertificate } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import type { World } from '../../../ports/world.ts';
 import { readAt } from '../../../state/certificates.ts';
-import { isMade } from '../../../state/cluster-complete.ts';
+import { wasEverComplete } from '../../../state/cluster-complete.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
 import { hasLostKubeletCertificate } from '../../../state/lost-kubelet-certificate.ts';
@@ -78,7 +78,7 @@ function runs(view: View, on: HostId): boolean {
 /** Returns what is wrong with the certificate of a node's kubelet; null while the certificate is valid, or when kubeadm has not created the node yet. */
 function faultOf(view: View, on: HostId): string | null {
   const node = factOf(view, on, 'node');
-  if (node === null || !isMade(view) || !node.kubeletConfigured || node.kubeadmPids.length > 0) return null;
+  if (node === null || !wasEverComplete(view) || !node.kubeletConfigured || node.kubeadmPids.length > 0) return null;
   if (hasLostKubeletCertificate(view, on)) return 'is missing';
   const certificate = tryParseCertificate(node.kubeconfigCertificates.get('kubelet') ?? '');
   return certificate !== null && Date.parse(certificate.notAfter) <= readAt(view, on)

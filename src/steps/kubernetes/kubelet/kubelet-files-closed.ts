@@ -3,7 +3,7 @@ import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { closeFile } from '../../../ports/commands/files/files.ts';
-import { factOf, isThere } from '../../../state/fact.ts';
+import { factOf, fileExists } from '../../../state/fact.ts';
 import { needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
@@ -24,7 +24,7 @@ export const kubeletFilesClosed = defineStep({
   reads: (_params, on) => [{ on, fact: 'files' }],
   judge: (_params, view, on) =>
     needed(
-      isThere(factOf(view, on, 'files'), paths.nodeKubeletConfig)
+      fileExists(factOf(view, on, 'files'), paths.nodeKubeletConfig)
         ? openFiles(view, on).map(({ path, mode }) => ({ summary: `mode of ${path} ${mode} -> 600` }))
         : [{ summary: `mode 600 for ${paths.nodeKubeletConfig} and the kubelet’s systemd files, after the join` }],
     ),

@@ -15,7 +15,7 @@ import { readAt } from '../../../state/certificates.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
 import { factOf, isUp, newerThan } from '../../../state/fact.ts';
 import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
-import { endsSoon } from '../../../state/renewal.ts';
+import { expiryIfRenewalDue } from '../../../state/renewal.ts';
 import { workersBehind } from '../../../state/workers-behind.ts';
 import { blockedRestart, mustKeepPods } from '../../drain/displaced-pods.ts';
 import { needed, restartRisk } from '../../lib/compare.ts';
@@ -122,7 +122,7 @@ function problemOf(view: View, on: HostId): string | null {
   const { name, address } = nodeOf(view, on);
   if (!certificate.dns.includes(name) || !certificate.ips.includes(address))
     return `it is not for ${name} at ${address}`;
-  const ends = endsSoon(view, on, certificate, ca, readAt(view, on));
+  const ends = expiryIfRenewalDue(view, on, certificate, ca, readAt(view, on));
   if (ends !== null) return `it expires on ${ends}`;
   const caEnd = Date.parse(tryParseCertificate(ca)?.notAfter ?? '');
   const { autoRenew, caValidity } = view.desired.config.spec.pki;

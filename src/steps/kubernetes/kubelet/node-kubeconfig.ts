@@ -5,7 +5,7 @@ import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { kubeletKubeconfig } from '../../../render/kubelet-kubeconfig.ts';
-import { isMade } from '../../../state/cluster-complete.ts';
+import { wasEverComplete } from '../../../state/cluster-complete.ts';
 import { nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
 import { kubeletServerOn } from '../../../state/holds.ts';
@@ -39,7 +39,8 @@ export const nodeKubeconfig = defineStep({
  */
 export function kubeconfigLost(view: View, on: HostId): boolean {
   const state = factOf(view, on, 'node');
-  if (state === null || !isMade(view) || !state.kubeletConfigured || state.kubeadmPids.length > 0) return false;
+  if (state === null || !wasEverComplete(view) || !state.kubeletConfigured || state.kubeadmPids.length > 0)
+    return false;
   if (state.kubeconfigs.has('kubelet') || state.kubeconfigs.has('bootstrap-kubelet')) return false;
   return state.kubeletCertificate && (nodeFactOf(view, nodeOf(view, on).name) !== undefined || isNodeGone(view, on));
 }

@@ -16,7 +16,7 @@ import { admissionSettings, shrinks } from '../../../state/admission.ts';
 import { hasForeignKubelet } from '../../../state/adopted.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
-import { isClosed, isClosedForKubelet } from '../../../state/cordoned.ts';
+import { isClosedForKubelet, isInMaintenance } from '../../../state/cordoned.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { contradictedCheckpoints } from '../../../state/kubelet-checkpoints.ts';
 import { flagsAsConfigured, runsOtherFlags, withOwnFlags } from '../../../state/kubelet-flags.ts';
@@ -41,7 +41,7 @@ import { placeFiles } from '../../lib/place-files.ts';
 import { POLL_MS, STARTS_MS } from '../../lib/service.ts';
 import { type Change, type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
-import { movingNode } from '../../reboot/leave-machine.ts';
+import { nodeToDrain } from '../../reboot/leave-machine.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { withKubeletSettings } from './kubelet-config.ts';
 import { kubeletReports } from './kubelet-reports.ts';
@@ -140,7 +140,7 @@ export function drainsForKubelet(view: View, on: HostId): boolean {
 
 function drainsWith(view: View, on: HostId, config: TextFile, displaced: readonly Displaced[]): boolean {
   return (
-    (needsDrain(displaced) || checkpointsAgainst(view, on, config).length > 0) && movingNode(view, on) !== undefined
+    (needsDrain(displaced) || checkpointsAgainst(view, on, config).length > 0) && nodeToDrain(view, on) !== undefined
   );
 }
 
@@ -153,7 +153,7 @@ function displacedInPlan(view: View, on: HostId, config: TextFile): readonly Dis
 /** Whether the new kubelet may reject pods that the plan does not know, such as those that the drain of another node moves here. */
 function mayDisplace(view: View, on: HostId, config: TextFile): boolean {
   const node = liveNode(view, on);
-  if (node === undefined || movingNode(view, on) === undefined) return false;
+  if (node === undefined || nodeToDrain(view, on) === undefined) return false;
   return plannedPods(view, on) === null || shrinks(node, settingsOf(view, on, config).next);
 }
 
@@ -172,7 +172,7 @@ async function restartWith(world: World, view: View, on: HostId, config: TextFil
   );
   const evicts = drainsWith(view, on, config, displaced);
   // The node's pods must be ready afterwards even without a drain, because some rules of admission cannot be foreseen, such as the topology manager's.
-  const isWatched = evicts || (liveNode(view, on)?.ready === true && !isClosed(view, on));
+  const isWatched = evicts || (liveNode(view, on)?.ready === true && !isInMaintenance(view, on));
   if (isWatched) await drainNode(world, view, on, { purpose: 'kubelet', evicts });
   if (checkpoints.length > 0) {
     // The kubelet is stopped first, because it would write the checkpoints again.

@@ -7,7 +7,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { systemctl } from '../../../ports/commands/services.ts';
 import { kubeadmDropIn, kubeletWithoutProxy } from '../../../render/systemd.ts';
 import { hasEditedDropIn } from '../../../state/adopted-kubelet.ts';
-import { factOf, isThere } from '../../../state/fact.ts';
+import { factOf, fileExists } from '../../../state/fact.ts';
 import { flagsAsConfigured } from '../../../state/kubelet-flags.ts';
 import { recordedKubelet } from '../../../state/own-kubelet.ts';
 import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
@@ -94,7 +94,7 @@ export function nodeKubeletFiles(view: View, on: HostId): FileSpec[] {
   const { software, config } = view.desired;
   const facts = view.facts.hosts.get(on);
   const node = facts?.node.is === 'known' ? facts.node.value : null;
-  const hasDropIn = facts?.files.is === 'known' && isThere(facts.files.value, paths.kubeletEnvironment);
+  const hasDropIn = facts?.files.is === 'known' && fileExists(facts.files.value, paths.kubeletEnvironment);
   const isNew = node?.kubeconfigs.has('kubelet') !== true;
   const environment =
     hasDropIn || (isNew && node?.proxied === true)

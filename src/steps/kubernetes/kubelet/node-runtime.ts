@@ -7,7 +7,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { systemctl } from '../../../ports/commands/services.ts';
 import { settingIn } from '../../../render/cluster-configuration.ts';
 import { packagedContainerdConfig } from '../../../render/containerd-config.ts';
-import { standsInAdopted } from '../../../state/adopted.ts';
+import { isAdoptedMachine } from '../../../state/adopted.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { withAdditions } from '../../../state/containerd-additions.ts';
 import { containerdLacks, unfitContainerd } from '../../../state/containerd-needs.ts';
@@ -81,7 +81,7 @@ const MOVE_AWAY = ', or move that file away: keelson then writes its own';
 export function keepsContainerdConfig(view: View, on: HostId): boolean {
   const text = factOf(view, on, 'files').text.get(paths.containerdConfig);
   // An adopted node may run with containerd's defaults, so its empty or missing file is left as it is.
-  if (standsInAdopted(view, on) && readContainerdConfig(text ?? '')?.settings.length === 0) return true;
+  if (isAdoptedMachine(view, on) && readContainerdConfig(text ?? '')?.settings.length === 0) return true;
   if (isKeelsonsToWrite(text)) return false;
   if (isKnownMachine(view, on) || isSomebodysConfig(text)) return true;
   const runtime = factOf(view, on, 'runtime');

@@ -3,7 +3,7 @@ import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { makeDirectory, removePaths } from '../../../ports/commands/files/files.ts';
 import type { World } from '../../../ports/world.ts';
-import { factOf, isThere } from '../../../state/fact.ts';
+import { factOf, fileExists } from '../../../state/fact.ts';
 import { type OwnKubelet, ownKubeletFiles } from '../../../state/own-kubelet.ts';
 import { fileChanges } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
@@ -15,7 +15,7 @@ export function ownSettingsChanges(view: View, on: HostId): readonly Change[] {
   const files = factOf(view, on, 'files');
   const [file] = ownKubeletFiles(view, on);
   if (file !== undefined) return fileChanges(files, file);
-  return isThere(files, paths.ownKubelet) ? [{ summary: `remove ${paths.ownKubelet}` }] : [];
+  return fileExists(files, paths.ownKubelet) ? [{ summary: `remove ${paths.ownKubelet}` }] : [];
 }
 
 /**
@@ -27,5 +27,6 @@ export async function placeOwnSettings(world: World, view: View, on: HostId, for
   if (files.length > 0) {
     await must(world, makeDirectory(paths.patchDirectory, '700'));
     await placeFiles(world, view, on, files);
-  } else if (isThere(factOf(view, on, 'files'), paths.ownKubelet)) await must(world, removePaths([paths.ownKubelet]));
+  } else if (fileExists(factOf(view, on, 'files'), paths.ownKubelet))
+    await must(world, removePaths([paths.ownKubelet]));
 }

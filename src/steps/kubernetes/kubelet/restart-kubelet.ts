@@ -1,6 +1,6 @@
 import { KUBELET } from '../../../desired/units.ts';
-import { lastWords } from '../../../diagnosis/last-words.ts';
-import { nodeWordsText } from '../../../diagnosis/node-words.ts';
+import { exitReason } from '../../../diagnosis/exit-reason.ts';
+import { nodeLogsText } from '../../../diagnosis/node-logs.ts';
 import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
@@ -19,7 +19,7 @@ export const kubeletUnit: Service = {
   staysMs: () => 5_000,
   log: async (world) => {
     const words = await wordsOf(world, (text) => text);
-    return words === null ? { reason: '' } : { reason: lastWords(words.complaints), output: nodeWordsText(words) };
+    return words === null ? { reason: '' } : { reason: exitReason(words.complaints), output: nodeLogsText(words) };
   },
 };
 

@@ -5,7 +5,7 @@ import { KeelsonError } from '../../../model/errors.ts';
 import { list } from '../../../model/text.ts';
 import { DNS_BUDGET, DNS_SCALED } from '../../../render/dns.ts';
 import { isAdopted } from '../../../state/adopted.ts';
-import { isMade } from '../../../state/cluster-complete.ts';
+import { wasEverComplete } from '../../../state/cluster-complete.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { dnsReplicasFor, sizeAfterPlan } from '../../../state/dns-size.ts';
 import { lostObjects } from '../../../state/lost-objects.ts';
@@ -34,7 +34,7 @@ export const dnsSized = defineStep({
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {
     if (lostObjects(view).some(({ isScaledDown }) => isScaledDown)) return { is: 'satisfied' };
-    const dns = clusterOf(view)?.dns ?? (isMade(view) ? null : NEW);
+    const dns = clusterOf(view)?.dns ?? (wasEverComplete(view) ? null : NEW);
     const check = needed(dns === null ? [] : changesOf(dns, view));
     return check.is === 'needed' && isAdopted(view) ? { ...check, title: 'keep CoreDNS up during drains' } : check;
   },

@@ -1,6 +1,6 @@
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
-import { isMade } from '../../../state/cluster-complete.ts';
+import { wasEverComplete } from '../../../state/cluster-complete.ts';
 import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
@@ -44,6 +44,6 @@ export const joinTokensRemoved = defineStep({
 /** Whether some nodes have not joined yet. Until they have, keelson cannot know which tokens will be left over, or on which nodes pods will run. */
 export function joins(view: View): boolean {
   const { nodes } = view.desired;
-  if (clusterOf(view) === null) return !isMade(view) && nodes.length > 1;
+  if (clusterOf(view) === null) return !wasEverComplete(view) && nodes.length > 1;
   return nodes.some(({ name }) => nodeFactOf(view, name) === undefined);
 }

@@ -7,7 +7,7 @@ import { hostId } from '../../../model/ids.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
-import { isAlone, isOverdue, listed, mustLeave, podName } from '../../../state/leaving-pods.ts';
+import { hasNoController, isOverdue, listed, mustLeave, podName } from '../../../state/leaving-pods.ts';
 import { anyServer } from '../../drain/any-server.ts';
 import { aloneText, evictPods } from '../../drain/evict-pods.ts';
 import { needed } from '../../lib/compare.ts';
@@ -66,7 +66,7 @@ export const nodeDrain = defineStep<Params, StoredNode & { machine?: 'away' }>({
     const fact = cluster?.nodes.get(node);
     if (cluster !== null && (fact === undefined || isOtherMachine(params, fact))) return { is: 'satisfied' };
     const pods = cluster?.pods.get(node) ?? null;
-    const alone = (pods ?? []).filter(isAlone);
+    const alone = (pods ?? []).filter(hasNoController);
     if (machine === 'away') return leaving(view, node, givenUp(fact, alone));
     if (alone.length > 0) {
       const { action } = errorCodes['drain.alone'];

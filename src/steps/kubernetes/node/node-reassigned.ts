@@ -4,7 +4,7 @@ import { mustGet } from '../../../facts/upgrade/node-pods.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { sameValue } from '../../../render/fields.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
-import { isClosed } from '../../../state/cordoned.ts';
+import { isInMaintenance } from '../../../state/cordoned.ts';
 import { anyServer } from '../../drain/any-server.ts';
 import {
   displacedBySettings,
@@ -37,7 +37,7 @@ export const nodeReassigned = defineStep({
   judge: (_params, view, on) => {
     const check = nodeSettings.bind({}, on).judge(view);
     if (check.is !== 'needed')
-      return needed(isClosed(view, on) ? [{ summary: 'uncordon it, and wait for its pods' }] : []);
+      return needed(isInMaintenance(view, on) ? [{ summary: 'uncordon it, and wait for its pods' }] : []);
     const displaced = displacedInPlan(view, on);
     const stranded = strandedPods(view, on, displaced);
     if (stranded !== null) return { is: 'blocked', finding: stranded, waits: 'alone' };

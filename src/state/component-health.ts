@@ -5,7 +5,7 @@ import { isControlPlane } from './control-plane.ts';
 import { memberHealth } from './member-health.ts';
 
 /** Returns the control planes on which the component does not work, with the reasons. */
-export function notAtWork(view: View, component: Component): { host: HostId; why: string }[] {
+export function unhealthyInstances(view: View, component: Component): { host: HostId; why: string }[] {
   return [...view.desired.controlPlanes.keys()]
     .filter((host) => view.facts.hosts.get(host)?.node.is === 'known' && isControlPlane(view, host))
     .flatMap((host) => {

@@ -1,7 +1,7 @@
 import { paths } from '../../desired/paths.ts';
 import { flagsOn, type Seen, seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey, SurveyedMember } from '../../facts/survey/types.ts';
-import { hasEnded } from '../../model/authority.ts';
+import { hasExpired } from '../../model/authority.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { flagValue } from '../../render/flags.ts';
@@ -186,7 +186,7 @@ function mustHaveControlPlane(machines: readonly MachineFiles[]): void {
 function noMember(survey: Survey, hasClient: boolean): KeelsonError {
   const [expired] = seenIn(survey).flatMap(({ id, seen }) =>
     [...seen.certificates].flatMap(([path, pem]) =>
-      path.includes('etcd') && hasEnded(pem, new Date(survey.at)) ? [{ host: id, path }] : [],
+      path.includes('etcd') && hasExpired(pem, new Date(survey.at)) ? [{ host: id, path }] : [],
     ),
   );
   const [failed] = survey.members.flatMap(({ host, status }) => (status.is === 'failed' ? [{ host, ...status }] : []));

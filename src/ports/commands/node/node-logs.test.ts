@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { nodeWords } from './node-words.ts';
+import { nodeLogs } from './node-logs.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'words-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -16,7 +16,7 @@ it('gives the first line of a long log, too: etcd prints all of its flags after 
   const usage = Array.from({ length: 40 }, (_, n) => `--flag-${n}`);
   writeFileSync(join(folder, '0.log'), `${['flag provided but not defined: -x', ...usage].join('\n')}\n`);
   program('find', `case $* in */etcd/*) echo "1.5 ${folder}/0.log";; esac`);
-  const [name, ...args] = nodeWords(10).argv;
+  const [name, ...args] = nodeLogs(10).argv;
   const env = { PATH: `${folder}:/usr/bin:/bin`, LC_ALL: 'C' };
   const { stdout } = spawnSync(name, args, { env, encoding: 'utf8' });
   const log = stdout.split('\n').filter((line) => line.startsWith('log|'));
@@ -31,7 +31,7 @@ it('gives the reason for a panic, however long the stack trace below it is', () 
   const lines = ['started', 'panic: cannot parse', ...Array.from({ length: 40 }, (_, n) => `frame ${n}`)];
   writeFileSync(join(folder, '0.log'), lines.map((line) => `2026-11-21T23:00:00Z stderr F ${line}\n`).join(''));
   program('find', `case $* in */etcd/*) echo "1.5 ${folder}/0.log";; esac`);
-  const [name, ...args] = nodeWords(10).argv;
+  const [name, ...args] = nodeLogs(10).argv;
   const { stdout } = spawnSync(name, args, { env: { PATH: `${folder}:/usr/bin:/bin` }, encoding: 'utf8' });
   expect(stdout).toContain('log|etcd|0|2026-11-21T23:00:00Z stderr F panic: cannot parse\n');
 });
@@ -51,7 +51,7 @@ it('gives the newest containers’ last lines, and the kubelet’s words by what
       `echo 'E1121 kubelet.go:1] "Unable to register node"'`,
     ].join('\n'),
   );
-  const [name, ...args] = nodeWords(10).argv;
+  const [name, ...args] = nodeLogs(10).argv;
   const env = { PATH: `${folder}:/usr/bin:/bin`, LC_ALL: 'C' };
   const { status, stdout } = spawnSync(name, args, { env, encoding: 'utf8' });
   expect(status).toBe(0);
@@ -74,7 +74,7 @@ it('leaves out a file that the API server quotes, however long it is', () => {
   const lines = ["\tObject 'Kind' is missing in 'token: secret", ...Array.from({ length: 40 }, () => '\tkey: secret')];
   writeFileSync(join(folder, '0.log'), `${['started', ...lines].join('\n')}\n`);
   program('find', `case $* in */kube-apiserver/*) echo "1.5 ${folder}/0.log";; esac`);
-  const [name, ...args] = nodeWords(10).argv;
+  const [name, ...args] = nodeLogs(10).argv;
   const { stdout } = spawnSync(name, args, { env: { PATH: `${folder}:/usr/bin:/bin` }, encoding: 'utf8' });
   expect(stdout).toContain("Object 'Kind' is missing in the file");
   expect(stdout).not.toContain('secret');

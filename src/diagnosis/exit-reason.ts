@@ -12,7 +12,7 @@ const REASONS = [
 ] as const;
 
 /** Returns the reason that a program logged before it exited, or its last line if no line contains a reason. Empty when there is no log. */
-export function lastWords(lines: readonly string[]): string {
+export function exitReason(lines: readonly string[]): string {
   const said = lines.map((line) => line.trim()).filter((line) => line !== '');
   for (const line of [...said].reverse()) {
     const reason = fatal(line) ?? REASONS.map((form) => form.exec(line)?.[1]).find((found) => found !== undefined);

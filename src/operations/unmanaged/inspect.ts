@@ -4,7 +4,7 @@ import { gatherInspection } from '../../facts/inspection.ts';
 import type { Unread } from '../../facts/upgrade/unread.ts';
 import { asKeelsonError } from '../../model/errors.ts';
 import { quote } from '../../model/shell-word.ts';
-import { said } from '../../model/text.ts';
+import { sanitizedLine } from '../../model/text.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { readAsManaged, readStatusInput, readView } from './as-managed.ts';
 import { type Login, openReach } from './reach.ts';
@@ -57,7 +57,7 @@ export async function readInspection(
   // These reads may fail on a cluster that is set up in an unexpected way. The user still gets the rest of the report.
   const unread = (error: unknown): Unread => {
     signal.throwIfAborted();
-    return { unread: said(asKeelsonError(error).message.split('\n')[0] ?? '') };
+    return { unread: sanitizedLine(asKeelsonError(error).message.split('\n')[0] ?? '') };
   };
   const [facts, view] = await Promise.all([
     gatherInspection(surveyed.survey, surveyed, signal),

@@ -1,7 +1,7 @@
 import { plainText } from '../model/text.ts';
 
 /** The logs of a machine's control plane and kubelet, as the command `node-words` reads them. */
-export interface NodeWords {
+export interface NodeLogs {
   /** Components that run. */
   running: ReadonlySet<string>;
   /** The containers of each component, newest first. Each entry has the container's restart count and its last log lines. */
@@ -21,7 +21,7 @@ interface ContainerLog {
   lines: readonly string[];
 }
 
-export function nodeWordsIn(stdout: string): NodeWords {
+export function nodeLogsIn(stdout: string): NodeLogs {
   const running = new Set<string>();
   const logs = new Map<string, { instance: number; lines: string[] }[]>();
   const pods: string[] = [];
@@ -59,7 +59,7 @@ function withoutStamp(line: string): string {
 }
 
 /** Returns the log lines that the diagnosis has used, for the journal and `-v`. */
-export function nodeWordsText({ logs, kubelet, pods, complaints }: NodeWords): string {
+export function nodeLogsText({ logs, kubelet, pods, complaints }: NodeLogs): string {
   const parts = [...logs].flatMap(([component, containers]) =>
     containers.map(({ instance, lines }) => [`--- ${component}, container ${instance}`, ...lines.slice(-12)]),
   );

@@ -1,4 +1,4 @@
-import type { Login, NewMachine } from '../operations/foreign/reach.ts';
+import type { Login, NewMachine } from '../operations/unmanaged/reach.ts';
 import type { Session } from './session.ts';
 import { count } from './views/human/text.ts';
 

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { type Description, describeCluster } from '../../adoption/describe.ts';
 import { type DraftOptions, kubeadmConfigIn } from '../../adoption/draft.ts';
-import { hasExpired } from '../../adoption/refusals.ts';
+import { hasExpiredCertificates } from '../../adoption/refusals.ts';
 import { dnsLabel } from '../../config/fields/grammar.ts';
 import { recordHostKeys } from '../../host/known-hosts.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -31,7 +31,7 @@ export interface AdoptRequest {
 }
 
 /** The dependencies of `keelson adopt`. Tests replace them with simulated ones. */
-export interface AdoptionMeans {
+export interface AdoptionDeps {
   reach: Pick<OpenReach, 'clock' | 'given' | 'logIn' | 'kube' | 'etcd' | 'targetOf' | 'hostKeys'>;
   open: (options: OpenOptions) => Promise<Context>;
   writeVault: (context: Context, vault: RecoveredVault) => Promise<VaultWritten>;
@@ -45,7 +45,7 @@ export interface AdoptionMeans {
 export async function adopt(options: OpenOptions, login: Login, request: AdoptRequest): Promise<AdoptionReport | null> {
   const reach = await openReach(login);
   try {
-    const writeVault: AdoptionMeans['writeVault'] = (context, vault) => writeRecovered(vaultOptions(context), vault);
+    const writeVault: AdoptionDeps['writeVault'] = (context, vault) => writeRecovered(vaultOptions(context), vault);
     return await adoptWith({ reach, open: openContext, writeVault, backUp: backUpSurveyed }, options, request);
   } finally {
     await reach[Symbol.asyncDispose]();
@@ -53,7 +53,7 @@ export async function adopt(options: OpenOptions, login: Login, request: AdoptRe
 }
 
 export async function adoptWith(
-  means: AdoptionMeans,
+  deps: AdoptionDeps,
   options: OpenOptions,
   request: AdoptRequest,
 ): Promise<AdoptionReport | null> {
@@ -62,14 +62,14 @@ export async function adoptWith(
   await clearInterrupted(file);
   mustBeNew([file]);
   if (request.name !== undefined) checkName(request.name);
-  const surveyed = await surveyCluster(means.reach, signal);
+  const surveyed = await surveyCluster(deps.reach, signal);
   const { survey } = surveyed;
   const name = request.name ?? textAt(kubeadmConfigIn(survey), ['clusterName']) ?? 'kubernetes';
   note('Comparing the running manifests with kubeadm’s dry runs.');
   const described = await describeCluster(
     survey,
     // A name that does not fit must not hide the obstacles.
-    { name: dnsLabel.safeParse(name).success ? name : 'kubernetes', ...loginsOf(means, surveyed) },
+    { name: dnsLabel.safeParse(name).success ? name : 'kubernetes', ...loginsOf(deps, surveyed) },
     dryRuns(surveyed.hosts, signal),
   );
   if ('refusals' in described) throw refused(described.refusals);
@@ -81,7 +81,7 @@ export async function adoptWith(
     patches: described.patches.size === 0 ? null : join(folder, 'patches'),
     vault: vaultFolderOf(options, folder, name),
     // No backup is made if etcd's certificates have expired, because etcd then refuses every client.
-    backup: hasExpired(survey) ? null : join(folder, `${name}-before-adoption.backup`),
+    backup: hasExpiredCertificates(survey) ? null : join(folder, `${name}-before-adoption.backup`),
   };
   const paths = Object.values(files).flatMap((path) => path ?? []);
   mustBeNew(paths);
@@ -90,7 +90,7 @@ export async function adoptWith(
 
   await noteAdoptionFiles(file, { state: 'writing', paths });
   try {
-    const written = await write(means, options, { surveyed, described, files }, request);
+    const written = await write(deps, options, { surveyed, described, files }, request);
     await noteAdoptionFiles(file, { state: 'written', paths });
     return { ...proposal, ...written };
   } catch (error) {
@@ -100,7 +100,7 @@ export async function adoptWith(
 }
 
 async function write(
-  { reach, open, writeVault, backUp }: AdoptionMeans,
+  { reach, open, writeVault, backUp }: AdoptionDeps,
   options: OpenOptions,
   { surveyed, described, files }: { surveyed: Surveyed; described: Description; files: AdoptionProposal['files'] },
   { signal, note }: AdoptRequest,
@@ -175,7 +175,7 @@ function checkName(name: string): void {
  * Returns the SSH settings for cluster.yaml. `ssh` has the defaults, which come from the first machine that the user has named. `sshOf` returns the settings in
  * which one machine differs.
  */
-function loginsOf({ reach }: AdoptionMeans, { places }: Surveyed): Pick<DraftOptions, 'ssh' | 'sshOf'> {
+function loginsOf({ reach }: AdoptionDeps, { places }: Surveyed): Pick<DraftOptions, 'ssh' | 'sshOf'> {
   const { user, port, identityFile, proxyJump } = reach.targetOf(reach.given[0] ?? '');
   const other = <T>(value: T, usual: T): T | undefined => (value === usual ? undefined : value);
   return {

@@ -2,7 +2,7 @@ import { parse } from 'yaml';
 import { paths } from '../../desired/paths.ts';
 import { parseTexts } from '../../facts/files.ts';
 import { flagsOn, type Seen } from '../../facts/survey/cluster.ts';
-import { hasEnded } from '../../model/authority.ts';
+import { hasExpired } from '../../model/authority.ts';
 import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
 import { ask } from '../../ports/answer.ts';
@@ -64,7 +64,7 @@ export async function borrowEtcdClient(
 }
 
 function isValid(certificate: string | undefined, now: Date): boolean {
-  return certificate !== undefined && !hasEnded(certificate, now);
+  return certificate !== undefined && !hasExpired(certificate, now);
 }
 
 async function secretsOn(host: ReadHost, files: readonly string[], signal: AbortSignal): Promise<Map<string, string>> {

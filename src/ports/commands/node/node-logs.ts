@@ -15,7 +15,7 @@ export const STATIC_PODS = ['etcd', 'kube-apiserver', 'kube-controller-manager',
  *
  * The command does not query the container runtime, because the runtime may be the broken part.
  */
-export function nodeWords(minutes: number): ReadCommand {
-  const text = shellFile(import.meta.url, './node-words.sh');
+export function nodeLogs(minutes: number): ReadCommand {
+  const text = shellFile(import.meta.url, './node-logs.sh');
   return readCommand('node-words', script(text, [String(minutes), ...STATIC_PODS]), { timeoutMs: 30_000 });
 }

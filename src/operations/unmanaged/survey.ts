@@ -5,7 +5,7 @@ import {
   flagsOn,
   isLoopback,
   nodeAddress,
-  placesIn,
+  parseHostPorts,
   type Seen,
   seenIn,
   surveyApi,
@@ -176,7 +176,7 @@ function mustHaveControlPlane(survey: Survey): void {
         ...(seen.action && { action: seen.action }),
       });
   const [first] = seenIn(survey);
-  const [server] = placesIn(first?.seen.servers.get('kubelet')).filter(({ address }) => !isLoopback(address));
+  const [server] = parseHostPorts(first?.seen.servers.get('kubelet')).filter(({ address }) => !isLoopback(address));
   const message = `${first?.id} is no control plane of a kubeadm cluster: it has no /etc/kubernetes/manifests/kube-apiserver.yaml`;
   const hint = server === undefined ? '' : ` This machine reaches the API at ${server.address}.`;
   throw new KeelsonError('adopt.no-cluster', message, { action: `Name a control plane of the cluster.${hint}` });
@@ -233,12 +233,12 @@ export function memberEndpoint(
   const ofServers = (one: Seen) => flagValue(flagsOn(one.seen, 'kube-apiserver'), 'etcd-servers');
   const places =
     seen.is === 'known'
-      ? placesIn(flagValue(flagsOn(seen.value, 'etcd'), 'advertise-client-urls'))
+      ? parseHostPorts(flagValue(flagsOn(seen.value, 'etcd'), 'advertise-client-urls'))
       : [
           ...survey.members.flatMap(({ members }) => members.flatMap(({ clientUrls }) => clientUrls)),
           ...seenIn(survey).map(ofServers),
         ]
-          .flatMap(placesIn)
+          .flatMap(parseHostPorts)
           .filter((place) => place.address === address);
   const [place] = places;
   return place === undefined ? undefined : { host: id, ...place };

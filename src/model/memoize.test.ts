@@ -1,9 +1,9 @@
 import { expect, it, vi } from 'vitest';
-import { remembered, rememberedByIdentity } from './remembered.ts';
+import { memoize, rememberedByIdentity } from './memoize.ts';
 
 it('asks once for each text, and again after it has forgotten', () => {
   const make = vi.fn((text: string) => text.length);
-  const ask = remembered(make, 2);
+  const ask = memoize(make, 2);
   expect([ask('a'), ask('a'), ask('bb'), ask('bb')]).toEqual([1, 1, 2, 2]);
   expect(make).toHaveBeenCalledTimes(2);
   expect([ask('ccc'), ask('a')]).toEqual([3, 1]);
@@ -12,7 +12,7 @@ it('asks once for each text, and again after it has forgotten', () => {
 
 it('answers with undefined each time anew', () => {
   const make = vi.fn(() => undefined);
-  const ask = remembered(make);
+  const ask = memoize(make);
   ask('a');
   ask('a');
   expect(make).toHaveBeenCalledTimes(2);

@@ -11,7 +11,7 @@ import { probedRun } from './run/probed-run.ts';
  * The functions that a simulation replaces, in addition to the engine's ports. The simulation injects faults through `policy`. It keeps backups in memory,
  * because file access takes real time. It leaves out the test writes of `probedRun`, because its own clients write to the cluster during a run.
  */
-export interface Means {
+export interface OperationDeps {
   readonly policy: Policy;
   readonly probedRun: typeof probedRun;
   readonly testAfterRun: typeof testAfterRun;
@@ -23,7 +23,7 @@ export interface Means {
   readonly restoreIntent: typeof restoreIntent;
 }
 
-export const standardMeans: Means = {
+export const standardDeps: OperationDeps = {
   policy: standardPolicy,
   probedRun,
   testAfterRun,
