@@ -7,8 +7,8 @@ import { gatherStaticPods } from '../src/facts/static-pods.ts';
 import { gatherWaiting } from '../src/facts/waiting-objects.ts';
 import { hostId } from '../src/model/ids.ts';
 import { Secret } from '../src/model/secret.ts';
-import { SYSTEM_NAMESPACE } from '../src/state/administrators.ts';
 import { clusterOf } from '../src/state/cluster-view.ts';
+import { SYSTEM_NAMESPACE } from '../src/state/control-plane/administrators.ts';
 import { keelsonFor } from '../test/control-plane/keelson.ts';
 import { clientOf } from '../test/control-plane/servers.ts';
 

@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, wr
 import { join } from 'node:path';
 import { type UpkeepSettings, upkeepSettings } from '../src/render/upkeep-files.ts';
 import { upkeepJob } from '../src/render/upkeep-job.ts';
-import { spaceBounds } from '../src/state/etcd-space.ts';
+import { spaceBounds } from '../src/state/etcd/etcd-space.ts';
 import { memoryFolder } from './memory-folder.ts';
 
 export const DAY = 86_400;

@@ -3,7 +3,7 @@ import { flagsOn, type Seen, seenIn } from '../facts/survey/cluster.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import { parseIp } from '../model/ip.ts';
 import { flagValue } from '../render/flags.ts';
-import { isSameAddress } from '../state/virtual-ip.ts';
+import { isSameAddress } from '../state/network/virtual-ip.ts';
 
 /** Whether the endpoint is the IP address and port of a load balancer, and not those of an API server itself. */
 export function isBalanced(endpoint: string | undefined, survey: Survey): boolean {

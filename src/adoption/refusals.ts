@@ -16,7 +16,7 @@ import { publicKeySha256 } from '../model/x509.ts';
 import { parsedFields, textAt } from '../render/fields.ts';
 import { flagValue } from '../render/flags.ts';
 import { hostPathIn } from '../render/manifest.ts';
-import { argumentsDigest } from '../state/arguments-digest.ts';
+import { argumentsDigest } from '../state/control-plane/arguments-digest.ts';
 import { conversionObstacles } from './conversion-obstacles.ts';
 import { controllerOf, listedIn, serverVersion } from './draft.ts';
 import { serviceCaOn, servicesIn } from './installers.ts';

@@ -185,7 +185,7 @@ export function kubeadmNodeOf(
 
 /**
  * Returns the machine's settings for `kubeadm init` and `kubeadm join`. They include the kubelet's flags, because both commands write those flags.
- * state/kubelet-flags.ts explains why `hostname-override` is set.
+ * state/nodes/kubelet-flags.ts explains why `hostname-override` is set.
  */
 export function registrationOf({ config, criSocket, files }: Desired, node: Node): KubeadmNode {
   const settings = kubeadmNodeOf(config, node, criSocket, files);

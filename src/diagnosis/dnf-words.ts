@@ -1,4 +1,4 @@
-import type { OwnSource } from '../state/package-source.ts';
+import type { OwnSource } from '../state/software/package-source.ts';
 import type { BrokenRepository } from './apt-words.ts';
 
 /**

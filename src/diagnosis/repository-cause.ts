@@ -1,4 +1,4 @@
-import type { PackageManager } from '../state/lacking-programs.ts';
+import type { PackageManager } from '../state/software/lacking-programs.ts';
 import type { Cause } from './component-cause.ts';
 
 /** Where a package repository is used and configured. Error messages quote these names. */

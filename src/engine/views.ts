@@ -4,7 +4,7 @@ import type { HostId } from '../model/ids.ts';
 import { factProblem } from '../plan/facts.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { clusterOf } from '../state/cluster-view.ts';
-import { isControlPlane } from '../state/control-plane.ts';
+import { isControlPlane } from '../state/control-plane/control-plane.ts';
 import { downMinority } from '../state/minority.ts';
 import { suspects } from './connection.ts';
 

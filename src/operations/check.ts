@@ -10,7 +10,7 @@ import type { HostId } from '../model/ids.ts';
 import type { ImageTrial } from '../ports/commands/software/image-trial.ts';
 import type { PackageTrial } from '../ports/commands/software/package-trial.ts';
 import { proxyVariables } from '../render/proxy.ts';
-import { imagePulls } from '../state/image-pulls.ts';
+import { imagePulls } from '../state/software/image-pulls.ts';
 import { packages, trialOf } from '../steps/machine/packages.ts';
 import { checkSteps } from './findings/before-run.ts';
 import type { Context } from './open/context.ts';

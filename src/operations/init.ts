@@ -15,7 +15,7 @@ import type { Fields } from '../model/fields.ts';
 import { cannotWrite } from '../model/file-error.ts';
 import { DEFAULT_VERSION } from '../model/kubernetes/minors.ts';
 import { compareVersions } from '../model/version.ts';
-import { imageName } from '../state/bundle-images.ts';
+import { imageName } from '../state/software/bundle-images.ts';
 import { bundleIn } from './bundle/previous.ts';
 import { fileToReplace, resolvePath } from './open/paths.ts';
 

@@ -12,7 +12,7 @@ import type {
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import type { EtcdPhase } from '../ports/vault.ts';
-import type { Hold } from '../state/holds.ts';
+import type { Hold } from '../state/adoption/holds.ts';
 
 export type {
   ApiServerReport,

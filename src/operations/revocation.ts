@@ -5,7 +5,7 @@ import { type Finding, holdsSteps } from '../model/finding.ts';
 import type { Grant } from '../model/rbac.ts';
 import type { Plan } from '../plan/types.ts';
 import { clusterOf } from '../state/cluster-view.ts';
-import { revokedGrants } from '../state/revoked-rights.ts';
+import { revokedGrants } from '../state/control-plane/revoked-rights.ts';
 import { rightsRevoked } from '../steps/access/rights-revoked.ts';
 import { rightsKept } from './findings/revocation-findings.ts';
 import type { RunReport } from './reports/run-report.ts';

@@ -1,5 +1,5 @@
 import type { View } from '../facts/types.ts';
-import { workersAtOnce, zoneOf } from '../state/worker-budget.ts';
+import { workersAtOnce, zoneOf } from '../state/nodes/worker-budget.ts';
 import { nodeCleared } from '../steps/network/node-cleared.ts';
 import { machineRebooted } from '../steps/reboot/machine-rebooted.ts';
 import { workerUpgraded } from '../steps/upgrade/worker-upgraded.ts';

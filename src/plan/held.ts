@@ -3,13 +3,13 @@ import type { View } from '../facts/types.ts';
 import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { list } from '../model/text.ts';
-import { needsManualInstall } from '../state/awaited-programs.ts';
 import { nodeFactOf } from '../state/cluster-view.ts';
-import { isInMaintenance } from '../state/cordoned.ts';
 import { isKnown } from '../state/last-applied.ts';
+import { isInMaintenance } from '../state/nodes/cordoned.ts';
 import { situationOf } from '../state/situation.ts';
-import { hasToJoinAgain, isControlPlaneAt, joinedControlPlanes } from '../state/upgrade.ts';
-import { isUnfinished, workersBehind } from '../state/workers-behind.ts';
+import { needsManualInstall } from '../state/software/awaited-programs.ts';
+import { hasToJoinAgain, isControlPlaneAt, joinedControlPlanes } from '../state/software/upgrade.ts';
+import { isUnfinished, workersBehind } from '../state/software/workers-behind.ts';
 import type { Intent } from './types.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { View } from '../facts/types.ts';
 import { compareVersions, isSameMinor } from '../model/version.ts';
-import { isControlPlaneAt, joinedControlPlanes } from '../state/upgrade.ts';
+import { isControlPlaneAt, joinedControlPlanes } from '../state/software/upgrade.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
 import { hopParams } from '../steps/upgrade/hop.ts';
 import type { Plan, PlannedStep } from './types.ts';

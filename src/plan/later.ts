@@ -3,8 +3,9 @@ import { hasNewChain } from '../desired/company-ca.ts';
 import { hasTwoCas } from '../desired/key-rotation.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { awaitedOn } from '../state/awaited-programs.ts';
 import { kubeadmBegan } from '../state/cluster-complete.ts';
+import { joinsOrLeaves, replacements } from '../state/control-plane/lost-control-plane.ts';
+import { awaitingQuota } from '../state/etcd/raised-quota.ts';
 import {
   awaitsRestoredData,
   hasOwnKeys,
@@ -13,15 +14,14 @@ import {
   noteIn,
   recordedEncryption,
   wantedResources,
-} from '../state/encryption.ts';
-import { formerKeyStillSigns } from '../state/kubelet-keys.ts';
+} from '../state/keys/encryption.ts';
+import { formerKeyStillSigns } from '../state/keys/kubelet-keys.ts';
 import { isKnown } from '../state/last-applied.ts';
-import { isUnreachable } from '../state/leaving-machine.ts';
-import { joinsOrLeaves, replacements } from '../state/lost-control-plane.ts';
-import { awaitingQuota } from '../state/raised-quota.ts';
-import { isRelocating } from '../state/relocation.ts';
+import { isRelocating } from '../state/network/relocation.ts';
+import { isUnreachable } from '../state/nodes/leaving-machine.ts';
 import { situationOf } from '../state/situation.ts';
-import { workersBehind } from '../state/workers-behind.ts';
+import { awaitedOn } from '../state/software/awaited-programs.ts';
+import { workersBehind } from '../state/software/workers-behind.ts';
 import { encryptionFilePlaced, encryptionFilesRemoved } from '../steps/encryption/encryption-file.ts';
 import { encryptionKept } from '../steps/encryption/encryption-kept.ts';
 import { encryptionInUse, encryptionMoved } from '../steps/encryption/encryption-moved.ts';

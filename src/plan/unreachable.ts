@@ -4,7 +4,7 @@ import type { Finding } from '../model/finding.ts';
 import { finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { isBootstrapped } from '../ports/vault.ts';
-import { isInReboot } from '../state/reboot.ts';
+import { isInReboot } from '../state/nodes/reboot.ts';
 import { postponedFinding, postponedWorkers } from './held.ts';
 import type { Intent } from './types.ts';
 

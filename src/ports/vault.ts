@@ -60,7 +60,7 @@ export interface ClusterIdentity {
   clusterUid: string;
   /**
    * etcd's `initial-cluster-token`. It is unique, so that members of two bootstraps can never mix. After a rebuild from a backup, it ends with the id of the
-   * lost cluster (state/replaced-cluster-id.ts).
+   * lost cluster (state/etcd/replaced-cluster-id.ts).
    */
   clusterToken: string;
   createdAt: string;

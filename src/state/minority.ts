@@ -4,11 +4,11 @@ import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { quorumOf } from '../model/quorum.ts';
-import { endpointChange } from './endpoint-change.ts';
-import { isUnreachable } from './leaving-machine.ts';
-import { lossOf } from './lost-member.ts';
-import { holdsData } from './new-member.ts';
-import { isInReboot } from './reboot.ts';
+import { lossOf } from './etcd/lost-member.ts';
+import { holdsData } from './etcd/new-member.ts';
+import { endpointChange } from './network/endpoint-change.ts';
+import { isUnreachable } from './nodes/leaving-machine.ts';
+import { isInReboot } from './nodes/reboot.ts';
 import { situationOf } from './situation.ts';
 
 /** Returns the control planes, etcd members and load balancers that do not answer. Empty unless the others can be maintained without them: see ADR 25. */

@@ -2,14 +2,14 @@ import type { View } from '../facts/types.ts';
 import { rememberedByIdentity } from '../model/memoize.ts';
 import { quorumOf } from '../model/quorum.ts';
 import { isBootstrapped } from '../ports/vault.ts';
-import { hasRepairableCertificates } from './certificates.ts';
+import { needsConversion } from './adoption/conversion.ts';
 import { wasEverComplete } from './cluster-complete.ts';
 import { clusterOf } from './cluster-view.ts';
-import { needsConversion } from './conversion.ts';
-import { lossOf } from './lost-member.ts';
-import { currentLists, memberLists } from './member-lists.ts';
-import { holdsData, presentMembers } from './new-member.ts';
-import { type VersionChange, versionChangeOf } from './upgrade.ts';
+import { lossOf } from './etcd/lost-member.ts';
+import { currentLists, memberLists } from './etcd/member-lists.ts';
+import { holdsData, presentMembers } from './etcd/new-member.ts';
+import { hasRepairableCertificates } from './keys/certificates.ts';
+import { type VersionChange, versionChangeOf } from './software/upgrade.ts';
 
 type Goal =
   /**

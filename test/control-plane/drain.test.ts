@@ -1,5 +1,5 @@
 import { describe, it } from 'vitest';
-import { AWAITED } from '../../src/state/awaited-pods.ts';
+import { AWAITED } from '../../src/state/nodes/awaited-pods.ts';
 import { ok, type Pool, refOf, useControlPlane } from './control-plane.ts';
 import { watchFewestReady } from './fewest-ready.ts';
 import { keelsonFor } from './keelson.ts';

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { gatherGrants } from '../../src/facts/live-grants.ts';
 import { bindingText, subjectText } from '../../src/model/rbac.ts';
 import { findOtherBindings } from '../../src/operations/findings/revocation-findings.ts';
-import { otherAdministrators } from '../../src/state/administrators.ts';
+import { otherAdministrators } from '../../src/state/control-plane/administrators.ts';
 import { rightsRevoked } from '../../src/steps/access/rights-revoked.ts';
 import { rightsGiven } from '../../src/steps/objects/rights-given.ts';
 import { STACKED } from '../../src/testing/views/nodes.ts';

@@ -6,7 +6,7 @@ import type { View } from '../../src/facts/types.ts';
 import { readWorkloads } from '../../src/facts/upgrade/workloads.ts';
 import { hostId, type StepId } from '../../src/model/ids.ts';
 import { systemClock } from '../../src/operations/open/local.ts';
-import { workersAtOnce } from '../../src/state/worker-budget.ts';
+import { workersAtOnce } from '../../src/state/nodes/worker-budget.ts';
 import { drainNode, returnNode } from '../../src/steps/drain/drain-node.ts';
 import { STACKED } from '../../src/testing/views/nodes.ts';
 import { known, openVault, scene } from '../../src/testing/views/scene.ts';

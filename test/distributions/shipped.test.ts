@@ -10,7 +10,7 @@ import { explanations } from '../../src/model/explanations.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { nodeFitness } from '../../src/ports/commands/preflight/preflight.ts';
 import { kubeadmDropIn } from '../../src/render/systemd.ts';
-import { isSomebodysConfig } from '../../src/state/containerd-owner.ts';
+import { isSomebodysConfig } from '../../src/state/software/containerd-owner.ts';
 import { configOf } from '../scenarios/sim/world.ts';
 import { kubernetes, runtimes } from './shipped.ts';
 

@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
 import { defaultEtcdVersion, olderKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { stopBeforeNext, stopOnTheWayTo } from '../../src/desired/etcd-versions.ts';
-import { savedBeforeUpgrade } from '../../src/state/upgrade.ts';
+import { savedBeforeUpgrade } from '../../src/state/software/upgrade.ts';
 import { kindsDone } from '../e2e/events.ts';
 import type { TestCluster } from '../e2e/harness.ts';
 import { configureForUse, putToUse, survives, survivesOutage } from '../e2e/in-use/index.ts';

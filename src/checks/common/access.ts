@@ -6,7 +6,7 @@ import type { HostId } from '../../model/ids.ts';
 import { bindingText } from '../../model/rbac.ts';
 import { at, parsedFields } from '../../render/fields.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
-import { SYSTEM_NAMESPACE } from '../../state/administrators.ts';
+import { SYSTEM_NAMESPACE } from '../../state/control-plane/administrators.ts';
 import type { Symptom } from '../causes.ts';
 import { list, sanitizedLine } from '../text.ts';
 

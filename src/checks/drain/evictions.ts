@@ -3,8 +3,8 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { selects } from '../../model/label-selector.ts';
 import { isDnsBudget } from '../../render/dns.ts';
 import { nodeFactOf } from '../../state/cluster-view.ts';
-import { isInMaintenance } from '../../state/cordoned.ts';
-import { hasNoController, isAccepted, mayBeBound, podName } from '../../state/leaving-pods.ts';
+import { isInMaintenance } from '../../state/nodes/cordoned.ts';
+import { hasNoController, isAccepted, mayBeBound, podName } from '../../state/nodes/leaving-pods.ts';
 import { list, plural } from '../text.ts';
 import type { DrainInput, LeavingPod } from './types.ts';
 

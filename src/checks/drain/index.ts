@@ -1,7 +1,7 @@
 import type { Workloads } from '../../facts/upgrade/types.ts';
 import type { Unread } from '../../facts/upgrade/unread.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { mustLeave, stays } from '../../state/leaving-pods.ts';
+import { mustLeave, stays } from '../../state/nodes/leaving-pods.ts';
 import { evictions } from './evictions.ts';
 import type { Drains } from './types.ts';
 import { webhooks } from './webhooks.ts';

@@ -1,7 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { PlacedPod, Workloads } from '../../facts/upgrade/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import type { DrainPurpose } from '../../state/leaving-pods.ts';
+import type { DrainPurpose } from '../../state/nodes/leaving-pods.ts';
 
 /** The node drains that one command will perform: for a removal, an upgrade or a reboot. */
 export interface Drains {

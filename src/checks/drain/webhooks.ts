@@ -1,7 +1,7 @@
 import type { PlacedPod, PodWebhook } from '../../facts/upgrade/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { admits, serves, webhookTitle } from '../../state/pod-webhooks.ts';
-import { workersAtOnce } from '../../state/worker-budget.ts';
+import { admits, serves, webhookTitle } from '../../state/nodes/pod-webhooks.ts';
+import { workersAtOnce } from '../../state/nodes/worker-budget.ts';
 import { list } from '../text.ts';
 import type { DrainInput } from './types.ts';
 

@@ -1,7 +1,7 @@
 import { verdictOf } from '../../adoption/describe.ts';
 import { controllerOf, listedIn } from '../../adoption/draft.ts';
 import { finding } from '../../model/finding.ts';
-import { holdsOf } from '../../state/holds.ts';
+import { holdsOf } from '../../state/adoption/holds.ts';
 import { list, plural } from '../text.ts';
 import { hostsOf } from './common.ts';
 import type { Answer, InspectInput } from './types.ts';

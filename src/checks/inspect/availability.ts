@@ -9,7 +9,7 @@ import type { Survey, SurveyedMachine } from '../../facts/survey/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { flagValue } from '../../render/flags.ts';
 import { manifestWords } from '../../render/manifest.ts';
-import { argumentsDigest } from '../../state/arguments-digest.ts';
+import { argumentsDigest } from '../../state/control-plane/arguments-digest.ts';
 import type { Symptom } from '../causes.ts';
 import { readinessOf, serverFindings } from '../common/api-servers.ts';
 import { copyFindings, missingManifests } from '../common/manifests.ts';

@@ -20,7 +20,7 @@ import { withoutPasswords } from '../../model/text.ts';
 import { at, leavesOf, parsedFields, sameValue } from '../../render/fields.ts';
 import { flagValue } from '../../render/flags.ts';
 import { hostPathIn } from '../../render/manifest.ts';
-import { addedFlags } from '../../state/adopted-kubelet.ts';
+import { addedFlags } from '../../state/adoption/adopted-kubelet.ts';
 import { isOpenKubelet } from '../common/access.ts';
 import { sanitizedLine } from '../text.ts';
 import { kubeletOn } from './access.ts';

@@ -4,7 +4,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { flagValue } from '../../render/flags.ts';
-import { spaceBounds } from '../../state/etcd-space.ts';
+import { spaceBounds } from '../../state/etcd/etcd-space.ts';
 import { alarmFindings, databaseFindings } from '../common/etcd.ts';
 import { type Heard, learnerFinding, memberDown, quorumFindings, splitFindings } from '../common/members.ts';
 import { list, sanitizedLine } from '../text.ts';

@@ -4,7 +4,7 @@ import { namedFiles } from '../../facts/survey/machine.ts';
 import type { Survey } from '../../facts/survey/types.ts';
 import { parsedFields } from '../../render/fields.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
-import { bootObstacles, lackedFiles, notEnabled } from '../../state/next-boot.ts';
+import { bootObstacles, lackedFiles, notEnabled } from '../../state/nodes/next-boot.ts';
 import type { Symptom } from '../causes.ts';
 
 /** Finds what works on the machines now, and would not start again. */

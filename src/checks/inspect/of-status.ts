@@ -1,5 +1,5 @@
 import type { ErrorCode } from '../../model/codes.ts';
-import { lacksKubeletCertificate } from '../../state/lost-kubelet-certificate.ts';
+import { lacksKubeletCertificate } from '../../state/keys/lost-kubelet-certificate.ts';
 import type { Symptom } from '../causes.ts';
 import { guarded } from '../finding.ts';
 import { brokenDisks } from '../status/disk-space.ts';

@@ -4,8 +4,8 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions } from '../../model/version.ts';
-import { keepsRuntime } from '../../state/adopted-software.ts';
-import { versionChangeOf } from '../../state/upgrade.ts';
+import { keepsRuntime } from '../../state/adoption/adopted-software.ts';
+import { versionChangeOf } from '../../state/software/upgrade.ts';
 import { sanitizedLine } from '../text.ts';
 import { ofEachKubelet } from './types.ts';
 

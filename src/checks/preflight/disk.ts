@@ -10,10 +10,10 @@ import type { HostId } from '../../model/ids.ts';
 import { readQuantity } from '../../model/quantity.ts';
 import { size } from '../../model/text.ts';
 import { minorOf } from '../../model/version.ts';
-import { imagesOf } from '../../state/bundle-images.ts';
-import { etcdQuota } from '../../state/etcd-space.ts';
-import { intermediateMinors } from '../../state/upgrade.ts';
-import { changeOn, isPreparedFor } from '../../state/workers-behind.ts';
+import { etcdQuota } from '../../state/etcd/etcd-space.ts';
+import { imagesOf } from '../../state/software/bundle-images.ts';
+import { intermediateMinors } from '../../state/software/upgrade.ts';
+import { changeOn, isPreparedFor } from '../../state/software/workers-behind.ts';
 import { list, sanitizedLine } from '../text.ts';
 import { ofEachHost, ofEachKubelet, type Subject } from './types.ts';
 

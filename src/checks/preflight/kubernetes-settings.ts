@@ -1,7 +1,7 @@
 import { mistakeFinding } from '../../desired/setting-mistakes.ts';
 import { type Finding, finding } from '../../model/finding.ts';
+import { versionChangeOf } from '../../state/software/upgrade.ts';
 import { newSettingMistakes } from '../../state/unusable-settings.ts';
-import { versionChangeOf } from '../../state/upgrade.ts';
 import { doubtfulInConfig, refusedInPatches } from '../upgrade/settings.ts';
 import type { Check } from './types.ts';
 

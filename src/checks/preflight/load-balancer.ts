@@ -1,7 +1,7 @@
 import { isSilence } from '../../facts/load-balancer.ts';
 import { finding } from '../../model/finding.ts';
-import { endpointFault, mayWake } from '../../state/endpoint.ts';
-import { foreignRouters, foreignRouterText } from '../../state/foreign-routers.ts';
+import { endpointFault, mayWake } from '../../state/network/endpoint.ts';
+import { foreignRouters, foreignRouterText } from '../../state/network/foreign-routers.ts';
 import { type Check, hasJoined, ofEachHost, subjects } from './types.ts';
 
 /**

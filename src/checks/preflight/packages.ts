@@ -6,8 +6,8 @@ import type { KeelsonError } from '../../model/errors.ts';
 import { finding } from '../../model/finding.ts';
 import { keyExpiry } from '../../model/openpgp.ts';
 import { compareVersions } from '../../model/version.ts';
-import { lackingPrograms, packageManagerOf, toInstallByHand } from '../../state/lacking-programs.ts';
-import { ownDnfSource } from '../../state/package-source.ts';
+import { lackingPrograms, packageManagerOf, toInstallByHand } from '../../state/software/lacking-programs.ts';
+import { ownDnfSource } from '../../state/software/package-source.ts';
 import { sanitizedLine } from '../text.ts';
 import { type Check, ofEachHost, type Subject, subjects } from './types.ts';
 

@@ -6,7 +6,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { size } from '../../model/text.ts';
 import { minorOf } from '../../model/version.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { nextBoot } from '../../state/next-boot.ts';
+import { nextBoot } from '../../state/nodes/next-boot.ts';
 import { list, sanitizedLine, span } from '../text.ts';
 import {
   type Check,

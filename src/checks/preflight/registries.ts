@@ -1,5 +1,5 @@
 import { hostIn } from '../../desired/registries.ts';
-import { imagePulls, type Pull } from '../../state/image-pulls.ts';
+import { imagePulls, type Pull } from '../../state/software/image-pulls.ts';
 import { list, sanitizedLine } from '../text.ts';
 import { ofEachKubelet } from './types.ts';
 

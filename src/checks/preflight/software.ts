@@ -5,12 +5,12 @@ import type { FilesFact } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { compareVersions, minorOf } from '../../model/version.ts';
 import { manifestImage } from '../../render/manifest.ts';
-import { keepsRuntime } from '../../state/adopted-software.ts';
-import { containerdLacks, unfitContainerd } from '../../state/containerd-needs.ts';
-import { isKeelsonsToWrite, isSomebodysConfig } from '../../state/containerd-owner.ts';
-import { isKnownMachine } from '../../state/known-machine.ts';
+import { keepsRuntime } from '../../state/adoption/adopted-software.ts';
+import { isKnownMachine } from '../../state/nodes/known-machine.ts';
 import { isMarked } from '../../state/owner.ts';
-import { changeOn } from '../../state/workers-behind.ts';
+import { containerdLacks, unfitContainerd } from '../../state/software/containerd-needs.ts';
+import { isKeelsonsToWrite, isSomebodysConfig } from '../../state/software/containerd-owner.ts';
+import { changeOn } from '../../state/software/workers-behind.ts';
 import { list, sanitizedLine } from '../text.ts';
 import { ofEachKubelet, type Say, type Subject } from './types.ts';
 

@@ -8,7 +8,7 @@ import { paths } from '../../desired/paths.ts';
 import { bypassesProxy } from '../../desired/proxy.ts';
 import type { FitnessFact } from '../../facts/preflight/types.ts';
 import type { Finding, Severity } from '../../model/finding.ts';
-import { foreignNetwork } from '../../state/foreign-networks.ts';
+import { foreignNetwork } from '../../state/network/foreign-networks.ts';
 import { sanitizedLine } from '../text.ts';
 import { hasJoined, ofEachHost, type Say, type Subject } from './types.ts';
 

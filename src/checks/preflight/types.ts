@@ -7,8 +7,8 @@ import type { Finding, Severity } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { rememberedByIdentity } from '../../model/memoize.ts';
-import { isKnownMachine } from '../../state/known-machine.ts';
-import { trustsOurs } from '../../state/node-remains.ts';
+import { isKnownMachine } from '../../state/nodes/known-machine.ts';
+import { trustsOurs } from '../../state/nodes/node-remains.ts';
 
 export interface CheckInput {
   view: View;

@@ -1,6 +1,6 @@
 import type { LiveGrant } from '../../facts/live-grants.ts';
 import { bindingText, grantedBy, subjectText } from '../../model/rbac.ts';
-import { allowsEverything, otherAdministrators } from '../../state/administrators.ts';
+import { allowsEverything, otherAdministrators } from '../../state/control-plane/administrators.ts';
 import { NO_API } from './live.ts';
 import type { ProductionInput, Verdict } from './types.ts';
 

@@ -1,5 +1,5 @@
 import type { LiveUse } from '../../facts/live-use.ts';
-import { dnsReplicasFor } from '../../state/dns-size.ts';
+import { dnsReplicasFor } from '../../state/network/dns-size.ts';
 import { plural } from '../text.ts';
 import { ofLive } from './live.ts';
 import type { DemandCheck, Verdict } from './types.ts';

@@ -1,5 +1,5 @@
 import { networkManifests } from '../../desired/network.ts';
-import { ordinaryGrants, SYSTEM_NAMESPACE } from '../../state/administrators.ts';
+import { ordinaryGrants, SYSTEM_NAMESPACE } from '../../state/control-plane/administrators.ts';
 import { list } from '../text.ts';
 import { NO_API } from './live.ts';
 import type { ProductionInput, Verdict } from './types.ts';

@@ -1,7 +1,7 @@
 import { alarmsIn } from '../../facts/etcd-alarms.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { corruptMembers } from '../../state/corrupt-members.ts';
+import { corruptMembers } from '../../state/etcd/corrupt-members.ts';
 import { type Answered, alarmFindings } from '../common/etcd.ts';
 import { list } from '../text.ts';
 import type { StatusCheck } from './types.ts';

@@ -1,7 +1,7 @@
 import { finding } from '../../model/finding.ts';
 import { hostId } from '../../model/ids.ts';
 import { compareVersions, parseVersion } from '../../model/version.ts';
-import { isPreparedFor } from '../../state/workers-behind.ts';
+import { isPreparedFor } from '../../state/software/workers-behind.ts';
 import { list, sanitizedLine } from '../text.ts';
 import { ofCluster } from './nodes.ts';
 

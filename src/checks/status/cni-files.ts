@@ -2,7 +2,7 @@ import type { Cause } from '../../diagnosis/component-cause.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { nodeOf } from '../../state/cluster-view.ts';
-import { CNI_FOLDER, foreignNetwork } from '../../state/foreign-networks.ts';
+import { CNI_FOLDER, foreignNetwork } from '../../state/network/foreign-networks.ts';
 import { sanitizedLine } from '../text.ts';
 import { nodeStateOf } from './kubernetes.ts';
 import type { StatusCheck } from './types.ts';

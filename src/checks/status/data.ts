@@ -2,9 +2,9 @@ import type { HostFacts, View } from '../../facts/types.ts';
 import type { HostRecord } from '../../model/host-record.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { formerDataDir } from '../../state/former-data-dir.ts';
-import { isToJoin } from '../../state/new-member.ts';
-import { isBetween } from '../../state/set-aside-data.ts';
+import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
+import { isToJoin } from '../../state/etcd/new-member.ts';
+import { isBetween } from '../../state/etcd/set-aside-data.ts';
 
 /** Returns the host record on the machine, which names the machine's cluster; null when it is missing or unknown. */
 export function recordOf(view: View, host: HostId): HostRecord | null {

@@ -1,5 +1,5 @@
 import { finding } from '../../model/finding.ts';
-import { etcdQuota } from '../../state/etcd-space.ts';
+import { etcdQuota } from '../../state/etcd/etcd-space.ts';
 import { databaseFindings } from '../common/etcd.ts';
 import { statuses } from './alarms.ts';
 import type { StatusCheck } from './types.ts';

@@ -1,8 +1,8 @@
 import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import type { Finding } from '../../model/finding.ts';
-import { heldRuntime } from '../../state/held-runtime.ts';
-import { becauseOfLoad } from '../../state/overload.ts';
+import { becauseOfLoad } from '../../state/nodes/overload.ts';
+import { heldRuntime } from '../../state/software/held-runtime.ts';
 import type { Symptom } from '../causes.ts';
 import { guarded } from '../finding.ts';
 import { alarms } from './alarms.ts';

@@ -4,7 +4,7 @@ import type { Node } from '../../desired/nodes.ts';
 import { LEADERS } from '../../facts/kube.ts';
 import type { KubeClusterFact, KubeLeaseFact, KubeNodeFact, NodeFact, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { isNodeGone } from '../../state/known-machine.ts';
+import { isNodeGone } from '../../state/nodes/known-machine.ts';
 import { readinessOf } from '../common/api-servers.ts';
 import { observeEndpoint } from './load-balancer.ts';
 import type { ApiServerReport, KubernetesReport, LeaseReport, NodeReport } from './types.ts';

@@ -8,7 +8,7 @@ import {
   lostObjects,
   missingObjects,
   nameOfObject,
-} from '../../state/lost-objects.ts';
+} from '../../state/control-plane/lost-objects.ts';
 import type { Part, Symptom } from '../causes.ts';
 import { list } from '../text.ts';
 import type { StatusCheck } from './types.ts';

@@ -1,7 +1,7 @@
 import { podSysctls } from '../../desired/node-system.ts';
 import { finding } from '../../model/finding.ts';
 import { parseIp } from '../../model/ip.ts';
-import { movesIn } from '../../state/relocation.ts';
+import { movesIn } from '../../state/network/relocation.ts';
 import type { Symptom } from '../causes.ts';
 import { list, span } from '../text.ts';
 import { nodeStateOf } from './kubernetes.ts';

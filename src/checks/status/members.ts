@@ -4,8 +4,8 @@ import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { damageOf, lossOf } from '../../state/lost-member.ts';
-import { isToJoin } from '../../state/new-member.ts';
+import { damageOf, lossOf } from '../../state/etcd/lost-member.ts';
+import { isToJoin } from '../../state/etcd/new-member.ts';
 import type { Symptom } from '../causes.ts';
 import type { Answered } from '../common/etcd.ts';
 import {

@@ -8,12 +8,12 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { minorOf } from '../../model/version.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
+import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
-import { isEtcdSystemdUnit } from '../../state/conversion.ts';
-import { isNetworkSeen } from '../../state/network-seen.ts';
-import { notJoined } from '../../state/new-member.ts';
-import { formerSubnet } from '../../state/pod-subnet.ts';
-import { machineFacts } from '../../state/reboot.ts';
+import { notJoined } from '../../state/etcd/new-member.ts';
+import { isNetworkSeen } from '../../state/network/network-seen.ts';
+import { formerSubnet } from '../../state/network/pod-subnet.ts';
+import { machineFacts } from '../../state/nodes/reboot.ts';
 import type { Symptom } from '../causes.ts';
 import { serverFindings } from '../common/api-servers.ts';
 import { missingManifests } from '../common/manifests.ts';
@@ -188,7 +188,7 @@ export const nodes = ofCluster((input, kubernetes) => {
         const message = `${name} is still a node of the cluster, but cluster.yaml no longer lists it`;
         return [finding('status.node-leaving', 'warning', message, insteadOfApply(plan))];
       }
-      // In an adopted cluster, an unlisted worker is already reported elsewhere: see `unlisted-nodes` in state/holds.ts.
+      // In an adopted cluster, an unlisted worker is already reported elsewhere: see `unlisted-nodes` in state/adoption/holds.ts.
       if (role === 'worker' && view.desired.cluster.adoptedAt !== undefined) return [];
       return [
         finding(

@@ -1,6 +1,6 @@
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
-import { machineFacts, rebootInProgress, requestAge, unknownReboots } from '../../state/reboot.ts';
+import { machineFacts, rebootInProgress, requestAge, unknownReboots } from '../../state/nodes/reboot.ts';
 import { list, sanitizedLine } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 

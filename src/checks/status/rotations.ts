@@ -6,8 +6,8 @@ import { list } from '../../model/text.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { KeyRotation } from '../../ports/key-rotation.ts';
 import { chainIn, type Rotation } from '../../ports/rotation.ts';
-import { hasOwnKeys, isLastState, isProved, noteIn } from '../../state/encryption.ts';
 import { commandAfterTheft, historyOf, namesOf, stolenInUse } from '../../state/history.ts';
+import { hasOwnKeys, isLastState, isProved, noteIn } from '../../state/keys/encryption.ts';
 import type { StatusCheck } from './types.ts';
 
 const NUMBERS = { trust: 1, issue: 2, drop: 3 };

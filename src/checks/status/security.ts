@@ -5,8 +5,8 @@ import type { LiveGrant } from '../../facts/live-grants.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { bindingText, grantedBy, subjectText } from '../../model/rbac.ts';
 import { bindingNames } from '../../render/rights.ts';
-import { otherAdministrators } from '../../state/administrators.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import { otherAdministrators } from '../../state/control-plane/administrators.ts';
 import { fileExists } from '../../state/fact.ts';
 import { historyOf, namesOf } from '../../state/history.ts';
 import {

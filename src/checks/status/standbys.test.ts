@@ -3,7 +3,7 @@ import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
 import type { StaticPodFact } from '../../facts/static-pods.ts';
 import { hostId } from '../../model/ids.ts';
 import { statusReport } from '../../operations/status/status.ts';
-import { CONTROL_PLANE_LABEL } from '../../state/control-plane.ts';
+import { CONTROL_PLANE_LABEL } from '../../state/control-plane/control-plane.ts';
 import { controlPlaneNode, kubeFacts, runningCluster, STACKED } from '../../testing/views/nodes.ts';
 import { madePlan } from '../../testing/views/plan.ts';
 import { AT, type Scene, scene, unit } from '../../testing/views/scene.ts';

@@ -2,7 +2,7 @@ import type { Node } from '../../desired/nodes.ts';
 import { PROGRAMS } from '../../desired/units.ts';
 import { LEADERS } from '../../facts/kube.ts';
 import { finding } from '../../model/finding.ts';
-import { unhealthyInstances } from '../../state/component-health.ts';
+import { unhealthyInstances } from '../../state/control-plane/component-health.ts';
 import type { Symptom } from '../causes.ts';
 import { nodeStateOf } from './kubernetes.ts';
 import { causeFinding, ofCluster, podAdvice } from './nodes.ts';

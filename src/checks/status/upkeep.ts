@@ -4,7 +4,7 @@ import { finding } from '../../model/finding.ts';
 import { type Drift, driftIn } from '../../plan/drift.ts';
 import type { PlanResult } from '../../plan/types.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { versionChangeOf } from '../../state/upgrade.ts';
+import { versionChangeOf } from '../../state/software/upgrade.ts';
 import { list, plural, sanitizedLine } from '../text.ts';
 import { behind } from './behind.ts';
 import { insteadOfApply } from './refused.ts';

@@ -1,4 +1,4 @@
-import { hasBegun, needsDrain } from '../../state/upgrade.ts';
+import { hasBegun, needsDrain } from '../../state/software/upgrade.ts';
 import { drainFindings } from '../drain/index.ts';
 import type { UpgradeCheck } from './types.ts';
 

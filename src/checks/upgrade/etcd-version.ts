@@ -6,6 +6,7 @@ import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, minorOf, parseVersion } from '../../model/version.ts';
+import { replacements } from '../../state/control-plane/lost-control-plane.ts';
 import {
   configuredEtcd,
   etcdObstacle,
@@ -13,10 +14,9 @@ import {
   leavingMembers,
   presentEtcd,
   replayObstacle,
-} from '../../state/etcd-change.ts';
-import { replacements } from '../../state/lost-control-plane.ts';
-import { lossOf } from '../../state/lost-member.ts';
-import { isToJoin } from '../../state/new-member.ts';
+} from '../../state/etcd/etcd-change.ts';
+import { lossOf } from '../../state/etcd/lost-member.ts';
+import { isToJoin } from '../../state/etcd/new-member.ts';
 import { list, sanitizedLine } from '../text.ts';
 import { mustGoOn } from './health.ts';
 import type { UpgradeCheck } from './types.ts';

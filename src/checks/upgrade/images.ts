@@ -1,8 +1,8 @@
 import { etcdTagOf } from '../../desired/etcd-versions.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { needsManualInstall } from '../../state/awaited-programs.ts';
-import { imageName, runsOn } from '../../state/bundle-images.ts';
+import { needsManualInstall } from '../../state/software/awaited-programs.ts';
+import { imageName, runsOn } from '../../state/software/bundle-images.ts';
 import { list, sanitizedLine } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 

@@ -1,7 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { UpgradeFacts } from '../../facts/upgrade/types.ts';
 import type { Finding } from '../../model/finding.ts';
-import type { VersionChange } from '../../state/upgrade.ts';
+import type { VersionChange } from '../../state/software/upgrade.ts';
 
 export interface UpgradeInput {
   view: View;

@@ -11,7 +11,7 @@ import { ask } from '../../ports/answer.ts';
 import { beginCopy } from '../../ports/commands/backup-copy/backup-copy.ts';
 import { readFiles } from '../../ports/commands/files/files.ts';
 import { manifestImage } from '../../render/manifest.ts';
-import { imageName } from '../../state/bundle-images.ts';
+import { imageName } from '../../state/software/bundle-images.ts';
 import type { Context } from '../open/context.ts';
 
 /** The control plane that serves a copy. */

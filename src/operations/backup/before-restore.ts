@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { restoredOn } from '../../state/restored-on.ts';
+import { restoredOn } from '../../state/etcd/restored-on.ts';
 import { type BackupContext, type BackupRequest, createBackup } from './create.ts';
 
 /** The backup that was made before a restore. */

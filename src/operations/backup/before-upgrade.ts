@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { isConverting, isEtcdSystemdUnit } from '../../state/conversion.ts';
-import { nextEtcd } from '../../state/etcd-change.ts';
-import { networkChange } from '../../state/network-change.ts';
-import { hasBegun, savedBeforeUpgrade, versionChangeOf } from '../../state/upgrade.ts';
+import { isConverting, isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
+import { nextEtcd } from '../../state/etcd/etcd-change.ts';
+import { networkChange } from '../../state/network/network-change.ts';
+import { hasBegun, savedBeforeUpgrade, versionChangeOf } from '../../state/software/upgrade.ts';
 import { type BackupContext, type BackupReport, type BackupRequest, createBackup } from './create.ts';
 import { verifyBackup } from './verify.ts';
 

@@ -13,9 +13,9 @@ import { cannotWrite } from '../../model/file-error.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
 import type { EtcdSnapshot } from '../../ports/etcd-admin.ts';
 import type { ClusterIdentity } from '../../ports/vault.ts';
-import { backupKeysOf } from '../../state/backup-keys.ts';
-import { memberHealth } from '../../state/member-health.ts';
-import { leaderOf } from '../../state/quorum.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
+import { leaderOf } from '../../state/etcd/quorum.ts';
+import { backupKeysOf } from '../../state/keys/backup-keys.ts';
 import { carriedFiles } from '../../steps/backup/carried-files.ts';
 import {
   type BackupNote,

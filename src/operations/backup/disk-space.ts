@@ -4,7 +4,7 @@ import { gatherDiskSpace } from '../../facts/preflight/disk-space.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ifAnswered } from '../../ports/answer.ts';
-import { copiedTo } from '../../state/set-aside-data.ts';
+import { copiedTo } from '../../state/etcd/set-aside-data.ts';
 import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
 import type { MadePlan } from '../run/run.ts';
 import type { BackupContext } from './create.ts';

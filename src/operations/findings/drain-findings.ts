@@ -7,7 +7,7 @@ import { type HostId, hostId } from '../../model/ids.ts';
 import type { Intent, PlannedStep } from '../../plan/types.ts';
 import { awayWorkers } from '../../plan/unreachable.ts';
 import { nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
-import { isInMaintenance, LEAVING } from '../../state/cordoned.ts';
+import { isInMaintenance, LEAVING } from '../../state/nodes/cordoned.ts';
 import { nodeDrain } from '../../steps/kubernetes/node/node-drain.ts';
 import { nodeToDrain } from '../../steps/reboot/leave-machine.ts';
 import type { MadePlan } from '../run/run.ts';

@@ -4,7 +4,7 @@ import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
 import { probeOldAddress } from '../../ports/commands/relocation/relocation.ts';
-import { movesIn, needsOldAddresses } from '../../state/relocation.ts';
+import { movesIn, needsOldAddresses } from '../../state/network/relocation.ts';
 import type { MadePlan } from '../run/run.ts';
 import { stepsNeeding } from '../safeguards.ts';
 

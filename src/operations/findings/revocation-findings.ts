@@ -5,7 +5,7 @@ import { bindingText, type Grant, grantedBy, subjectText } from '../../model/rba
 import { sanitizedLine } from '../../model/text.ts';
 import type { KubeApi } from '../../ports/kube-api.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { holdersText, revokedGrants } from '../../state/revoked-rights.ts';
+import { holdersText, revokedGrants } from '../../state/control-plane/revoked-rights.ts';
 
 export function rightsKept(grants: readonly Grant[]): Finding {
   const message = `permissions that cluster.yaml no longer grants are still in effect for ${holdersText(grants)}`;

@@ -8,7 +8,7 @@ import { ask } from '../../ports/answer.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { loadBalancerState } from '../../ports/commands/load-balancer/load-balancer.ts';
 import type { Machine } from '../../ports/machine.ts';
-import { hasAddress } from '../../state/virtual-ip.ts';
+import { hasAddress } from '../../state/network/virtual-ip.ts';
 
 const PAUSE_MS = 500;
 

@@ -7,7 +7,7 @@ import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
 import { readSecretFiles } from '../../ports/commands/files/files.ts';
 import type { EncryptionRecord } from '../../ports/encryption.ts';
-import { encryptionFilesIn } from '../../state/encrypting-servers.ts';
+import { encryptionFilesIn } from '../../state/keys/encrypting-servers.ts';
 import { parseEncryptionText } from '../../vault/records.ts';
 
 /** Returns the encryption configuration files on the control planes, the newest first. */

@@ -14,7 +14,7 @@ import type { KeyRotationRecord } from '../../ports/key-rotation.ts';
 import { rankOf } from '../../ports/rotation.ts';
 import type { ClusterKey, ClusterKeyName } from '../../ports/vault.ts';
 import { factOf } from '../../state/fact.ts';
-import { markOn } from '../../state/key-files.ts';
+import { markOn } from '../../state/keys/key-files.ts';
 import { secretOn } from './contents.ts';
 
 /** The public half of a key pair, the path of its private key, and a control plane that has that key. */

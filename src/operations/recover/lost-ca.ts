@@ -9,9 +9,9 @@ import { chainsTo, tryParseCertificate, verifyPair } from '../../model/x509.ts';
 import { needsLostKey } from '../../plan/refusals/vault/authority.ts';
 import { madeAt } from '../../plan/refusals/vault/old-authority.ts';
 import type { RotationRecord } from '../../ports/rotation.ts';
+import { holdsData } from '../../state/etcd/new-member.ts';
 import { fileExists } from '../../state/fact.ts';
-import { isUnreachable } from '../../state/leaving-machine.ts';
-import { holdsData } from '../../state/new-member.ts';
+import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { nextCa } from '../../steps/rotation/rotation-moved.ts';
 import { secretOn } from './contents.ts';
 

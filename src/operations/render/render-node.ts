@@ -6,7 +6,7 @@ import type { Node } from '../../desired/nodes.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { tomlText, withSettings } from '../../render/containerd-merge.ts';
-import { ownKubeletFiles } from '../../state/own-kubelet.ts';
+import { ownKubeletFiles } from '../../state/nodes/own-kubelet.ts';
 import { sharedKeys } from '../../steps/kubernetes/control-plane/cluster-keys.ts';
 import { setsOf } from '../../steps/kubernetes/control-plane/component-files.ts';
 import { patchFiles } from '../../steps/kubernetes/kubeadm/kubeadm-patches.ts';

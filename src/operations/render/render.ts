@@ -19,7 +19,7 @@ import { ask } from '../../ports/answer.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import type { Vault } from '../../ports/vault.ts';
 import { yamlText } from '../../render/yaml.ts';
-import { sourceFiles } from '../../state/package-source.ts';
+import { sourceFiles } from '../../state/software/package-source.ts';
 import { kubeletFiles } from '../../steps/etcd/kubelet-service.ts';
 import { nodeKubeletFiles } from '../../steps/kubernetes/kubelet/node-kubelet.ts';
 import { systemFiles } from '../../steps/machine/node-system.ts';

@@ -11,12 +11,12 @@ import { isOfUpgrade } from '../../plan/later.ts';
 import type { Plan, PlanResult } from '../../plan/types.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { waitFor } from '../../ports/wait.ts';
-import { unhealthyInstances } from '../../state/component-health.ts';
-import { memberHealth } from '../../state/member-health.ts';
-import { presentMembers } from '../../state/new-member.ts';
-import { isInReboot } from '../../state/reboot.ts';
-import { versionChangeOf } from '../../state/upgrade.ts';
-import { workersChangeOf } from '../../state/workers-behind.ts';
+import { unhealthyInstances } from '../../state/control-plane/component-health.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
+import { presentMembers } from '../../state/etcd/new-member.ts';
+import { isInReboot } from '../../state/nodes/reboot.ts';
+import { versionChangeOf } from '../../state/software/upgrade.ts';
+import { workersChangeOf } from '../../state/software/workers-behind.ts';
 
 /** The codes of plan refusals that disappear by themselves once a restarting etcd member works again. */
 const PASSING: ReadonlySet<ErrorCode> = new Set([

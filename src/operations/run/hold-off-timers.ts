@@ -5,8 +5,8 @@ import type { View } from '../../facts/types.ts';
 import type { RunId } from '../../model/ids.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { EtcdAdmin } from '../../ports/etcd-admin.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
 import { fileExists } from '../../state/fact.ts';
-import { memberHealth } from '../../state/member-health.ts';
 
 /** A run of keelson writes this etcd key. While the key exists, the maintenance timers on the machines do nothing. */
 const OURS = 'keelson/apply';

@@ -21,7 +21,7 @@ import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import { beingAdopted } from '../../plan/refusals/ownership/adoption.ts';
 import type { Intent, Plan, PlanResult } from '../../plan/types.ts';
 import { awayWorkers, withoutUnreachable } from '../../plan/unreachable.ts';
-import { isUnreachable } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { recordJoining } from '../../steps/vault/joining.ts';
 import { recordSecurityFlags } from '../../steps/vault/last-applied-settings.ts';
 import { readWhole } from '../open/whole-view.ts';

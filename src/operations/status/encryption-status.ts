@@ -1,5 +1,5 @@
 import type { View } from '../../facts/types.ts';
-import { type EncryptionPass, encryptionLacks, hasOwnKeys, passOf } from '../../state/encryption.ts';
+import { type EncryptionPass, encryptionLacks, hasOwnKeys, passOf } from '../../state/keys/encryption.ts';
 
 /** How API servers encrypt objects according to `spec.encryption`. */
 export interface EncryptionReport {

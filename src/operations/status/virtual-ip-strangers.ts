@@ -4,7 +4,7 @@ import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
 import { otherHolders } from '../../ports/commands/load-balancer/other-holders.ts';
 import type { ReadHost } from '../../ports/host.ts';
-import { hasAddress } from '../../state/virtual-ip.ts';
+import { hasAddress } from '../../state/network/virtual-ip.ts';
 
 /**
  * Returns the MAC addresses of unknown machines that also answer for the virtual IP. This happens when a dead machine was removed from the cluster and later

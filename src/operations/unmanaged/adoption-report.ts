@@ -4,8 +4,8 @@ import { installerOf } from '../../adoption/refusals.ts';
 import { componentFields, components } from '../../desired/components.ts';
 import type { Survey } from '../../facts/survey/types.ts';
 import type { Finding } from '../../model/finding.ts';
-import { addedFlags } from '../../state/adopted-kubelet.ts';
-import type { Hold } from '../../state/holds.ts';
+import { addedFlags } from '../../state/adoption/adopted-kubelet.ts';
+import type { Hold } from '../../state/adoption/holds.ts';
 
 /** The summary that `keelson adopt` shows before it asks the user to confirm the adoption. It contains the names of settings, but never their values. */
 export interface AdoptionProposal {

@@ -10,12 +10,12 @@ import { list } from '../../model/text.ts';
 import { nameOfKey } from '../../ports/history.ts';
 import { recordedHosts } from '../../ports/vault.ts';
 import { manifestCommand } from '../../render/manifest.ts';
-import { isAheadOfVault, stolenAfter } from '../../state/backup-keys.ts';
-import { componentProblem } from '../../state/component-health.ts';
-import { hasOwnKeys } from '../../state/encryption.ts';
+import { componentProblem } from '../../state/control-plane/component-health.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
 import { commandAfterTheft, keysInUse, namesOf } from '../../state/history.ts';
-import { isUnreachable } from '../../state/leaving-machine.ts';
-import { memberHealth } from '../../state/member-health.ts';
+import { isAheadOfVault, stolenAfter } from '../../state/keys/backup-keys.ts';
+import { hasOwnKeys } from '../../state/keys/encryption.ts';
+import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import type { IntentOf } from '../types.ts';
 import type { PlanRefusal } from './types.ts';
 

@@ -9,11 +9,11 @@ import type { Finding } from '../../model/finding.ts';
 import { finding, refusal } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { hasRepairableCertificates } from '../../state/certificates.ts';
 import { clusterOf, isNodeOf } from '../../state/cluster-view.ts';
+import { cannotVote, formerPeerUrl } from '../../state/etcd/moved-member.ts';
+import { hasRepairableCertificates } from '../../state/keys/certificates.ts';
 import { isKnown } from '../../state/last-applied.ts';
-import { isUnreachable } from '../../state/leaving-machine.ts';
-import { cannotVote, formerPeerUrl } from '../../state/moved-member.ts';
+import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { unhealthyVoters } from '../rules/leaving.ts';
 import type { PlanRefusal } from './types.ts';
 

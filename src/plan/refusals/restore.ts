@@ -1,10 +1,10 @@
 import type { View } from '../../facts/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { wasCleared } from '../../state/control-plane.ts';
-import { formerDataDir } from '../../state/former-data-dir.ts';
-import { isUnreachable } from '../../state/leaving-machine.ts';
-import { isToJoin } from '../../state/new-member.ts';
+import { wasCleared } from '../../state/control-plane/control-plane.ts';
+import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
+import { isToJoin } from '../../state/etcd/new-member.ts';
+import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import type { IntentOf } from '../types.ts';
 import type { PlanRefusal } from './types.ts';
 

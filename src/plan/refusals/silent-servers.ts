@@ -1,7 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
-import { formerServers, hasNoServer } from '../../state/control-plane.ts';
-import { isUnreachable } from '../../state/leaving-machine.ts';
+import { formerServers, hasNoServer } from '../../state/control-plane/control-plane.ts';
+import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 
 /**
  * Refuses to create a new control plane while the old control planes are merely unreachable. They may still use the same etcd, and hold the virtual IP.

@@ -3,11 +3,11 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
+import { voters } from '../../state/etcd/new-member.ts';
+import { restoredOn } from '../../state/etcd/restored-on.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { downMinority, isPending } from '../../state/minority.ts';
-import { voters } from '../../state/new-member.ts';
-import { restoredOn } from '../../state/restored-on.ts';
-import { versionChangeOf } from '../../state/upgrade.ts';
+import { versionChangeOf } from '../../state/software/upgrade.ts';
 import type { PlanRefusal } from './types.ts';
 
 /** Refuses while machines cannot be reached, with the reason for each machine: no route, a wrong host key, no login. */

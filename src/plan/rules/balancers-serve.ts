@@ -1,5 +1,5 @@
 import { refusal } from '../../model/finding.ts';
-import { balancerProblem, balancerServices } from '../../state/reboot.ts';
+import { balancerProblem, balancerServices } from '../../state/nodes/reboot.ts';
 import { stoppedBy } from '../../steps/registry.ts';
 import type { SafetyRule } from '../types.ts';
 

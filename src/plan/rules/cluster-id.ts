@@ -1,8 +1,8 @@
 import type { View } from '../../facts/types.ts';
 import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { lossOf } from '../../state/lost-member.ts';
-import { isLetGo } from '../../state/new-member.ts';
+import { lossOf } from '../../state/etcd/lost-member.ts';
+import { isLetGo } from '../../state/etcd/new-member.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import type { SafetyRule } from '../types.ts';
 

@@ -1,7 +1,7 @@
 import { refusal } from '../../model/finding.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { formerDataDir } from '../../state/former-data-dir.ts';
-import { isToJoin } from '../../state/new-member.ts';
+import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
+import { isToJoin } from '../../state/etcd/new-member.ts';
 import type { SafetyRule } from '../types.ts';
 import { endsMember } from './ends-member.ts';
 

@@ -1,8 +1,8 @@
 import { refusal } from '../../model/finding.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { damageElsewhere } from '../../state/certificates.ts';
-import { memberHealth } from '../../state/member-health.ts';
-import { voters } from '../../state/new-member.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
+import { voters } from '../../state/etcd/new-member.ts';
+import { damageElsewhere } from '../../state/keys/certificates.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import type { SafetyRule } from '../types.ts';
 import { endsMember } from './ends-member.ts';

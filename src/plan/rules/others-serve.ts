@@ -1,5 +1,5 @@
 import { refusal } from '../../model/finding.ts';
-import { componentProblem, unhealthyInstances } from '../../state/component-health.ts';
+import { componentProblem, unhealthyInstances } from '../../state/control-plane/component-health.ts';
 import { stoppedBy } from '../../steps/registry.ts';
 import type { SafetyRule } from '../types.ts';
 

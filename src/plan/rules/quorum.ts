@@ -1,12 +1,12 @@
 import type { View } from '../../facts/types.ts';
 import { refusal } from '../../model/finding.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { isCutOff } from '../../state/cut-off-member.ts';
+import { isCutOff } from '../../state/etcd/cut-off-member.ts';
+import { cannotVote } from '../../state/etcd/moved-member.ts';
+import { voters } from '../../state/etcd/new-member.ts';
+import { quorumMargin } from '../../state/etcd/quorum.ts';
 import { mayStopEtcd } from '../../state/history.ts';
-import { cannotVote } from '../../state/moved-member.ts';
-import { voters } from '../../state/new-member.ts';
-import { quorumMargin } from '../../state/quorum.ts';
-import { memberLags } from '../../state/rotation.ts';
+import { memberLags } from '../../state/keys/rotation.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import type { PlannedStep, SafetyRule } from '../types.ts';
 import { endsMember } from './ends-member.ts';

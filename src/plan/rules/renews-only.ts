@@ -1,7 +1,7 @@
 import type { View } from '../../facts/types.ts';
-import { memberHealth } from '../../state/member-health.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
+import { voters } from '../../state/etcd/new-member.ts';
 import { downMinority } from '../../state/minority.ts';
-import { voters } from '../../state/new-member.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import type { PlannedStep } from '../types.ts';
 

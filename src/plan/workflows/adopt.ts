@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import { OPERATOR } from '../../model/ids.ts';
-import { unfinishedAdoption } from '../../state/adoption.ts';
+import { unfinishedAdoption } from '../../state/adoption/adoption.ts';
 import { concernPatches, kubeadmPatches } from '../../steps/kubernetes/kubeadm/kubeadm-patches.ts';
 import { hostRecord } from '../../steps/machine/host-record.ts';
 import { adoptionFinished } from '../../steps/vault/adoption-finished.ts';

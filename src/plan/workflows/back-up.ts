@@ -1,7 +1,7 @@
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
-import { isUnreachable } from '../../state/leaving-machine.ts';
-import { leaderOf } from '../../state/quorum.ts';
+import { leaderOf } from '../../state/etcd/quorum.ts';
+import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { backupMade, endOf } from '../../steps/backup/backup-made.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 

@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
-import { workersAtOnce, zoneOf } from '../../state/worker-budget.ts';
+import { workersAtOnce, zoneOf } from '../../state/nodes/worker-budget.ts';
 import { batchBegins } from '../../steps/drain/batch-begins.ts';
 import type { Add } from '../candidate.ts';
 

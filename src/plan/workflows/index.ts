@@ -1,9 +1,9 @@
 import { unusedCas } from '../../desired/company-ca-problems.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
-import { heldRuntime } from '../../state/held-runtime.ts';
 import { historyOf } from '../../state/history.ts';
-import { unheardRegistries } from '../../state/unheard-registries.ts';
+import { heldRuntime } from '../../state/software/held-runtime.ts';
+import { unheardRegistries } from '../../state/software/unheard-registries.ts';
 import { mistakeWarnings } from '../../state/unusable-settings.ts';
 import { releasesOfOthers, unlistedReleases } from '../../steps/objects/chart-plan.ts';
 import { keptObjects } from '../../steps/objects/dropped-objects.ts';

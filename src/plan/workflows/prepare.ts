@@ -1,9 +1,9 @@
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { isContainerdDown } from '../../state/bundle-runtime.ts';
 import { isKnown } from '../../state/last-applied.ts';
-import { changeOn } from '../../state/workers-behind.ts';
+import { isContainerdDown } from '../../state/software/bundle-runtime.ts';
+import { changeOn } from '../../state/software/workers-behind.ts';
 import { hopParams } from '../../steps/upgrade/hop.ts';
 import { upgradePrepared, upgradeStaged } from '../../steps/upgrade/upgrade-prepared.ts';
 import { type Candidate, candidateList } from '../candidate.ts';

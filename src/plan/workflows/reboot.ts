@@ -4,10 +4,11 @@ import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { list } from '../../model/text.ts';
 import type { RebootRequest } from '../../ports/vault.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { unhealthyInstances } from '../../state/component-health.ts';
-import { isInMaintenance } from '../../state/cordoned.ts';
+import { unhealthyInstances } from '../../state/control-plane/component-health.ts';
+import { careOrder, leaderOf } from '../../state/etcd/quorum.ts';
 import { appliedLast } from '../../state/last-applied.ts';
-import { careOrder, leaderOf } from '../../state/quorum.ts';
+import { hasAddress } from '../../state/network/virtual-ip.ts';
+import { isInMaintenance } from '../../state/nodes/cordoned.ts';
 import {
   balancerServices,
   hasRebooted,
@@ -15,8 +16,7 @@ import {
   rebootInProgress,
   requestAge,
   unknownReboots,
-} from '../../state/reboot.ts';
-import { hasAddress } from '../../state/virtual-ip.ts';
+} from '../../state/nodes/reboot.ts';
 import { dnsSpread } from '../../steps/kubernetes/node/dns-spread.ts';
 import { nodeToDrain } from '../../steps/reboot/leave-machine.ts';
 import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';

@@ -3,7 +3,7 @@ import { paths } from '../../desired/paths.ts';
 import type { Fact, FilesFact, HostFacts, ManifestFact, View } from '../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import type { VaultState } from '../../ports/vault.ts';
-import { givenUpBy, tokenInstead } from '../../state/replaced-cluster-id.ts';
+import { givenUpBy, tokenInstead } from '../../state/etcd/replaced-cluster-id.ts';
 import { bootstrapClear, bootstrapRestart, bootstrapStop, traceOf } from '../../steps/etcd/restart-founding.ts';
 import { candidateList } from '../candidate.ts';
 import type { Policy } from '../policy.ts';

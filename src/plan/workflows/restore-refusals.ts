@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
-import { returnsToOwnKeys } from '../../state/backup-keys.ts';
-import { switchedOff } from '../../state/encryption.ts';
+import { returnsToOwnKeys } from '../../state/keys/backup-keys.ts';
+import { switchedOff } from '../../state/keys/encryption.ts';
 import { backupRefusals, retiredKeys } from '../refusals/backup.ts';
 import { networkChanges, networkEdited } from '../refusals/changes/network-change.ts';
 import { allMoved } from '../refusals/etcd/all-moved.ts';

@@ -3,7 +3,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { OPERATOR } from '../../model/ids.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { formerSigns, nextPass, type Rotation, type RotationState, trustedIn } from '../../ports/rotation.ts';
-import { canCrossSign, rotationWorkLeft } from '../../state/rotation.ts';
+import { canCrossSign, rotationWorkLeft } from '../../state/keys/rotation.ts';
 import { backupSchedule } from '../../steps/backup/backup-schedule.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import { wordOf } from '../../steps/rotation/pass-names.ts';

@@ -1,5 +1,5 @@
 import type { View } from '../../facts/types.ts';
-import { isUnreachable } from '../../state/leaving-machine.ts';
+import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { etcdSurvivor } from '../../steps/etcd/survivor.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 import type { Intent } from '../types.ts';

@@ -3,7 +3,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { bindingText, type Grant, grantsIn, subjectText } from '../../model/rbac.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { holdersText, replacingGrants, revokedGrants } from '../../state/revoked-rights.ts';
+import { holdersText, replacingGrants, revokedGrants } from '../../state/control-plane/revoked-rights.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';

@@ -19,7 +19,7 @@ import { backupSettings } from '../../render/backup-files.ts';
 import { BACKUP_JOB } from '../../render/backup-job.ts';
 import { jobService, jobTimer } from '../../render/timer.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
-import { lackingPrograms, toInstallByHand } from '../../state/lacking-programs.ts';
+import { lackingPrograms, toInstallByHand } from '../../state/software/lacking-programs.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
 import { must } from '../lib/must.ts';

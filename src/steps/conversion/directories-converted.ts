@@ -2,7 +2,7 @@ import { installerPaths } from '../../desired/installers.ts';
 import { paths } from '../../desired/paths.ts';
 import { reverseLink } from '../../ports/commands/conversion/conversion.ts';
 import { ownByRoot } from '../../ports/commands/files/files.ts';
-import { hasLinkedPki, othersDirectories } from '../../state/conversion.ts';
+import { hasLinkedPki, othersDirectories } from '../../state/adoption/conversion.ts';
 import { needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';

@@ -1,6 +1,6 @@
 import { installerPaths, SET_ASIDE } from '../../desired/installers.ts';
 import { setAside } from '../../ports/commands/conversion/conversion.ts';
-import { replacedSources, uncopiedPrograms } from '../../state/adopted-software.ts';
+import { replacedSources, uncopiedPrograms } from '../../state/adoption/adopted-software.ts';
 import { needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';

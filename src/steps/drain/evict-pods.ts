@@ -15,7 +15,7 @@ import {
   mustLeave,
   podName,
   stays,
-} from '../../state/leaving-pods.ts';
+} from '../../state/nodes/leaving-pods.ts';
 import { kubeletReports } from '../kubernetes/kubelet/kubelet-reports.ts';
 import { waitUntil } from '../lib/wait.ts';
 import type { AnyServer } from './any-server.ts';

@@ -1,8 +1,8 @@
 import { readBackends, readNamespaceLabels, readPodWebhooks, readReplicas } from '../../facts/upgrade/node-pods.ts';
 import type { PlacedPod, PodWebhook } from '../../facts/upgrade/types.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
-import { whyIncomplete } from '../../state/awaited-pods.ts';
-import { admits, serves, webhookTitle } from '../../state/pod-webhooks.ts';
+import { whyIncomplete } from '../../state/nodes/awaited-pods.ts';
+import { admits, serves, webhookTitle } from '../../state/nodes/pod-webhooks.ts';
 
 /** Finds the admission webhooks whose backends are among `pods`, and maps each webhook to one of its backend pods. A pod that is not ready yet counts too. */
 export async function servedWebhooks(

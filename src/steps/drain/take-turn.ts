@@ -4,9 +4,9 @@ import type { PlacedPod } from '../../facts/upgrade/types.ts';
 import { selects } from '../../model/label-selector.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
-import { mayBeBound, mustLeave } from '../../state/leaving-pods.ts';
-import { webhookTitle } from '../../state/pod-webhooks.ts';
-import { workersAtOnce } from '../../state/worker-budget.ts';
+import { mayBeBound, mustLeave } from '../../state/nodes/leaving-pods.ts';
+import { webhookTitle } from '../../state/nodes/pod-webhooks.ts';
+import { workersAtOnce } from '../../state/nodes/worker-budget.ts';
 import type { Drain } from './evict-pods.ts';
 import { servedWebhooks } from './own-webhooks.ts';
 

@@ -1,4 +1,4 @@
-import { noteDigest, noteIn, proofOf, withKeysOf } from '../../state/encryption.ts';
+import { noteDigest, noteIn, proofOf, withKeysOf } from '../../state/keys/encryption.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';

@@ -5,7 +5,7 @@ import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
 import { list } from '../../model/text.ts';
 import type { EncryptionState } from '../../ports/encryption.ts';
-import { serversBehind } from '../../state/encrypting-servers.ts';
+import { serversBehind } from '../../state/keys/encrypting-servers.ts';
 import {
   type EncryptionPass,
   encryptionPasses,
@@ -13,7 +13,7 @@ import {
   noteIn,
   recordedEncryption,
   switchedOff,
-} from '../../state/encryption.ts';
+} from '../../state/keys/encryption.ts';
 import { needed } from '../lib/compare.ts';
 import { hostsParam, noParams, textParams, wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';

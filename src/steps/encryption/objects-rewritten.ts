@@ -6,7 +6,7 @@ import type { HostId } from '../../model/ids.ts';
 import { type EncryptionState, envelopeOf } from '../../ports/encryption.ts';
 import type { World } from '../../ports/world.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { isProved, noteIn, proofOf } from '../../state/encryption.ts';
+import { isProved, noteIn, proofOf } from '../../state/keys/encryption.ts';
 import { letAnotherLead } from '../etcd/leadership.ts';
 import { replyOrThrow } from '../etcd/member-reply.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';

@@ -4,7 +4,7 @@ import type { EtcdFacts, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
-import { memberHealth } from '../../state/member-health.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';

@@ -1,8 +1,8 @@
 import { clientEndpoint } from '../../facts/etcd.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { finding } from '../../model/finding.ts';
-import { corruptMembers, isCorrupt } from '../../state/corrupt-members.ts';
-import { memberHealth } from '../../state/member-health.ts';
+import { corruptMembers, isCorrupt } from '../../state/etcd/corrupt-members.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';

@@ -7,7 +7,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { World } from '../../ports/world.ts';
-import { fullDisk } from '../../state/etcd-disk-space.ts';
+import { fullDisk } from '../../state/etcd/etcd-disk-space.ts';
 import { wordsOf } from '../kubernetes/kubeadm/kubeadm.ts';
 import { waitUntil } from '../lib/wait.ts';
 

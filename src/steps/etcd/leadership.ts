@@ -4,8 +4,8 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { EtcdEndpoint } from '../../ports/etcd-admin.ts';
 import type { World } from '../../ports/world.ts';
-import { founds, memberHealth } from '../../state/member-health.ts';
-import { isLeader } from '../../state/quorum.ts';
+import { founds, memberHealth } from '../../state/etcd/member-health.ts';
+import { isLeader } from '../../state/etcd/quorum.ts';
 
 /**
  * Transfers etcd's leadership before the leader stops. Otherwise no client can write until the other members have elected a leader. A failed transfer only

@@ -9,8 +9,8 @@ import { endComponent } from '../../ports/commands/kubeadm/replace-static-pod.ts
 import { endStaticPod } from '../../ports/commands/reset/reset.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestImage } from '../../render/manifest.ts';
+import { hasManifest } from '../../state/etcd/member-health.ts';
 import { factOf } from '../../state/fact.ts';
-import { hasManifest } from '../../state/member-health.ts';
 import { needed } from '../lib/compare.ts';
 import { keepImages } from '../lib/keep-images.ts';
 import { must } from '../lib/must.ts';

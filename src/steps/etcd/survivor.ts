@@ -9,8 +9,8 @@ import { endSurvivor, wakeSurvivor } from '../../ports/commands/etcd/survivor.ts
 import type { EtcdEndpoint } from '../../ports/etcd-admin.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestImage } from '../../render/manifest.ts';
+import { isBetween } from '../../state/etcd/set-aside-data.ts';
 import { factOf } from '../../state/fact.ts';
-import { isBetween } from '../../state/set-aside-data.ts';
 import { needed } from '../lib/compare.ts';
 import { must, mustTell } from '../lib/must.ts';
 import { wordParam } from '../lib/params.ts';

@@ -8,8 +8,8 @@ import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
 import { tryArguments } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestVersion } from '../../render/manifest.ts';
-import { hasOtherRuntime } from '../../state/adopted.ts';
-import { replayObstacle } from '../../state/etcd-change.ts';
+import { hasOtherRuntime } from '../../state/adoption/adopted.ts';
+import { replayObstacle } from '../../state/etcd/etcd-change.ts';
 
 /**
  * Tests a new manifest without disturbing the running member. Rejects when the machine cannot pull the image, or when etcd would not accept the arguments or

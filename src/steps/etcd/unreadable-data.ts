@@ -8,7 +8,7 @@ import { readInitialCluster } from '../../ports/commands/etcd/etcd.ts';
 import { endStaticPod } from '../../ports/commands/reset/reset.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand } from '../../render/manifest.ts';
-import { memberHealth } from '../../state/member-health.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
 import { must } from '../lib/must.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { exchangeAgain, makeManifest, startApart } from './etcd-member.ts';

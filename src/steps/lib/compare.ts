@@ -5,8 +5,8 @@ import type { HostId } from '../../model/ids.ts';
 import { hasMark } from '../../model/mark.ts';
 import { Secret } from '../../model/secret.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { lossOf } from '../../state/lost-member.ts';
-import { isToJoin } from '../../state/new-member.ts';
+import { lossOf } from '../../state/etcd/lost-member.ts';
+import { isToJoin } from '../../state/etcd/new-member.ts';
 import { diffLines } from './diff.ts';
 import type { Change, Check, Risk } from './types.ts';
 

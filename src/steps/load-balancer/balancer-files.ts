@@ -8,8 +8,8 @@ import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { haproxyConfig } from '../../render/haproxy.ts';
 import { checkApiserverScript, keepalivedConfig } from '../../render/keepalived.ts';
-import { formerPorts, servedAddresses } from '../../state/former-endpoint.ts';
-import { packageManagerOf } from '../../state/lacking-programs.ts';
+import { formerPorts, servedAddresses } from '../../state/network/former-endpoint.ts';
+import { packageManagerOf } from '../../state/software/lacking-programs.ts';
 import type { Nic } from './balancer-nic.ts';
 
 /**

@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { factOf } from '../../state/fact.ts';
-import { inSubnet, isSameAddress } from '../../state/virtual-ip.ts';
+import { inSubnet, isSameAddress } from '../../state/network/virtual-ip.ts';
 
 /** The network interface on which a machine carries the virtual IP. */
 export interface Nic {

@@ -6,7 +6,7 @@ import type { HostId } from '../../model/ids.ts';
 import { listenForRouters } from '../../ports/commands/load-balancer/load-balancer.ts';
 import type { World } from '../../ports/world.ts';
 import { wasEverComplete } from '../../state/cluster-complete.ts';
-import { foreignRouters, foreignRouterText } from '../../state/foreign-routers.ts';
+import { foreignRouters, foreignRouterText } from '../../state/network/foreign-routers.ts';
 import { mustTell } from '../lib/must.ts';
 
 /** How long to listen for VRRP adverts. This is longer than 1 s, the usual interval between two adverts. Other steps continue in the meantime. */

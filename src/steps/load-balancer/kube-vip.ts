@@ -10,13 +10,13 @@ import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts'
 import { exchangeComponent } from '../../ports/commands/kubeadm/replace-static-pod.ts';
 import type { World } from '../../ports/world.ts';
 import { kubeVipPod } from '../../render/kube-vip.ts';
-import { isAdopted } from '../../state/adopted.ts';
+import { isAdopted } from '../../state/adoption/adopted.ts';
 import { wasEverComplete } from '../../state/cluster-complete.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
-import { hasOutlivedEtcd } from '../../state/control-plane.ts';
-import { endpointChange } from '../../state/endpoint-change.ts';
+import { hasOutlivedEtcd } from '../../state/control-plane/control-plane.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
-import { carriedAddresses } from '../../state/former-endpoint.ts';
+import { endpointChange } from '../../state/network/endpoint-change.ts';
+import { carriedAddresses } from '../../state/network/former-endpoint.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { type FormerParams, formerParams, wordParam } from '../lib/params.ts';

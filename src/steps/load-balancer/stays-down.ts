@@ -5,7 +5,7 @@ import type { HostId } from '../../model/ids.ts';
 import { askAll } from '../../ports/answer.ts';
 import { probeEndpoint } from '../../ports/commands/load-balancer/load-balancer.ts';
 import type { World } from '../../ports/world.ts';
-import { leavingMachine } from '../../state/leaving-machine.ts';
+import { leavingMachine } from '../../state/nodes/leaving-machine.ts';
 import { waitUntil } from '../lib/wait.ts';
 
 /** How long to wait for an unreachable machine. A machine that is only rebooting is back within this time. */

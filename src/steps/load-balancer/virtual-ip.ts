@@ -5,8 +5,8 @@ import { KeelsonError } from '../../model/errors.ts';
 import { ask, ifAnswered } from '../../ports/answer.ts';
 import { loadBalancerState } from '../../ports/commands/load-balancer/load-balancer.ts';
 import type { World } from '../../ports/world.ts';
-import { carriedAddresses } from '../../state/former-endpoint.ts';
-import { hasAddress, isSameAddress } from '../../state/virtual-ip.ts';
+import { carriedAddresses } from '../../state/network/former-endpoint.ts';
+import { hasAddress, isSameAddress } from '../../state/network/virtual-ip.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { takenBy } from './balancer-nic.ts';
 

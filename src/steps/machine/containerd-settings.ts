@@ -22,10 +22,10 @@ import {
 } from '../../render/containerd-merge.ts';
 import { at, sameValue } from '../../render/fields.ts';
 import { yamlText } from '../../render/yaml.ts';
-import { isContainerdDown } from '../../state/bundle-runtime.ts';
-import { replacedSettings } from '../../state/containerd-additions.ts';
 import { factOf, fileExists, newerThan } from '../../state/fact.ts';
-import { isKnownMachine } from '../../state/known-machine.ts';
+import { isKnownMachine } from '../../state/nodes/known-machine.ts';
+import { isContainerdDown } from '../../state/software/bundle-runtime.ts';
+import { replacedSettings } from '../../state/software/containerd-additions.ts';
 import { needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';

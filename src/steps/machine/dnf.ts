@@ -5,7 +5,7 @@ import type { WriteCommand } from '../../ports/command.ts';
 import { dnf } from '../../ports/commands/software/dnf.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import type { World } from '../../ports/world.ts';
-import type { OwnSource } from '../../state/package-source.ts';
+import type { OwnSource } from '../../state/software/package-source.ts';
 import { keptAway, LOCK_MS, LOOK_MS, noteSkipped } from './package-errors.ts';
 
 /**

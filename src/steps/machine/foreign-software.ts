@@ -3,10 +3,10 @@ import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { keepsRuntime } from '../../state/adopted-software.ts';
-import { isSomebodysConfig } from '../../state/containerd-owner.ts';
+import { keepsRuntime } from '../../state/adoption/adopted-software.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { isMarked } from '../../state/owner.ts';
+import { isSomebodysConfig } from '../../state/software/containerd-owner.ts';
 
 const CONTAINERD = 'containerd.service';
 const KEEP = 'To keep it, set spec.software.source to preinstalled';

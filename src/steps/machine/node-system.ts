@@ -9,7 +9,7 @@ import type { HostId } from '../../model/ids.ts';
 import { MARK } from '../../model/mark.ts';
 import { applySysctls } from '../../ports/commands/kubeadm/kubeadm.ts';
 import type { World } from '../../ports/world.ts';
-import { isAdoptedMachine } from '../../state/adopted.ts';
+import { isAdoptedMachine } from '../../state/adoption/adopted.ts';
 import { factOf } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';

@@ -4,7 +4,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { ask } from '../../ports/answer.ts';
 import { otherContainers } from '../../ports/commands/reset/reset.ts';
 import type { ReadHost } from '../../ports/host.ts';
-import { remainsOf } from '../../state/reset-inventory.ts';
+import { remainsOf } from '../../state/nodes/reset-inventory.ts';
 
 /**
  * Returns an error when a reset would stop containers that do not belong to the cluster, because removing keelson's containerd stops all containers on the

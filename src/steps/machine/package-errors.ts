@@ -2,7 +2,7 @@ import type { BrokenRepository } from '../../diagnosis/apt-words.ts';
 import { whyBroken } from '../../diagnosis/package-failure.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { World } from '../../ports/world.ts';
-import type { PackageManager } from '../../state/lacking-programs.ts';
+import type { PackageManager } from '../../state/software/lacking-programs.ts';
 
 /** How long to wait while another program holds the lock of apt or dnf. A new machine often installs updates just after its first boot. */
 export const LOCK_MS = 300_000;

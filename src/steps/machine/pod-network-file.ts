@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { flannelCniConfig } from '../../render/flannel.ts';
 import { factOf } from '../../state/fact.ts';
-import { CNI_FOLDER, foreignNetwork } from '../../state/foreign-networks.ts';
+import { CNI_FOLDER, foreignNetwork } from '../../state/network/foreign-networks.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';

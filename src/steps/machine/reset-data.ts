@@ -3,8 +3,8 @@ import type { HostId } from '../../model/ids.ts';
 import { BEFORE_RESTORE, LET_GO, putAside } from '../../ports/commands/etcd/restore.ts';
 import { clearData } from '../../ports/commands/reset/reset.ts';
 import type { World } from '../../ports/world.ts';
-import { holdsData } from '../../state/new-member.ts';
-import { formerCluster, keptOn } from '../../state/set-aside-data.ts';
+import { holdsData } from '../../state/etcd/new-member.ts';
+import { formerCluster, keptOn } from '../../state/etcd/set-aside-data.ts';
 import { must } from '../lib/must.ts';
 import type { ResetScope } from './reset-problem.ts';
 

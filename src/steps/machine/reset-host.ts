@@ -18,12 +18,12 @@ import { endPods, removeKubeletTraces, removePodNetwork } from '../../ports/comm
 import { systemctl } from '../../ports/commands/services.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import type { World } from '../../ports/world.ts';
-import { replacedSettings } from '../../state/containerd-additions.ts';
-import { hasLostRecord } from '../../state/known-machine.ts';
-import type { NodeRemains } from '../../state/node-remains.ts';
+import { hasLostRecord } from '../../state/nodes/known-machine.ts';
+import type { NodeRemains } from '../../state/nodes/node-remains.ts';
+import { type Remains, remainsOf } from '../../state/nodes/reset-inventory.ts';
 import { ownerOf } from '../../state/owner.ts';
-import { registryFolders } from '../../state/registry-files.ts';
-import { type Remains, remainsOf } from '../../state/reset-inventory.ts';
+import { replacedSettings } from '../../state/software/containerd-additions.ts';
+import { registryFolders } from '../../state/software/registry-files.ts';
 import { endTimers } from '../lib/end-timers.ts';
 import { must, mustTell } from '../lib/must.ts';
 import { wordParam } from '../lib/params.ts';

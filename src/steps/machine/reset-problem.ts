@@ -2,10 +2,10 @@ import type { RecordFact, View } from '../../facts/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
+import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { factOf } from '../../state/fact.ts';
-import { formerDataDir } from '../../state/former-data-dir.ts';
-import { hasLostRecord } from '../../state/known-machine.ts';
-import { trustsAnother, wasNode } from '../../state/node-remains.ts';
+import { hasLostRecord } from '../../state/nodes/known-machine.ts';
+import { trustsAnother, wasNode } from '../../state/nodes/node-remains.ts';
 
 /**
  * The reason for a reset, which a safety rule verifies:

@@ -17,7 +17,7 @@ import { withProgramsOf } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { containerdDropIn } from '../../render/systemd.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
-import { isKnownMachine } from '../../state/known-machine.ts';
+import { isKnownMachine } from '../../state/nodes/known-machine.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';

@@ -11,7 +11,7 @@ import { listAll } from '../../ports/kube-list.ts';
 import type { World } from '../../ports/world.ts';
 import { flannelParts } from '../../render/flannel.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { hasOldNetwork, type NetworkChange, networkChange, presentNodes } from '../../state/network-change.ts';
+import { hasOldNetwork, type NetworkChange, networkChange, presentNodes } from '../../state/network/network-change.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { nameParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';

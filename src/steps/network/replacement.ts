@@ -10,7 +10,7 @@ import type { World } from '../../ports/world.ts';
 import { flannelParts } from '../../render/flannel.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { factOf } from '../../state/fact.ts';
-import { networkChange, REPLACED_BY } from '../../state/network-change.ts';
+import { networkChange, REPLACED_BY } from '../../state/network/network-change.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';

@@ -2,7 +2,7 @@ import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import type { HelmRelease } from '../../desired/charts.ts';
 import type { View } from '../../facts/types.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { hasOldNetwork, networkChange, presentNodes } from '../../state/network-change.ts';
+import { hasOldNetwork, networkChange, presentNodes } from '../../state/network/network-change.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { defineStep } from '../lib/types.ts';

@@ -9,9 +9,9 @@ import type { Fact, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { World } from '../../ports/world.ts';
-import { unhealthyInstances } from '../../state/component-health.ts';
-import { memberHealth } from '../../state/member-health.ts';
-import { notJoined } from '../../state/new-member.ts';
+import { unhealthyInstances } from '../../state/control-plane/component-health.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
+import { notJoined } from '../../state/etcd/new-member.ts';
 import { drainNode } from '../drain/drain-node.ts';
 import { letAnotherLead } from '../etcd/leadership.ts';
 

@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { RebootRequest } from '../../ports/vault.ts';
-import { machineFacts, rebootInProgress } from '../../state/reboot.ts';
+import { machineFacts, rebootInProgress } from '../../state/nodes/reboot.ts';
 import { textParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 

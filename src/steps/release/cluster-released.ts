@@ -1,7 +1,7 @@
 import { clientEndpoint } from '../../facts/etcd.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { memberHealth } from '../../state/member-health.ts';
-import { isReleased } from '../../state/release.ts';
+import { isReleased } from '../../state/adoption/release.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';

@@ -16,9 +16,9 @@ import { forgetMachine, sweepFolders } from '../../ports/commands/reset/reset.ts
 import { systemctl } from '../../ports/commands/services.ts';
 import { encryptionText } from '../../ports/encryption.ts';
 import type { World } from '../../ports/world.ts';
+import { hasPatches, releasedPatches } from '../../state/adoption/release.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
-import { isListedNode } from '../../state/known-machine.ts';
-import { hasPatches, releasedPatches } from '../../state/release.ts';
+import { isListedNode } from '../../state/nodes/known-machine.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
 import { must } from '../lib/must.ts';

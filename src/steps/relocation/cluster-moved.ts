@@ -9,9 +9,9 @@ import { forwardEndpoint, restartNetworkPods } from '../../ports/commands/reloca
 import type { World } from '../../ports/world.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
-import { formerPlaces, runningEndpoint } from '../../state/endpoint-change.ts';
-import { FLANNEL_ADDRESS, flannelAddress } from '../../state/kubelet-flags.ts';
-import { haveAllMoved, movedServer, moveOf, movesIn } from '../../state/relocation.ts';
+import { formerPlaces, runningEndpoint } from '../../state/network/endpoint-change.ts';
+import { haveAllMoved, movedServer, moveOf, movesIn } from '../../state/network/relocation.ts';
+import { FLANNEL_ADDRESS, flannelAddress } from '../../state/nodes/kubelet-flags.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { changeConfigMap } from '../lib/config-map.ts';

@@ -1,5 +1,5 @@
 import { inventoryIn } from '../../facts/inventory.ts';
-import { moveOf, movesIn } from '../../state/relocation.ts';
+import { moveOf, movesIn } from '../../state/network/relocation.ts';
 import { needed } from '../lib/compare.ts';
 import { wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';

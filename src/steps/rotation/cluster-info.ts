@@ -1,6 +1,6 @@
 import { AUTHORITY_LINE, CLUSTER_INFO } from '../../facts/kube-trust.ts';
-import { isClusterInfoOld } from '../../state/cluster-trust.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import { isClusterInfoOld } from '../../state/keys/cluster-trust.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { changeConfigMap } from '../lib/config-map.ts';

@@ -11,7 +11,7 @@ import { chainsTo } from '../../model/x509.ts';
 import type { KubeVisitor } from '../../ports/kube-api.ts';
 import type { ClusterKey } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
-import { keysLacking } from '../../state/key-rotation.ts';
+import { keysLacking } from '../../state/keys/key-rotation.ts';
 import { waitUntil } from '../lib/wait.ts';
 
 /** How long to wait for API servers and kubelets to read a changed CA file. They do so within a minute. */

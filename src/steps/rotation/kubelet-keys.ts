@@ -1,8 +1,8 @@
 import { paths } from '../../desired/paths.ts';
 import { KUBELET } from '../../desired/units.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
-import { kubeletLacks, kubeletMark, needsRestart } from '../../state/kubelet-keys.ts';
-import { restartReplacesPods } from '../../state/pod-cgroup.ts';
+import { kubeletLacks, kubeletMark, needsRestart } from '../../state/keys/kubelet-keys.ts';
+import { restartReplacesPods } from '../../state/nodes/pod-cgroup.ts';
 import { blockedRestart } from '../drain/displaced-pods.ts';
 import { issueKubeletCertificate } from '../kubernetes/kubelet/kubelet-certificate.ts';
 import { kubeconfigOf } from '../kubernetes/kubelet/node-kubeconfig.ts';

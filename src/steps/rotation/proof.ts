@@ -4,7 +4,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { chainsTo } from '../../model/x509.ts';
 import { chainIn } from '../../ports/rotation.ts';
 import type { World } from '../../ports/world.ts';
-import { refusesOther, rotationWorkLeft } from '../../state/rotation.ts';
+import { refusesOther, rotationWorkLeft } from '../../state/keys/rotation.ts';
 
 /**
  * Rejects unless every process uses the CAs that the current pass of the CA rotation requires. The check opens new connections to the client port and the peer

@@ -1,5 +1,5 @@
 import type { View } from '../../facts/types.ts';
-import { memberLags } from '../../state/rotation.ts';
+import { memberLags } from '../../state/keys/rotation.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';

@@ -1,5 +1,5 @@
-import { tokenHolders, tokenMark } from '../../state/cluster-trust.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import { tokenHolders, tokenMark } from '../../state/keys/cluster-trust.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';

@@ -8,22 +8,22 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, isSameMinor } from '../../model/version.ts';
 import { exchangeControlPlane, exchangeKubelet } from '../../ports/commands/upgrade/other-version.ts';
-import { argumentsDigest } from '../../state/arguments-digest.ts';
-import { needsManualInstall } from '../../state/awaited-programs.ts';
 import { nodeOf } from '../../state/cluster-view.ts';
-import { componentProblem } from '../../state/component-health.ts';
-import { isInMaintenance } from '../../state/cordoned.ts';
-import { configuredEtcd, etcdStop, presentEtcd } from '../../state/etcd-change.ts';
-import { memberHealth } from '../../state/member-health.ts';
-import { notJoined } from '../../state/new-member.ts';
-import { longShutdownDelayMs } from '../../state/shutdown-delay.ts';
+import { argumentsDigest } from '../../state/control-plane/arguments-digest.ts';
+import { componentProblem } from '../../state/control-plane/component-health.ts';
+import { longShutdownDelayMs } from '../../state/control-plane/shutdown-delay.ts';
+import { configuredEtcd, etcdStop, presentEtcd } from '../../state/etcd/etcd-change.ts';
+import { memberHealth } from '../../state/etcd/member-health.ts';
+import { notJoined } from '../../state/etcd/new-member.ts';
+import { isInMaintenance } from '../../state/nodes/cordoned.ts';
+import { needsManualInstall } from '../../state/software/awaited-programs.ts';
 import {
   isControlPlaneAt,
   kubeletVersion,
   needsDrain,
   type VersionChange,
   versionsOfManifests,
-} from '../../state/upgrade.ts';
+} from '../../state/software/upgrade.ts';
 import { drainNode, returnNode, usersCommandChanges } from '../drain/drain-node.ts';
 import { recordMemberConfig } from '../etcd/etcd-member.ts';
 import { etcdStarts } from '../etcd/etcd-starts.ts';

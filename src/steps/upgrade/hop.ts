@@ -1,4 +1,4 @@
-import type { VersionChange } from '../../state/upgrade.ts';
+import type { VersionChange } from '../../state/software/upgrade.ts';
 
 export type StoredHop = Readonly<Record<'from' | 'to', string>>;
 

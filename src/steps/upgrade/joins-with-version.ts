@@ -3,7 +3,7 @@ import { parseVersion } from '../../model/version.ts';
 import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { hasReached, type VersionChange } from '../../state/upgrade.ts';
+import { hasReached, type VersionChange } from '../../state/software/upgrade.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { changeConfigMap } from '../lib/config-map.ts';
 import { defineStep } from '../lib/types.ts';

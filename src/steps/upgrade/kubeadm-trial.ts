@@ -5,11 +5,16 @@ import type { HostId } from '../../model/ids.ts';
 import { compareVersions, minorOf, parseVersion } from '../../model/version.ts';
 import type { World } from '../../ports/world.ts';
 import { settingIn } from '../../render/cluster-configuration.ts';
-import { runsOtherContainerd } from '../../state/bundle-runtime.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
-import { unhealthyInstances } from '../../state/component-health.ts';
-import { hasReached, joinedControlPlanes, type VersionChange, versionsOfManifests } from '../../state/upgrade.ts';
-import { skipsDns } from '../../state/upgrade-images.ts';
+import { unhealthyInstances } from '../../state/control-plane/component-health.ts';
+import { runsOtherContainerd } from '../../state/software/bundle-runtime.ts';
+import {
+  hasReached,
+  joinedControlPlanes,
+  type VersionChange,
+  versionsOfManifests,
+} from '../../state/software/upgrade.ts';
+import { skipsDns } from '../../state/software/upgrade-images.ts';
 import { runKubeadm } from './run-kubeadm.ts';
 
 // The `kubeadm upgrade` commands run after the last control plane is upgraded, when a rollback is no longer possible. So keelson runs their preflight checks

@@ -7,8 +7,8 @@ import type { HostId } from '../../model/ids.ts';
 import type { WriteCommand } from '../../ports/command.ts';
 import { tryKubelet } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
-import { needsManualInstall } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';
+import { needsManualInstall } from '../../state/software/awaited-programs.ts';
 import { folderOf } from './new-manifests.ts';
 import { nextKubeletConfig } from './next-kubelet-config.ts';
 

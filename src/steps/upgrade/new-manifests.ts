@@ -15,8 +15,8 @@ import { withProgramsOf } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { withoutOmitted } from '../../render/omitted-flags.ts';
-import { needsManualInstall } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';
+import { needsManualInstall } from '../../state/software/awaited-programs.ts';
 
 /** Returns the directory where the programs and manifests of a version are stored until the machine is upgraded. */
 export function folderOf(version: string): string {

@@ -6,7 +6,7 @@ import { compareVersions, minorOf } from '../../model/version.ts';
 import type { PlacedProgram } from '../../ports/commands/upgrade/other-version.ts';
 import type { Artefact } from '../../ports/host.ts';
 import { factOf } from '../../state/fact.ts';
-import { kubeletVersion } from '../../state/upgrade.ts';
+import { kubeletVersion } from '../../state/software/upgrade.ts';
 import type { Change } from '../lib/types.ts';
 import { KUBERNETES } from '../machine/packages.ts';
 import { artefactOf } from '../machine/software.ts';

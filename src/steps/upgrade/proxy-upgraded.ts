@@ -7,7 +7,7 @@ import type { World } from '../../ports/world.ts';
 import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { needsDrain } from '../../state/upgrade.ts';
+import { needsDrain } from '../../state/software/upgrade.ts';
 import { type Api, imageIn, nameOf, patchProxy, readProxy } from '../kube-proxy/objects.ts';
 import {
   alreadyFailing,

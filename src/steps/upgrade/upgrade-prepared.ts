@@ -10,16 +10,16 @@ import { pinImages } from '../../ports/commands/software/software.ts';
 import { tryArguments, tryServer } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestMounts, manifestVersion } from '../../render/manifest.ts';
-import { etcdObstacle, etcdStop } from '../../state/etcd-change.ts';
+import { etcdObstacle, etcdStop } from '../../state/etcd/etcd-change.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
-import { sourceFiles } from '../../state/package-source.ts';
+import { sourceFiles } from '../../state/software/package-source.ts';
 import {
   hasReached,
   intermediateMinors,
   isControlPlaneAt,
   kubeletVersion,
   type VersionChange,
-} from '../../state/upgrade.ts';
+} from '../../state/software/upgrade.ts';
 import { mustReadLog } from '../etcd/try-member.ts';
 import { socketAnnotationChanges } from '../kubernetes/kubeadm/socket-annotation.ts';
 import { fileChanges, needed } from '../lib/compare.ts';

@@ -1,5 +1,5 @@
 import { inventoryIn } from '../../facts/inventory.ts';
-import { hasReached } from '../../state/upgrade.ts';
+import { hasReached } from '../../state/software/upgrade.ts';
 import { defineStep } from '../lib/types.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 

@@ -1,6 +1,6 @@
 import { configDigest } from '../../config/digest.ts';
 import { inventoryIn } from '../../facts/inventory.ts';
-import { unfinishedAdoption } from '../../state/adoption.ts';
+import { unfinishedAdoption } from '../../state/adoption/adoption.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';

@@ -6,8 +6,8 @@ import type { Vault } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { at, leavesOf } from '../../render/fields.ts';
 import { merge } from '../../render/merge.ts';
+import { unrecordedFlags } from '../../state/adoption/security-flags.ts';
 import { appliedSince, possiblyApplied } from '../../state/last-applied.ts';
-import { unrecordedFlags } from '../../state/security-flags.ts';
 
 /**
  * Records the kubelet and kube-proxy settings in the vault before any node gets them. cluster.yaml may change before the next apply, so only this record shows

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { hostId } from '../../../src/model/ids.ts';
-import { AWAITED } from '../../../src/state/awaited-pods.ts';
+import { AWAITED } from '../../../src/state/nodes/awaited-pods.ts';
 import { all, cordoned, named, watchBoots } from '../sim/reboot.ts';
 import { present } from '../sim/versions.ts';
 import { NEW, oldCluster } from './play.ts';

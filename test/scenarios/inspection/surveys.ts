@@ -10,7 +10,7 @@ import type { SeenMachine, Survey, SurveyedMachine } from '../../../src/facts/su
 import { hostId } from '../../../src/model/ids.ts';
 import { createIssuer } from '../../../src/pki/issuer.ts';
 import type { MemberStatus } from '../../../src/ports/etcd-admin.ts';
-import { argumentsDigest } from '../../../src/state/arguments-digest.ts';
+import { argumentsDigest } from '../../../src/state/control-plane/arguments-digest.ts';
 import { file, machineFacts, nodeFact } from '../../../src/testing/views/facts.ts';
 import { plainKubeletConfiguration } from '../adoption/plain-kubeadm.ts';
 

@@ -9,7 +9,7 @@ import { writeCommand } from '../../../src/ports/command.ts';
 import { removePaths } from '../../../src/ports/commands/files/files.ts';
 import { endStaticPod } from '../../../src/ports/commands/reset/reset.ts';
 import type { Machine } from '../../../src/ports/machine.ts';
-import { isToJoin } from '../../../src/state/new-member.ts';
+import { isToJoin } from '../../../src/state/etcd/new-member.ts';
 import type { Step } from '../../../src/steps/lib/types.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { args } from '../../../src/testing/sim/handler.ts';

@@ -1,8 +1,8 @@
 import type { Ports } from '../../../src/engine/types.ts';
 import { writeCommand } from '../../../src/ports/command.ts';
 import type { Machine } from '../../../src/ports/machine.ts';
-import { AWAITED } from '../../../src/state/awaited-pods.ts';
-import { workersBehind } from '../../../src/state/workers-behind.ts';
+import { AWAITED } from '../../../src/state/nodes/awaited-pods.ts';
+import { workersBehind } from '../../../src/state/software/workers-behind.ts';
 import type { Step } from '../../../src/steps/lib/types.ts';
 import type { Mutation } from './commands.ts';
 import { eachMachine } from './mutations.ts';

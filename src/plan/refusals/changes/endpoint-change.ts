@@ -7,11 +7,11 @@ import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { list } from '../../../model/text.ts';
 import { nodeFactOf } from '../../../state/cluster-view.ts';
-import { droppedName, endpointChange, isOnMachines, runningEndpoint } from '../../../state/endpoint-change.ts';
-import { formerAddresses, retiredPlaces, unmanagedNodes } from '../../../state/former-endpoint.ts';
-import { isUnreachable } from '../../../state/leaving-machine.ts';
+import { droppedName, endpointChange, isOnMachines, runningEndpoint } from '../../../state/network/endpoint-change.ts';
+import { formerAddresses, retiredPlaces, unmanagedNodes } from '../../../state/network/former-endpoint.ts';
+import { hasAddress, isSameAddress } from '../../../state/network/virtual-ip.ts';
+import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { hasAddress, isSameAddress } from '../../../state/virtual-ip.ts';
 import type { PlanRefusal } from '../types.ts';
 
 const refused = (message: string, action: string): Finding => ({ ...refusal('change.endpoint', message), action });

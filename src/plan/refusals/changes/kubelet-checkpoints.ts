@@ -3,8 +3,8 @@ import type { View } from '../../../facts/types.ts';
 import { finding } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { parsedFields, sameValue } from '../../../render/fields.ts';
-import { isListedNode } from '../../../state/known-machine.ts';
-import { contradictedCheckpoints } from '../../../state/kubelet-checkpoints.ts';
+import { isListedNode } from '../../../state/nodes/known-machine.ts';
+import { contradictedCheckpoints } from '../../../state/nodes/kubelet-checkpoints.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**

@@ -4,20 +4,20 @@ import { FLANNEL_FILE } from '../../../desired/pod-network.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, finding } from '../../../model/finding.ts';
 import { list, sanitizedLine } from '../../../model/text.ts';
-import { hasOtherRuntime } from '../../../state/adopted.ts';
+import { hasOtherRuntime } from '../../../state/adoption/adopted.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { endpointChange } from '../../../state/endpoint-change.ts';
-import { CNI_FOLDER } from '../../../state/foreign-networks.ts';
 import { downMinority } from '../../../state/minority.ts';
+import { endpointChange } from '../../../state/network/endpoint-change.ts';
+import { CNI_FOLDER } from '../../../state/network/foreign-networks.ts';
 import {
   hasOldNetwork,
   type NetworkChange,
   networkChange,
   presentNodes,
   wantsCilium,
-} from '../../../state/network-change.ts';
+} from '../../../state/network/network-change.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { workersBehind } from '../../../state/workers-behind.ts';
+import { workersBehind } from '../../../state/software/workers-behind.ts';
 import { NOT_SERVED_YET, releaseMask } from '../../../steps/objects/chart-plan.ts';
 import { titleOf } from '../../../steps/objects/manifest-changes.ts';
 import { unusableIn } from '../../needs.ts';

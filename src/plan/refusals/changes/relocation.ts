@@ -2,11 +2,17 @@ import type { View } from '../../../facts/types.ts';
 import type { ErrorCode } from '../../../model/codes.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { quorumOf } from '../../../model/quorum.ts';
-import { adminPlaces, endpointUrl, runningEndpoint } from '../../../state/endpoint-change.ts';
-import { lossOf } from '../../../state/lost-member.ts';
-import { voters } from '../../../state/new-member.ts';
-import { haveAllMoved, isOnlyVaultBehind, isRelocating, movedServer, movesIn } from '../../../state/relocation.ts';
-import { isSameAddress } from '../../../state/virtual-ip.ts';
+import { lossOf } from '../../../state/etcd/lost-member.ts';
+import { voters } from '../../../state/etcd/new-member.ts';
+import { adminPlaces, endpointUrl, runningEndpoint } from '../../../state/network/endpoint-change.ts';
+import {
+  haveAllMoved,
+  isOnlyVaultBehind,
+  isRelocating,
+  movedServer,
+  movesIn,
+} from '../../../state/network/relocation.ts';
+import { isSameAddress } from '../../../state/network/virtual-ip.ts';
 import type { Intent } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
 import { ciliumStays, proxied, takenAddress } from './endpoint-change.ts';

@@ -1,6 +1,6 @@
 import { refusedArgument } from '../../../config/refused-argument.ts';
 import { finding } from '../../../model/finding.ts';
-import { type SecurityFlag, securityFlags } from '../../../state/security-flags.ts';
+import { type SecurityFlag, securityFlags } from '../../../state/adoption/security-flags.ts';
 import { unusableIn } from '../../needs.ts';
 import type { PlanRefusal } from '../types.ts';
 

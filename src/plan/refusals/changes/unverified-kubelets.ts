@@ -7,7 +7,7 @@ import { refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { parsedFields } from '../../../render/fields.ts';
 import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
-import { hasMoved } from '../../../state/kubelet-flags.ts';
+import { hasMoved } from '../../../state/nodes/kubelet-flags.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /** Refuses to make API servers verify the kubelets' serving certificates while a node serves a certificate that keelson cannot sign. */

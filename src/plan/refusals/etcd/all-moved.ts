@@ -1,9 +1,9 @@
 import { finding } from '../../../model/finding.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
-import { currentLists } from '../../../state/member-lists.ts';
-import { formerPeerUrl } from '../../../state/moved-member.ts';
-import { presentMembers } from '../../../state/new-member.ts';
-import { isRelocating } from '../../../state/relocation.ts';
+import { currentLists } from '../../../state/etcd/member-lists.ts';
+import { formerPeerUrl } from '../../../state/etcd/moved-member.ts';
+import { presentMembers } from '../../../state/etcd/new-member.ts';
+import { isRelocating } from '../../../state/network/relocation.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**

@@ -4,8 +4,8 @@ import type { Finding } from '../../../model/finding.ts';
 import { refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
-import { holdsData } from '../../../state/new-member.ts';
-import { givenUpBy } from '../../../state/replaced-cluster-id.ts';
+import { holdsData } from '../../../state/etcd/new-member.ts';
+import { givenUpBy } from '../../../state/etcd/replaced-cluster-id.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**

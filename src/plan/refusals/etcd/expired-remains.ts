@@ -4,12 +4,12 @@ import type { View } from '../../../facts/types.ts';
 import { refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
-import { readAt } from '../../../state/certificates.ts';
 import { kubeadmBegan, wasEverComplete } from '../../../state/cluster-complete.ts';
-import { isControlPlane } from '../../../state/control-plane.ts';
-import { isKnownMachine } from '../../../state/known-machine.ts';
-import { holdsData } from '../../../state/new-member.ts';
-import { trustsOurs } from '../../../state/node-remains.ts';
+import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
+import { holdsData } from '../../../state/etcd/new-member.ts';
+import { readAt } from '../../../state/keys/certificates.ts';
+import { isKnownMachine } from '../../../state/nodes/known-machine.ts';
+import { trustsOurs } from '../../../state/nodes/node-remains.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**

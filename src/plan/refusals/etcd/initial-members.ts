@@ -8,8 +8,8 @@ import type { HostId } from '../../../model/ids.ts';
 import { quorumOf } from '../../../model/quorum.ts';
 import { list } from '../../../model/text.ts';
 import { isBootstrapped, recordedHosts } from '../../../ports/vault.ts';
-import { kubeadmConfigOn } from '../../../state/kubeadm-config.ts';
-import { holdsData } from '../../../state/new-member.ts';
+import { kubeadmConfigOn } from '../../../state/etcd/kubeadm-config.ts';
+import { holdsData } from '../../../state/etcd/new-member.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
 

@@ -1,8 +1,8 @@
 import { notEtcds } from '../../../facts/files.ts';
 import { refusal } from '../../../model/finding.ts';
-import { formerDataDir } from '../../../state/former-data-dir.ts';
-import { memberHealth } from '../../../state/member-health.ts';
-import { isToJoin } from '../../../state/new-member.ts';
+import { formerDataDir } from '../../../state/etcd/former-data-dir.ts';
+import { memberHealth } from '../../../state/etcd/member-health.ts';
+import { isToJoin } from '../../../state/etcd/new-member.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /** Refuses a join when etcd's data directory is not empty, because the data belongs to somebody else. Data that an interrupted keelson join has left is accepted. */

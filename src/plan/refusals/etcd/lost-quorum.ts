@@ -4,10 +4,10 @@ import { type Finding, refusal } from '../../../model/finding.ts';
 import { quorumOf } from '../../../model/quorum.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { isUnreachable } from '../../../state/leaving-machine.ts';
-import { lossOf } from '../../../state/lost-member.ts';
-import { currentLists } from '../../../state/member-lists.ts';
-import { holdsData, presentMembers, voters } from '../../../state/new-member.ts';
+import { lossOf } from '../../../state/etcd/lost-member.ts';
+import { currentLists } from '../../../state/etcd/member-lists.ts';
+import { holdsData, presentMembers, voters } from '../../../state/etcd/new-member.ts';
+import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
 

@@ -1,6 +1,6 @@
 import { refusal } from '../../../model/finding.ts';
 import { OPERATOR } from '../../../model/ids.ts';
-import { missedBack } from '../../../state/set-aside-data.ts';
+import { missedBack } from '../../../state/etcd/set-aside-data.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /** Refuses to undo a restore when the quorum needs members that were removed from cluster.yaml in the meantime. keelson would not start these members. */

@@ -1,8 +1,8 @@
 import { refusal } from '../../../model/finding.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
+import { currentLists, memberLists } from '../../../state/etcd/member-lists.ts';
+import { holdsData, isMember, presentMembers } from '../../../state/etcd/new-member.ts';
 import { appliedLast } from '../../../state/last-applied.ts';
-import { currentLists, memberLists } from '../../../state/member-lists.ts';
-import { holdsData, isMember, presentMembers } from '../../../state/new-member.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /** Refuses a machine whose member was removed from etcd, while there is no quorum: `apply` can add the member again only with a quorum. */

@@ -1,8 +1,8 @@
 import { refusal } from '../../../model/finding.ts';
 import type { EtcdMember } from '../../../ports/etcd-admin.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
-import { currentLists, memberLists } from '../../../state/member-lists.ts';
-import { isMember } from '../../../state/new-member.ts';
+import { currentLists, memberLists } from '../../../state/etcd/member-lists.ts';
+import { isMember } from '../../../state/etcd/new-member.ts';
 import type { PlanRefusal } from '../types.ts';
 import { isBeginning } from './initial-members.ts';
 

@@ -1,6 +1,6 @@
 import type { View } from '../../../facts/types.ts';
 import { type Finding, finding, refusal } from '../../../model/finding.ts';
-import { settingsDigest, unfinishedAdoption } from '../../../state/adoption.ts';
+import { settingsDigest, unfinishedAdoption } from '../../../state/adoption/adoption.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /** Returns why nothing may change the cluster yet; empty unless an adoption is unfinished. */

@@ -7,10 +7,10 @@ import type { HostId } from '../../../model/ids.ts';
 import { isDropped, keyIds } from '../../../ports/history.ts';
 import { kubeadmBegan } from '../../../state/cluster-complete.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
+import { clustersAside } from '../../../state/etcd/set-aside-data.ts';
 import { historyOf } from '../../../state/history.ts';
-import { isKnownMachine } from '../../../state/known-machine.ts';
-import { trustsAnother, trustsOurs } from '../../../state/node-remains.ts';
-import { clustersAside } from '../../../state/set-aside-data.ts';
+import { isKnownMachine } from '../../../state/nodes/known-machine.ts';
+import { trustsAnother, trustsOurs } from '../../../state/nodes/node-remains.ts';
 import type { PlanRefusal } from '../types.ts';
 import { oldKeys } from '../vault/old-keys.ts';
 

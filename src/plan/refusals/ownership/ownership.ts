@@ -3,7 +3,7 @@ import type { View } from '../../../facts/types.ts';
 import type { Finding } from '../../../model/finding.ts';
 import { refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { trustsAnother } from '../../../state/node-remains.ts';
+import { trustsAnother } from '../../../state/nodes/node-remains.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
 

@@ -1,7 +1,7 @@
 import { paths } from '../../../desired/paths.ts';
 import { refusal } from '../../../model/finding.ts';
 import { keepalivedPeers } from '../../../render/keepalived.ts';
-import { movesIn } from '../../../state/relocation.ts';
+import { movesIn } from '../../../state/network/relocation.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**

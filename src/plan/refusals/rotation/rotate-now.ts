@@ -4,7 +4,7 @@ import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { list } from '../../../model/text.ts';
 import type { KeyRotation } from '../../../ports/key-rotation.ts';
-import { versionChangeOf } from '../../../state/upgrade.ts';
+import { versionChangeOf } from '../../../state/software/upgrade.ts';
 
 /** Refuses a rotation while other changes to the cluster are pending. `what` tells the user what the rotation would replace, such as "the encryption key". */
 export function unready(view: View, what: string): Finding[] {

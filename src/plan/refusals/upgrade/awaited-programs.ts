@@ -1,16 +1,16 @@
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { awaitedOn, needsManualInstall } from '../../../state/awaited-programs.ts';
 import { situationOf } from '../../../state/situation.ts';
+import { awaitedOn, needsManualInstall } from '../../../state/software/awaited-programs.ts';
 import {
   hasReached,
   isControlPlaneAt,
   isDowngrade,
   kubeletVersion,
   type VersionChange,
-} from '../../../state/upgrade.ts';
-import { workersBehind, workersChangeOf } from '../../../state/workers-behind.ts';
+} from '../../../state/software/upgrade.ts';
+import { workersBehind, workersChangeOf } from '../../../state/software/workers-behind.ts';
 import { isSettled } from '../../../steps/upgrade/settings-upgraded.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { type Finding, refusal } from '../../../model/finding.ts';
-import { etcdObstacle, wantedEtcd } from '../../../state/etcd-change.ts';
-import { versionChangeOf } from '../../../state/upgrade.ts';
+import { etcdObstacle, wantedEtcd } from '../../../state/etcd/etcd-change.ts';
+import { versionChangeOf } from '../../../state/software/upgrade.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /** Refuses an etcd version with which a member would not start, or would harm the other members. During a Kubernetes upgrade, the upgrade's checks do this instead. */

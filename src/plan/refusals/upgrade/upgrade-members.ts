@@ -3,16 +3,16 @@ import { type Finding, refusal } from '../../../model/finding.ts';
 import { OPERATOR } from '../../../model/ids.ts';
 import { compareVersions } from '../../../model/version.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { votersLeft } from '../../../state/leaving-members.ts';
-import { replacements } from '../../../state/lost-control-plane.ts';
-import { restoredOn } from '../../../state/restored-on.ts';
+import { replacements } from '../../../state/control-plane/lost-control-plane.ts';
+import { votersLeft } from '../../../state/etcd/leaving-members.ts';
+import { restoredOn } from '../../../state/etcd/restored-on.ts';
 import {
   intermediateMinors,
   isControlPlaneAt,
   joinedControlPlanes,
   versionChangeOf,
   versionsOfManifests,
-} from '../../../state/upgrade.ts';
+} from '../../../state/software/upgrade.ts';
 import { intermediateBundle, intermediateVersion } from '../../../steps/upgrade/new-programs.ts';
 import type { PlanRefusal } from '../types.ts';
 

@@ -7,15 +7,15 @@ import type { HostId } from '../../../model/ids.ts';
 import { quote } from '../../../model/shell-word.ts';
 import { compareVersions, isSameMinor, minorOf } from '../../../model/version.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { lacksControlPlanes } from '../../../state/control-plane.ts';
-import { isUnreachable } from '../../../state/leaving-machine.ts';
+import { lacksControlPlanes } from '../../../state/control-plane/control-plane.ts';
+import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import {
   intermediateMinors,
   joinedControlPlanes,
   savedBeforeUpgrade,
   versionChangeOf,
   versionsOfManifests,
-} from '../../../state/upgrade.ts';
+} from '../../../state/software/upgrade.ts';
 import { intermediateVersion } from '../../../steps/upgrade/new-programs.ts';
 import { awaitedPrograms } from './awaited-programs.ts';
 

@@ -6,7 +6,7 @@ import { refusal } from '../../../model/finding.ts';
 import { certificatesIn } from '../../../model/trusted.ts';
 import { formerSigns } from '../../../ports/rotation.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
-import { leafProblems } from '../../../state/certificates.ts';
+import { leafProblems } from '../../../state/keys/certificates.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**

@@ -6,12 +6,12 @@ import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { quorumOf } from '../../../model/quorum.ts';
 import { recordedHosts } from '../../../ports/vault.ts';
-import { wasCleared } from '../../../state/control-plane.ts';
-import { isUnreachable } from '../../../state/leaving-machine.ts';
-import { memberLists } from '../../../state/member-lists.ts';
-import { isMember } from '../../../state/new-member.ts';
-import { restoredOn } from '../../../state/restored-on.ts';
-import { isBetween, isHalfRestored, isUnused } from '../../../state/set-aside-data.ts';
+import { wasCleared } from '../../../state/control-plane/control-plane.ts';
+import { memberLists } from '../../../state/etcd/member-lists.ts';
+import { isMember } from '../../../state/etcd/new-member.ts';
+import { restoredOn } from '../../../state/etcd/restored-on.ts';
+import { isBetween, isHalfRestored, isUnused } from '../../../state/etcd/set-aside-data.ts';
+import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
 

@@ -5,7 +5,7 @@ import { type Finding, refusal } from '../../../model/finding.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
 import { rankOf } from '../../../ports/rotation.ts';
 import { clusterKeyNames } from '../../../ports/vault.ts';
-import { markOn, type RotationMark } from '../../../state/key-files.ts';
+import { markOn, type RotationMark } from '../../../state/keys/key-files.ts';
 
 /**
  * Refuses an outdated copy of the vault: since the copy was made, a rotation of Kubernetes' keys has begun, or has moved on to a later pass. With such a copy,

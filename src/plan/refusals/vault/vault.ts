@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../../../model/codes.ts';
 import type { Finding } from '../../../model/finding.ts';
 import { refusal } from '../../../model/finding.ts';
-import { isReleased } from '../../../state/release.ts';
+import { isReleased } from '../../../state/adoption/release.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**

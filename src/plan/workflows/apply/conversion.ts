@@ -1,7 +1,12 @@
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { convertsKubelet, convertsSoftware, isConverting, isEtcdSystemdUnit } from '../../../state/conversion.ts';
-import { careOrder } from '../../../state/quorum.ts';
+import {
+  convertsKubelet,
+  convertsSoftware,
+  isConverting,
+  isEtcdSystemdUnit,
+} from '../../../state/adoption/conversion.ts';
+import { careOrder } from '../../../state/etcd/quorum.ts';
 import { directoriesConverted } from '../../../steps/conversion/directories-converted.ts';
 import { etcdConverted } from '../../../steps/conversion/etcd-converted.ts';
 import { kubeletConverted } from '../../../steps/conversion/kubelet-converted.ts';

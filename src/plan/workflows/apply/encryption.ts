@@ -1,6 +1,7 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import type { EncryptionState } from '../../../ports/encryption.ts';
+import { leaderOf } from '../../../state/etcd/quorum.ts';
 import {
   hasOwnKeys,
   isLastState,
@@ -8,10 +9,9 @@ import {
   noteIn,
   recordedEncryption,
   writesAsWanted,
-} from '../../../state/encryption.ts';
-import { leaderOf } from '../../../state/quorum.ts';
+} from '../../../state/keys/encryption.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { joinedControlPlanes } from '../../../state/upgrade.ts';
+import { joinedControlPlanes } from '../../../state/software/upgrade.ts';
 import { encryptionFilePlaced, encryptionFilesRemoved } from '../../../steps/encryption/encryption-file.ts';
 import { encryptionKept } from '../../../steps/encryption/encryption-kept.ts';
 import { encryptionInUse, encryptionMoved, encryptionRotated } from '../../../steps/encryption/encryption-moved.ts';

@@ -1,16 +1,16 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
-import { endpointChange } from '../../../state/endpoint-change.ts';
-import { balancerShrinks, keptNames, retiredPlaces } from '../../../state/former-endpoint.ts';
 import {
   isLocalhost,
   kubeletUsesProxy,
   mayLeaveProxies,
   ownProxyOn,
   usesOwnProxies,
-} from '../../../state/own-proxies.ts';
-import { hasToJoinAgain } from '../../../state/upgrade.ts';
+} from '../../../state/adoption/own-proxies.ts';
+import { clusterOf } from '../../../state/cluster-view.ts';
+import { endpointChange } from '../../../state/network/endpoint-change.ts';
+import { balancerShrinks, keptNames, retiredPlaces } from '../../../state/network/former-endpoint.ts';
+import { hasToJoinAgain } from '../../../state/software/upgrade.ts';
 import { apiServerCertificate } from '../../../steps/kubernetes/control-plane/api-server-certificate.ts';
 import {
   endpointChangeEnded,

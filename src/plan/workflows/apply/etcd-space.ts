@@ -1,9 +1,9 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { isCorrupt } from '../../../state/corrupt-members.ts';
-import { isFull, wastedSpace } from '../../../state/etcd-space.ts';
-import { leaderOf } from '../../../state/quorum.ts';
-import { awaitingQuota } from '../../../state/raised-quota.ts';
+import { isCorrupt } from '../../../state/etcd/corrupt-members.ts';
+import { isFull, wastedSpace } from '../../../state/etcd/etcd-space.ts';
+import { leaderOf } from '../../../state/etcd/quorum.ts';
+import { awaitingQuota } from '../../../state/etcd/raised-quota.ts';
 import { etcdCorrupt } from '../../../steps/etcd/etcd-corrupt.ts';
 import { etcdMemberRun } from '../../../steps/etcd/etcd-member.ts';
 import { etcdDefragment, etcdSpace } from '../../../steps/etcd/etcd-space.ts';

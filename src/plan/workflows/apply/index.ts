@@ -1,12 +1,12 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { awaitsRestoredData } from '../../../state/encryption.ts';
-import { isUnreachable } from '../../../state/leaving-machine.ts';
-import { networkChange } from '../../../state/network-change.ts';
-import { awaitingQuota } from '../../../state/raised-quota.ts';
-import { isRelocating } from '../../../state/relocation.ts';
+import { awaitingQuota } from '../../../state/etcd/raised-quota.ts';
+import { awaitsRestoredData } from '../../../state/keys/encryption.ts';
+import { networkChange } from '../../../state/network/network-change.ts';
+import { isRelocating } from '../../../state/network/relocation.ts';
+import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { workersBehind } from '../../../state/workers-behind.ts';
+import { workersBehind } from '../../../state/software/workers-behind.ts';
 import { clusterIdentity } from '../../../steps/etcd/cluster-identity.ts';
 import { kubeletFilesClosed } from '../../../steps/kubernetes/kubelet/kubelet-files-closed.ts';
 import { dnsSized } from '../../../steps/kubernetes/node/dns-sized.ts';

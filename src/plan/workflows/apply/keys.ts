@@ -1,9 +1,9 @@
 import { rotates } from '../../../desired/key-rotation.ts';
 import type { View } from '../../../facts/types.ts';
 import { OPERATOR } from '../../../model/ids.ts';
-import { lastRotationOf } from '../../../state/cluster-trust.ts';
-import { formerKeyStillSigns } from '../../../state/kubelet-keys.ts';
-import { workersAtOnce } from '../../../state/worker-budget.ts';
+import { lastRotationOf } from '../../../state/keys/cluster-trust.ts';
+import { formerKeyStillSigns } from '../../../state/keys/kubelet-keys.ts';
+import { workersAtOnce } from '../../../state/nodes/worker-budget.ts';
 import { formerKeysCleared } from '../../../steps/rotation/former-keys-cleared.ts';
 import { kubeletKeys } from '../../../steps/rotation/kubelet-keys.ts';
 import { trustPublished } from '../../../steps/rotation/trust-published.ts';

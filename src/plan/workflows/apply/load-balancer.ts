@@ -2,12 +2,12 @@ import { endpointWatchers, type HaproxyKeepalived } from '../../../desired/load-
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { isInUse } from '../../../state/cluster-complete.ts';
-import { endpointChange } from '../../../state/endpoint-change.ts';
 import { appliedLast, isKnown } from '../../../state/last-applied.ts';
-import { isUnreachable } from '../../../state/leaving-machine.ts';
-import { moveOf } from '../../../state/relocation.ts';
+import { endpointChange } from '../../../state/network/endpoint-change.ts';
+import { moveOf } from '../../../state/network/relocation.ts';
+import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { joinedControlPlanes } from '../../../state/upgrade.ts';
+import { joinedControlPlanes } from '../../../state/software/upgrade.ts';
 import { controlPlaneEndpoint } from '../../../steps/kubernetes/control-plane/control-plane-endpoint.ts';
 import { kubeVip } from '../../../steps/load-balancer/kube-vip.ts';
 import { loadBalancer } from '../../../steps/load-balancer/load-balancer.ts';

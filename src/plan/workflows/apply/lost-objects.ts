@@ -1,6 +1,6 @@
 import type { View } from '../../../facts/types.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { lostObjects } from '../../../state/lost-objects.ts';
+import { lostObjects } from '../../../state/control-plane/lost-objects.ts';
 import { objectsChecked, objectsPutBack } from '../../../steps/kubernetes/kubeadm/objects-put-back.ts';
 import type { Add, Candidate } from '../../candidate.ts';
 

@@ -1,9 +1,9 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { isFull } from '../../../state/etcd-space.ts';
+import { isFull } from '../../../state/etcd/etcd-space.ts';
 import { isPending } from '../../../state/minority.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { joinedControlPlanes } from '../../../state/upgrade.ts';
+import { joinedControlPlanes } from '../../../state/software/upgrade.ts';
 import { etcdSpace } from '../../../steps/etcd/etcd-space.ts';
 import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-servers-back.ts';
 import { kubeletConfig } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';

@@ -1,6 +1,6 @@
 import type { View } from '../../../facts/types.ts';
 import { OPERATOR } from '../../../model/ids.ts';
-import { type NetworkChange, presentNodes } from '../../../state/network-change.ts';
+import { type NetworkChange, presentNodes } from '../../../state/network/network-change.ts';
 import { nodeNetwork } from '../../../steps/kubernetes/node/node-network.ts';
 import { nodesReady } from '../../../steps/kubernetes/node/nodes-ready.ts';
 import { nodeCleared } from '../../../steps/network/node-cleared.ts';

@@ -1,9 +1,9 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
+import { lossOf } from '../../../state/etcd/lost-member.ts';
 import { isKnown } from '../../../state/last-applied.ts';
-import { lossOf } from '../../../state/lost-member.ts';
-import { haveAllMoved, movedMembers, moveOf } from '../../../state/relocation.ts';
+import { haveAllMoved, movedMembers, moveOf } from '../../../state/network/relocation.ts';
 import { etcdMemberAddress } from '../../../steps/etcd/etcd-member-address.ts';
 import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-servers-back.ts';
 import { endpointReached } from '../../../steps/kubernetes/control-plane/endpoint-change.ts';

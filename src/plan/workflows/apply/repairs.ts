@@ -1,10 +1,10 @@
 import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { lossOf } from '../../../state/lost-member.ts';
-import { currentLists } from '../../../state/member-lists.ts';
+import { lossOf } from '../../../state/etcd/lost-member.ts';
+import { currentLists } from '../../../state/etcd/member-lists.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { joinedControlPlanes } from '../../../state/upgrade.ts';
+import { joinedControlPlanes } from '../../../state/software/upgrade.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
 import { etcdMemberReplace } from '../../../steps/etcd/etcd-member-join.ts';
 import type { Add } from '../../candidate.ts';

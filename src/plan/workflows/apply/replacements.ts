@@ -1,7 +1,7 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { replacements } from '../../../state/lost-control-plane.ts';
-import type { VersionChange } from '../../../state/upgrade.ts';
+import { replacements } from '../../../state/control-plane/lost-control-plane.ts';
+import type { VersionChange } from '../../../state/software/upgrade.ts';
 import { clusterKeys } from '../../../steps/kubernetes/control-plane/cluster-keys.ts';
 import { joinsWithVersion } from '../../../steps/upgrade/joins-with-version.ts';
 import { presentImages } from '../../../steps/upgrade/present-images.ts';

@@ -1,10 +1,10 @@
 import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { isCutOff } from '../../../state/cut-off-member.ts';
+import { isCutOff } from '../../../state/etcd/cut-off-member.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { joinedControlPlanes } from '../../../state/upgrade.ts';
+import { joinedControlPlanes } from '../../../state/software/upgrade.ts';
 import { clusterKeys, controlPlaneKeys } from '../../../steps/kubernetes/control-plane/cluster-keys.ts';
 import { etcdClientCertificate } from '../../../steps/kubernetes/control-plane/etcd-client-certificate.ts';
 import type { Add } from '../../candidate.ts';

@@ -1,12 +1,12 @@
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { compareVersions } from '../../../model/version.ts';
-import { needsManualInstall } from '../../../state/awaited-programs.ts';
-import { isInMaintenance } from '../../../state/cordoned.ts';
+import { isInMaintenance } from '../../../state/nodes/cordoned.ts';
+import { workersAtOnce } from '../../../state/nodes/worker-budget.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { hasReached, isDowngrade, kubeletVersion, type VersionChange } from '../../../state/upgrade.ts';
-import { workersAtOnce } from '../../../state/worker-budget.ts';
-import { isUnfinished, workersBehind, workersChangeOf } from '../../../state/workers-behind.ts';
+import { needsManualInstall } from '../../../state/software/awaited-programs.ts';
+import { hasReached, isDowngrade, kubeletVersion, type VersionChange } from '../../../state/software/upgrade.ts';
+import { isUnfinished, workersBehind, workersChangeOf } from '../../../state/software/workers-behind.ts';
 import { packagesUpgraded } from '../../../steps/upgrade/next-packages.ts';
 import { upgradePrepared } from '../../../steps/upgrade/upgrade-prepared.ts';
 import { upgradeRemoved } from '../../../steps/upgrade/upgrade-removed.ts';

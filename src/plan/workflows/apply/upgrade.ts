@@ -1,16 +1,16 @@
 import { components } from '../../../desired/components.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { awaitedOn } from '../../../state/awaited-programs.ts';
-import { componentProblem, isBroken, unhealthyInstances } from '../../../state/component-health.ts';
-import { isInMaintenance } from '../../../state/cordoned.ts';
-import { etcdStop } from '../../../state/etcd-change.ts';
+import { componentProblem, isBroken, unhealthyInstances } from '../../../state/control-plane/component-health.ts';
+import { joinsOrLeaves } from '../../../state/control-plane/lost-control-plane.ts';
+import { etcdStop } from '../../../state/etcd/etcd-change.ts';
+import { memberHealth } from '../../../state/etcd/member-health.ts';
+import { isToJoin } from '../../../state/etcd/new-member.ts';
+import { careOrder, leaderOf } from '../../../state/etcd/quorum.ts';
 import { isKnown } from '../../../state/last-applied.ts';
-import { joinsOrLeaves } from '../../../state/lost-control-plane.ts';
-import { memberHealth } from '../../../state/member-health.ts';
-import { isToJoin } from '../../../state/new-member.ts';
-import { careOrder, leaderOf } from '../../../state/quorum.ts';
+import { isInMaintenance } from '../../../state/nodes/cordoned.ts';
 import { situationOf } from '../../../state/situation.ts';
+import { awaitedOn } from '../../../state/software/awaited-programs.ts';
 import {
   hasToJoinAgain,
   intermediateMinors,
@@ -18,8 +18,8 @@ import {
   isDowngrade,
   joinedControlPlanes,
   type VersionChange,
-} from '../../../state/upgrade.ts';
-import { workersBehind } from '../../../state/workers-behind.ts';
+} from '../../../state/software/upgrade.ts';
+import { workersBehind } from '../../../state/software/workers-behind.ts';
 import { controlPlaneComponent } from '../../../steps/kubernetes/control-plane/control-plane-component.ts';
 import { controlPlaneUpgraded } from '../../../steps/upgrade/control-plane-upgraded.ts';
 import { etcdPatched } from '../../../steps/upgrade/etcd-patch.ts';

@@ -2,9 +2,9 @@ import { type Component, components, kubeconfigsOf } from '../../../desired/comp
 import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { unhealthyInstances } from '../../../state/component-health.ts';
-import { isClosedForKubelet } from '../../../state/cordoned.ts';
-import { workersBehind } from '../../../state/workers-behind.ts';
+import { unhealthyInstances } from '../../../state/control-plane/component-health.ts';
+import { isClosedForKubelet } from '../../../state/nodes/cordoned.ts';
+import { workersBehind } from '../../../state/software/workers-behind.ts';
 import { apiServerCertificate } from '../../../steps/kubernetes/control-plane/api-server-certificate.ts';
 import { controlPlaneComponent } from '../../../steps/kubernetes/control-plane/control-plane-component.ts';
 import { controlPlaneKubeconfigs } from '../../../steps/kubernetes/control-plane/control-plane-kubeconfigs.ts';

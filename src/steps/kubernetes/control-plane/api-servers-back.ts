@@ -1,7 +1,7 @@
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { wasCleared } from '../../../state/control-plane.ts';
+import { wasCleared } from '../../../state/control-plane/control-plane.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';

@@ -1,7 +1,7 @@
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import type { World } from '../../../ports/world.ts';
-import { longShutdownDelayMs } from '../../../state/shutdown-delay.ts';
+import { longShutdownDelayMs } from '../../../state/control-plane/shutdown-delay.ts';
 
 /**
  * Waits until a slow load balancer has noticed that the machine's API server is back, so that the next API server may stop. The wait is as long as the API

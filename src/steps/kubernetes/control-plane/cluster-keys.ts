@@ -8,7 +8,7 @@ import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
 import { factOf } from '../../../state/fact.ts';
-import { keepsOneCa, readersOfChangedKeys, rotationFiles } from '../../../state/key-files.ts';
+import { keepsOneCa, readersOfChangedKeys, rotationFiles } from '../../../state/keys/key-files.ts';
 import { attributeChanges, fileChanges, needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';

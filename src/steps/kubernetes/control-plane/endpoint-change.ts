@@ -6,8 +6,10 @@ import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { setServer } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import { withFields } from '../../../render/fields.ts';
+import { kubeletUsesProxy } from '../../../state/adoption/own-proxies.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { endpointText } from '../../../state/endpoint.ts';
+import { factOf, newerThan } from '../../../state/fact.ts';
+import { endpointText } from '../../../state/network/endpoint.ts';
 import {
   endpointChange,
   endpointUrl,
@@ -15,11 +17,9 @@ import {
   isToMove,
   ownerOf,
   placeOf,
-} from '../../../state/endpoint-change.ts';
-import { factOf, newerThan } from '../../../state/fact.ts';
-import { retiredPlaces } from '../../../state/former-endpoint.ts';
-import { kubeletUsesProxy } from '../../../state/own-proxies.ts';
-import { isRelocating } from '../../../state/relocation.ts';
+} from '../../../state/network/endpoint-change.ts';
+import { retiredPlaces } from '../../../state/network/former-endpoint.ts';
+import { isRelocating } from '../../../state/network/relocation.ts';
 import { blockedRestart } from '../../drain/displaced-pods.ts';
 import { needed } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';

@@ -6,7 +6,7 @@ import { list } from '../../../model/text.ts';
 import { ask, ifAnswered } from '../../../ports/answer.ts';
 import { resolveName } from '../../../ports/commands/load-balancer/load-balancer.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { endpointUrl, placeOf } from '../../../state/endpoint-change.ts';
+import { endpointUrl, placeOf } from '../../../state/network/endpoint-change.ts';
 import {
   balancerShrinks,
   formerAddresses,
@@ -14,8 +14,8 @@ import {
   keptNames,
   retiredPlaces,
   unmanagedNodes,
-} from '../../../state/former-endpoint.ts';
-import { isSameAddress } from '../../../state/virtual-ip.ts';
+} from '../../../state/network/former-endpoint.ts';
+import { isSameAddress } from '../../../state/network/virtual-ip.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';

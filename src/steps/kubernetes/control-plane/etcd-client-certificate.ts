@@ -9,9 +9,9 @@ import {
 import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { leafProblems } from '../../../state/certificates.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
 import { factOf, fileExists } from '../../../state/fact.ts';
+import { leafProblems } from '../../../state/keys/certificates.ts';
 import { attributeChanges, fileChanges, needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';

@@ -2,12 +2,12 @@ import { type KubeconfigName as Name, nextManifest, renewableKubeconfigs } from 
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
-import { readAt } from '../../../state/certificates.ts';
 import { isInUse } from '../../../state/cluster-complete.ts';
-import { isControlPlane } from '../../../state/control-plane.ts';
+import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { factOf, fileExists } from '../../../state/fact.ts';
+import { readAt } from '../../../state/keys/certificates.ts';
+import { expiryIfRenewalDue } from '../../../state/keys/renewal.ts';
 import { downMinority } from '../../../state/minority.ts';
-import { expiryIfRenewalDue } from '../../../state/renewal.ts';
 import { wordParam } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { restartPrepared } from './control-plane-component.ts';

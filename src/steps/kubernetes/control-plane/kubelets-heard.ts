@@ -2,8 +2,8 @@ import type { View } from '../../../facts/types.ts';
 import { isMap } from '../../../model/fields.ts';
 import type { HostId } from '../../../model/ids.ts';
 import type { World } from '../../../ports/world.ts';
-import { componentProblem } from '../../../state/component-health.ts';
-import { machineFacts } from '../../../state/reboot.ts';
+import { componentProblem } from '../../../state/control-plane/component-health.ts';
+import { machineFacts } from '../../../state/nodes/reboot.ts';
 import { waitUntil } from '../../lib/wait.ts';
 
 const LEASE = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' };

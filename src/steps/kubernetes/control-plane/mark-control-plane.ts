@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import type { World } from '../../../ports/world.ts';
-import { CONTROL_PLANE_LABEL } from '../../../state/control-plane.ts';
+import { CONTROL_PLANE_LABEL } from '../../../state/control-plane/control-plane.ts';
 
 const EXCLUDED_LABEL = 'node.kubernetes.io/exclude-from-external-load-balancers';
 

@@ -7,7 +7,7 @@ import { removePaths } from '../../../ports/commands/files/files.ts';
 import { kubeadmJoinConfig } from '../../../render/kubeadm-cluster.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
-import { isNodeGone } from '../../../state/known-machine.ts';
+import { isNodeGone } from '../../../state/nodes/known-machine.ts';
 import { needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';

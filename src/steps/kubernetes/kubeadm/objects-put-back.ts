@@ -15,9 +15,9 @@ import { clusterConfiguration, kubeadmInitConfig } from '../../../render/kubeadm
 import { KUBEADM_RBAC } from '../../../render/kubeadm-rbac.ts';
 import { yamlText } from '../../../render/yaml.ts';
 import { clusterOf, nodeOf } from '../../../state/cluster-view.ts';
-import { endpointUrl } from '../../../state/endpoint-change.ts';
+import { effectOf, type LostObject, lostObjects, nameOfObject } from '../../../state/control-plane/lost-objects.ts';
 import { factOf } from '../../../state/fact.ts';
-import { effectOf, type LostObject, lostObjects, nameOfObject } from '../../../state/lost-objects.ts';
+import { endpointUrl } from '../../../state/network/endpoint-change.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { paths } from '../../../desired/paths.ts';
 import { hostId } from '../../../model/ids.ts';
-import { hasMoved } from '../../../state/kubelet-flags.ts';
+import { hasMoved } from '../../../state/nodes/kubelet-flags.ts';
 import { filesFact } from '../../../testing/views/facts.ts';
 import { joinedNode, kubeNode } from '../../../testing/views/nodes.ts';
 import { openVault } from '../../../testing/views/scene.ts';

@@ -12,16 +12,16 @@ import { systemctl } from '../../../ports/commands/services.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
 import { parsedFields, sameValue } from '../../../render/fields.ts';
-import { admissionSettings, shrinks } from '../../../state/admission.ts';
-import { hasForeignKubelet } from '../../../state/adopted.ts';
+import { hasForeignKubelet } from '../../../state/adoption/adopted.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
-import { isControlPlane } from '../../../state/control-plane.ts';
-import { isClosedForKubelet, isInMaintenance } from '../../../state/cordoned.ts';
+import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
-import { contradictedCheckpoints } from '../../../state/kubelet-checkpoints.ts';
-import { flagsAsConfigured, runsOtherFlags, withOwnFlags } from '../../../state/kubelet-flags.ts';
-import { recordedKubelet } from '../../../state/own-kubelet.ts';
-import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
+import { admissionSettings, shrinks } from '../../../state/nodes/admission.ts';
+import { isClosedForKubelet, isInMaintenance } from '../../../state/nodes/cordoned.ts';
+import { contradictedCheckpoints } from '../../../state/nodes/kubelet-checkpoints.ts';
+import { flagsAsConfigured, runsOtherFlags, withOwnFlags } from '../../../state/nodes/kubelet-flags.ts';
+import { recordedKubelet } from '../../../state/nodes/own-kubelet.ts';
+import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
 import { keepsKubeletSettings } from '../../../state/unusable-settings.ts';
 import {
   type Displaced,

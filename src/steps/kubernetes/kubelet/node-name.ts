@@ -1,6 +1,6 @@
 import { KUBELET } from '../../../desired/units.ts';
 import { factOf } from '../../../state/fact.ts';
-import { flagsWithNodeName, wrongNodeName } from '../../../state/kubelet-flags.ts';
+import { flagsWithNodeName, wrongNodeName } from '../../../state/nodes/kubelet-flags.ts';
 import { fileChanges, needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';

@@ -4,7 +4,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { makeDirectory, removePaths } from '../../../ports/commands/files/files.ts';
 import type { World } from '../../../ports/world.ts';
 import { factOf, fileExists } from '../../../state/fact.ts';
-import { type OwnKubelet, ownKubeletFiles } from '../../../state/own-kubelet.ts';
+import { type OwnKubelet, ownKubeletFiles } from '../../../state/nodes/own-kubelet.ts';
 import { fileChanges } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { placeFiles } from '../../lib/place-files.ts';

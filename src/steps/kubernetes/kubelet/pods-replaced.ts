@@ -6,8 +6,8 @@ import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { ifAnswered } from '../../../ports/answer.ts';
 import type { World } from '../../../ports/world.ts';
+import { memberHealth } from '../../../state/etcd/member-health.ts';
 import { factOf } from '../../../state/fact.ts';
-import { memberHealth } from '../../../state/member-health.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { apiServerBack } from '../control-plane/api-server.ts';
 

@@ -5,7 +5,7 @@ import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import type { World } from '../../../ports/world.ts';
-import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
+import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
 import { letAnotherLead } from '../../etcd/leadership.ts';
 import { previousFiles, restartService, type Service } from '../../lib/service.ts';
 import { wordsOf } from '../kubeadm/kubeadm.ts';

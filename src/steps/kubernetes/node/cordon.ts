@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../../model/errors.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
 import type { World } from '../../../ports/world.ts';
-import { LEAVING, type LeavingMark, leavingMarks } from '../../../state/cordoned.ts';
+import { LEAVING, type LeavingMark, leavingMarks } from '../../../state/nodes/cordoned.ts';
 
 export interface NodeTaint {
   key: string;

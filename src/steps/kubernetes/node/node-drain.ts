@@ -7,7 +7,7 @@ import { hostId } from '../../../model/ids.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
-import { hasNoController, isOverdue, listed, mustLeave, podName } from '../../../state/leaving-pods.ts';
+import { hasNoController, isOverdue, listed, mustLeave, podName } from '../../../state/nodes/leaving-pods.ts';
 import { anyServer } from '../../drain/any-server.ts';
 import { aloneText, evictPods } from '../../drain/evict-pods.ts';
 import { needed } from '../../lib/compare.ts';

@@ -8,9 +8,9 @@ import { reachProblems, serviceReach } from '../../../ports/commands/node/servic
 import type { ReadHost } from '../../../ports/host.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
-import { hasOldNetwork } from '../../../state/network-change.ts';
-import { isNetworkSeen, networkSeenOn } from '../../../state/network-seen.ts';
-import { machineFacts } from '../../../state/reboot.ts';
+import { hasOldNetwork } from '../../../state/network/network-change.ts';
+import { isNetworkSeen, networkSeenOn } from '../../../state/network/network-seen.ts';
+import { machineFacts } from '../../../state/nodes/reboot.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';

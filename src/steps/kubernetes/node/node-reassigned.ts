@@ -4,7 +4,7 @@ import { mustGet } from '../../../facts/upgrade/node-pods.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { sameValue } from '../../../render/fields.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
-import { isInMaintenance } from '../../../state/cordoned.ts';
+import { isInMaintenance } from '../../../state/nodes/cordoned.ts';
 import { anyServer } from '../../drain/any-server.ts';
 import {
   displacedBySettings,

@@ -2,7 +2,7 @@ import { paths } from '../../../desired/paths.ts';
 import { parseTexts } from '../../../facts/files.ts';
 import { ask } from '../../../ports/answer.ts';
 import { readFiles, removePaths } from '../../../ports/commands/files/files.ts';
-import { otherProxyUsers, ownProxyOn } from '../../../state/own-proxies.ts';
+import { otherProxyUsers, ownProxyOn } from '../../../state/adoption/own-proxies.ts';
 import { needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';

@@ -1,5 +1,5 @@
 import { leaveFormerSubnet } from '../../../ports/commands/node/pod-subnet.ts';
-import { formerSubnet, subnetOf } from '../../../state/pod-subnet.ts';
+import { formerSubnet, subnetOf } from '../../../state/network/pod-subnet.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';

@@ -1,0 +1,41 @@
+import { goDurationSeconds } from '../../config/fields/duration.ts';
+import type { View } from '../../facts/types.ts';
+import type { HostId } from '../../model/ids.ts';
+import { type ParsedCertificate, tryParseCertificate } from '../../model/x509.ts';
+
+const RENEW_BEFORE = '1440h';
+
+/** Returns how long before its expiry a certificate is renewed, in milliseconds. A short-lived certificate is renewed in the last third of its validity. */
+export function renewalWindow(
+  { spec: { pki } }: { spec: { pki: { renewBefore?: string | undefined; leafValidity: string } } },
+  certificate?: Pick<ParsedCertificate, 'notBefore' | 'notAfter'>,
+): number {
+  const life =
+    certificate === undefined
+      ? goDurationSeconds(pki.leafValidity) * 1000
+      : Date.parse(certificate.notAfter) - Date.parse(certificate.notBefore);
+  return Math.min(goDurationSeconds(pki.renewBefore ?? RENEW_BEFORE) * 1000, life / 3);
+}
+
+/**
+ * Returns the expiry date of a certificate that is due for renewal; null if it is not due. A certificate that expires together with its CA is not renewed,
+ * because a new certificate would expire on the same day.
+ */
+export function expiryIfRenewalDue(
+  { desired }: View,
+  on: HostId,
+  { notBefore, notAfter }: Pick<ParsedCertificate, 'notBefore' | 'notAfter'>,
+  ca: string | null,
+  atMs: number,
+): string | null {
+  const [begin, end] = [Date.parse(notBefore), Date.parse(notAfter)];
+  const life = goDurationSeconds(desired.config.spec.pki.leafValidity) * 1000;
+  const window = renewalWindow(desired.config, { notBefore, notAfter });
+  const { issuedBefore = '', hosts = [] } = desired.renewal ?? {};
+  const isWanted = begin < Date.parse(issuedBefore) && (hosts.length === 0 || hosts.includes(on));
+  if (isWanted && end > atMs) return notAfter.slice(0, 10);
+  if (end - atMs > window) return null;
+  const authority = ca === null ? null : tryParseCertificate(ca);
+  const next = Math.min(atMs + life, authority === null ? Number.POSITIVE_INFINITY : Date.parse(authority.notAfter));
+  return next - end < Math.min(window, life) / 4 ? null : notAfter.slice(0, 10);
+}

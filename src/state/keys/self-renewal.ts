@@ -1,0 +1,27 @@
+import { certificatesOfVault, dutiesOf, successorOf } from '../../desired/upkeep.ts';
+import type { View } from '../../facts/types.ts';
+import { tryParseCertificate } from '../../model/x509.ts';
+
+/**
+ * Returns the time (ISO 8601) until which the machines can renew their certificates without an apply. That is the earliest expiry of the Kubernetes CA, or of a
+ * replacement certificate that keelson has put on a machine in advance. Returns null when the machines do not renew certificates themselves, or when this is
+ * unknown.
+ */
+export function renewedUntil(view: View): string | null {
+  const { desired, facts } = view;
+  const ends: string[] = [];
+  for (const { id } of desired.machines) {
+    if (!dutiesOf(desired, id).includes('renewal')) continue;
+    const files = facts.hosts.get(id)?.files;
+    if (files?.is !== 'known') return null;
+    const endOf = (path: string): string => tryParseCertificate(files.value.text.get(path) ?? '')?.notAfter ?? '';
+    for (const spec of certificatesOfVault(desired, id))
+      ends.push([endOf(spec.certPath), endOf(successorOf(spec).certPath)].toSorted().at(-1) ?? '');
+    const ca = desired.controlPlanes.has(id)
+      ? tryParseCertificate(desired.clusterKeys.get('kubernetes-ca') ?? '')
+      : null;
+    if (ca !== null) ends.push(ca.notAfter);
+  }
+  const first = ends.toSorted()[0] ?? '';
+  return first === '' ? null : first;
+}

@@ -1,0 +1,123 @@
+import { textsOf } from '../../config/kubelet/settings.ts';
+import { RESOURCES, type Resource, type RunningPod } from '../../facts/running-pods.ts';
+import type { KubeNodeFact } from '../../facts/types.ts';
+import type { Fields } from '../../model/fields.ts';
+import { selects } from '../../model/label-selector.ts';
+import { readQuantity } from '../../model/quantity.ts';
+
+// A kubelet that starts admits each running pod again, and terminates those that it rejects, whatever their PodDisruptionBudgets say. Its rules are in
+// Kubernetes' pkg/kubelet/lifecycle/predicate.go.
+
+/** Whether the pod's `nodeSelector` and required node affinity allow this node. */
+export function matchesNode(
+  { nodeSelector, terms }: RunningPod,
+  name: string,
+  labels: KubeNodeFact['labels'],
+): boolean {
+  const hasTerm = terms?.some(
+    ({ matchExpressions = [], matchFields = [] }) =>
+      matchExpressions.length + matchFields.length > 0 &&
+      selects({ matchExpressions }, labels) &&
+      selects({ matchExpressions: matchFields }, { 'metadata.name': name }),
+  );
+  return hasTerm !== false && selects({ matchLabels: nodeSelector }, labels);
+}
+
+/** Whether the pod tolerates the taint without a time limit. The first toleration that matches decides. No taint affects a static pod. */
+export function tolerates({ tolerations, mirror }: RunningPod, taint: KubeNodeFact['taints'][number]): boolean {
+  const found = tolerations.find(({ key = '', operator = 'Equal', value = '', effect = '' }) => {
+    const test = { key: 'value', operator: operator === 'Equal' ? 'In' : operator, values: [value] };
+    const isMeant = ['', taint.key].includes(key) && ['', taint.effect].includes(effect);
+    return isMeant && selects({ matchExpressions: [test] }, { value: taint.value });
+  });
+  return mirror || (found !== undefined && found.tolerationSeconds === undefined);
+}
+
+const pairs = (text: string) => Object.fromEntries(text.split(',').map((pair) => pair.split(/[=<]/)));
+
+/** The flags that decide about admission, each with the field that it overrides. */
+const FLAGS: readonly (readonly [string, string, (text: string) => unknown])[] = [
+  ['max-pods', 'maxPods', Number],
+  ['pods-per-core', 'podsPerCore', Number],
+  ['kube-reserved', 'kubeReserved', pairs],
+  ['system-reserved', 'systemReserved', pairs],
+  ['reserved-cpus', 'reservedSystemCPUs', String],
+  ['eviction-hard', 'evictionHard', pairs],
+  ['allowed-unsafe-sysctls', 'allowedUnsafeSysctls', (text) => text.split(',')],
+];
+
+/** Returns the settings by which a kubelet with this configuration and these arguments admits pods. */
+export function admissionSettings(config: Fields, argv: readonly string[]): Fields {
+  const flags = new Map(
+    [...argv.join(' ').matchAll(/--([\w-]+)[= ](?!--)(\S+)/g)].map(([, name, text]) => [name, text]),
+  );
+  const given = FLAGS.flatMap(([flag, field, read]) => (flags.has(flag) ? [[field, read(flags.get(flag) ?? '')]] : []));
+  return { ...config, ...Object.fromEntries(given) };
+}
+
+/** The eviction signal that reduces each resource, and its default threshold. */
+const EVICTION = { memory: ['memory.available', '100Mi'], 'ephemeral-storage': ['nodefs.available', '10%'] } as const;
+
+/** See https://kubernetes.io/docs/tasks/administer-cluster/reserve-compute-resources/#node-allocatable */
+export function allocatable(name: Resource, capacity: KubeNodeFact['capacity'], settings: Fields): number {
+  const { maxPods, podsPerCore, reservedSystemCPUs, evictionHard } = settings;
+  if (name === 'pods')
+    return Math.min(Number(maxPods) || 110, Number(podsPerCore) * readQuantity(capacity?.cpu ?? '0') || Infinity);
+  if (capacity?.[name] === undefined) return Infinity;
+  const all = readQuantity(capacity[name]);
+  const reserved = [settings.kubeReserved, settings.systemReserved].map((map) =>
+    readQuantity(String(Object(map)[name])),
+  );
+  if (name === 'cpu') {
+    const ranges = [...String(reservedSystemCPUs).matchAll(/(\d+)(?:-(\d+))?/g)];
+    return all - (sum(ranges.map(([, first, last = first]) => Number(last) - Number(first) + 1)) || sum(reserved));
+  }
+  const [signal, usual] = EVICTION[name];
+  const hasDefaults = evictionHard === undefined || settings.mergeDefaultEvictionSettings === true;
+  const text = new Map(textsOf(evictionHard)).get(signal) ?? (hasDefaults ? usual : '0');
+  // 100% switches a threshold off.
+  const threshold = text.endsWith('%') ? ((Number.parseFloat(text) % 100) / 100) * all : readQuantity(text);
+  const huge = Object.entries(capacity).filter(([key]) => name === 'memory' && key.startsWith('hugepages-'));
+  return all - sum([...reserved, threshold, ...huge.map(([, amount]) => readQuantity(amount))]);
+}
+
+/** Returns the resources of which these pods together request more than the kubelet would allocate. */
+export function exceeded(
+  pods: readonly RunningPod[],
+  { capacity }: KubeNodeFact,
+  settings: Fields,
+): readonly Resource[] {
+  // Floating-point sums of millicores are not exact.
+  return RESOURCES.filter(
+    (name) =>
+      sum(pods.map(({ requests }) => requests.get(name) ?? 0)) >
+      Math.max(0, allocatable(name, capacity, settings)) + 1e-6,
+  );
+}
+
+/** Whether the kubelet would allocate less of a resource than it does now. The margin covers the kubelet's rounding of percentages. */
+export function shrinks(node: KubeNodeFact, settings: Fields): boolean {
+  return RESOURCES.some(
+    (name) => allocatable(name, node.capacity, settings) < 0.9999 * readQuantity(node.allocatable?.[name] ?? '0'),
+  );
+}
+
+/** Whether the pod sets a sysctl that `allowedUnsafeSysctls` has listed so far, and no longer lists. */
+export function losesSysctl({ sysctls }: RunningPod, present: Fields, next: Fields): boolean {
+  const allows = ({ allowedUnsafeSysctls: all }: Fields, name: string): boolean =>
+    Array.isArray(all) &&
+    all.map(dotted).some((one) => one === name || (one.endsWith('*') && name.startsWith(one.slice(0, -1))));
+  return sysctls.map(dotted).some((name) => !SAFE_SYSCTLS.test(name) && allows(present, name) && !allows(next, name));
+}
+
+/** See https://kubernetes.io/docs/tasks/administer-cluster/sysctl-cluster/#safe-and-unsafe-sysctls */
+const SAFE_SYSCTLS =
+  /^kernel\.shm_rmid_forced$|^net\.ipv4\.(?:ip_local_|ip_unprivileged_|ping_group_|tcp_(?:syncookies|keepalive_|fin_timeout|[rw]mem))/;
+
+function dotted(name: unknown): string {
+  return String(name).replaceAll('/', '.');
+}
+
+function sum(amounts: readonly number[]): number {
+  return amounts.reduce((all, one) => all + one, 0);
+}

@@ -1,0 +1,50 @@
+import { ownKubeletFields } from '../../config/node-layers.ts';
+import { kubeletFlagsOf } from '../../desired/kubelet.ts';
+import { paths } from '../../desired/paths.ts';
+import type { View } from '../../facts/types.ts';
+import type { Fields } from '../../model/fields.ts';
+import type { FileSpec } from '../../model/file.ts';
+import type { HostId } from '../../model/ids.ts';
+import { MARK } from '../../model/mark.ts';
+import { parsedFields } from '../../render/fields.ts';
+import { merge } from '../../render/merge.ts';
+import { yamlText } from '../../render/yaml.ts';
+
+// The file `paths.ownKubelet` holds the kubelet settings and flags that apply only to this node. kubeadm applies the file as a patch when the node joins. The
+// file is also a record on the node: when a setting is deleted from cluster.yaml, keelson sees there that it must remove the setting. This works even if the
+// node was down or the vault was lost.
+
+export interface OwnKubelet {
+  fields: Fields;
+  /** The names of the kubelet flags that keelson has recorded for this node. */
+  flags: readonly string[];
+}
+
+const FLAGS = '# Flags of the kubelet:';
+
+/**
+ * Returns the kubelet settings and flags that keelson has recorded for this node alone. The record may also list settings that the kubelet does not use at
+ * present.
+ */
+export function recordedKubelet({ facts }: View, on: HostId): OwnKubelet {
+  const files = facts.hosts.get(on)?.files;
+  const text = (files?.is === 'known' ? files.value.text.get(paths.ownKubelet) : undefined) ?? '';
+  const flags = text.split('\n').find((line) => line.startsWith(FLAGS)) ?? '';
+  return { fields: parsedFields(text) ?? {}, flags: flags.slice(FLAGS.length).match(/\S+/g) ?? [] };
+}
+
+/**
+ * Returns the file that lists the kubelet settings specific to this node; an empty list if there are none. `former` holds the node's previous settings. They
+ * are listed too, because they must stay in the file until the kubelet no longer uses them.
+ */
+export function ownKubeletFiles(
+  { desired }: View,
+  on: HostId,
+  former?: OwnKubelet,
+): (FileSpec & { content: string })[] {
+  const fields = merge(former?.fields ?? {}, ownKubeletFields(desired.config, on));
+  const flags = [...new Set([...(former?.flags ?? []), ...kubeletFlagsOf(desired, on).keys()])].toSorted();
+  if (Object.keys(fields).length + flags.length === 0) return [];
+  const header = [MARK, ...(flags.length === 0 ? [] : [[FLAGS, ...flags].join(' ')])];
+  return [{ path: paths.ownKubelet, mode: '600', content: `${header.join('\n')}\n${yamlText(fields)}` }];
+}

@@ -1,0 +1,68 @@
+import { dropInsOf } from '../../config/node-layers.ts';
+import { etcdTagOf } from '../../desired/etcd-versions.ts';
+import { fullName, imagesIn } from '../../desired/images.ts';
+import { KUBEADM_IMAGES } from '../../desired/kubeadm-cluster.ts';
+import { hasKubelet } from '../../desired/needed-programs.ts';
+import { hostIn } from '../../desired/registries.ts';
+import type { Desired } from '../../desired/types.ts';
+import { readContainerdConfig } from '../../facts/containerd-config.ts';
+import type { View } from '../../facts/types.ts';
+import type { HostId } from '../../model/ids.ts';
+import { isKnownMachine } from '../nodes/known-machine.ts';
+
+/** An image that a new machine has to pull. */
+export interface Pull {
+  /** The image has no tag if the machine's kubeadm or containerd will choose it. */
+  image: string;
+  isSandbox: boolean;
+  /** The URLs at which containerd would look for it, in order. */
+  urls: readonly string[];
+}
+
+/** Returns the images without which a new machine cannot join, and that it lacks. */
+export function imagePulls(view: View, on: HostId): readonly Pull[] {
+  const { desired } = view;
+  const { runtime, images } = view.facts.hosts.get(on) ?? {};
+  if (desired.software.source === 'bundle' || !hasKubelet(desired, on) || isKnownMachine(view, on)) return [];
+  if (!desired.criSocket.includes('containerd') || runtime?.is !== 'known' || images?.is !== 'known') return [];
+  const installed = runtime.value.is === 'containerd' ? runtime.value : null;
+  if (installed?.namesMirrors === true) return [];
+  const dropIns = dropInsOf(desired.config, on).map(({ file }) => desired.files.containerd?.[file] ?? '');
+  const named = [installed, ...dropIns.map(readContainerdConfig)].map((config) => config?.sandboxImage ?? '');
+  const sandbox = named.findLast((image) => image !== '') ?? `${KUBEADM_IMAGES}/pause`;
+  const has = (image: string): boolean =>
+    images.value?.some((name) => name === image || name.startsWith(`${image}:`)) === true;
+  return [sandbox, ...systemImages(desired, on)]
+    .filter((image) => !has(image))
+    .map((image) => ({ image, isSandbox: image === sandbox, urls: urlsOf(desired, image) }));
+}
+
+function systemImages(desired: Desired, on: HostId): readonly string[] {
+  const { controlPlane, etcd, kubernetesVersion, network } = desired.config.spec;
+  const repository = controlPlane?.imageRepository ?? KUBEADM_IMAGES;
+  const tag = etcdTagOf(desired.config);
+  const etcdTag = tag === undefined ? '' : `:${tag}`;
+  const ofMember = desired.hosts.has(on) ? [`${etcd.imageRepository ?? repository}/etcd${etcdTag}`] : [];
+  if (!desired.nodes.some(({ host }) => host === on)) return ofMember;
+  const components = [
+    ...(desired.controlPlanes.has(on) ? ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] : []),
+    ...(network.withoutKubeProxy === true ? [] : ['kube-proxy']),
+  ];
+  const ofNetwork = network.cni.kind === 'flannel' ? imagesIn(desired.network) : [];
+  return [...ofMember, ...components.map((name) => `${repository}/${name}:${kubernetesVersion}`), ...ofNetwork];
+}
+
+function urlsOf({ config }: Desired, image: string): readonly string[] {
+  const { registries = [] } = config.spec;
+  const [, registry = '', name, tag, digest] = /^([^/]+)\/(.+?)(?::([\w.-]+)|@(.+))$/.exec(fullName(image)) ?? [];
+  const reference = /[:@][^/]+$/.test(image) ? (digest ?? tag) : undefined;
+  const entry = registries.find((one) => one.name === registry) ?? registries.find((one) => one.name === '*');
+  const own = `https://${registry === 'docker.io' ? 'registry-1.docker.io' : registry}`;
+  return [...(entry?.mirrors ?? []), own].map((server) => {
+    const api = /\/v2(?:\/|$)/.test(server) ? server.replace(/\/$/, '') : `${server.replace(/\/$/, '')}/v2`;
+    // Some registries deny that an image exists until the client has logged in.
+    const hasLogin = registries.some((one) => one.name === hostIn(server) && one.user !== undefined);
+    if (reference === undefined || hasLogin) return `${api}/`;
+    return `${api}/${name}/manifests/${reference}${server === own ? '' : `?ns=${registry}`}`;
+  });
+}
