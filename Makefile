@@ -5,7 +5,7 @@
 .DEFAULT_GOAL := help
 # Nothing here is done by two at once.
 .NOTPARALLEL:
-.PHONY: help install install-packages install-anew check test test-long journey test-release conformance prove tour demo demo-down soak soak-lab bench
+.PHONY: help install install-packages install-anew check test test-long journey test-release test-matrix conformance prove tour demo demo-down soak soak-lab bench
 
 # Expanded in each recipe, when the packages are there.
 node = PATH="$(CURDIR)/node_modules/.bin:$$PATH"; export PATH; exec node
@@ -41,8 +41,11 @@ test-long: install ## the second half of CI: the long tests, and the other journ
 journey: install ## one journey on machines, or one of its cases (NAME=stacked CASE='power cut')
 	@$(node) tools/test.ts journey '$(SOFTWARE)' '$(NAME)' '$(CASE)'
 
-test-release: install ## before a release: further end-to-end tests of whole clusters; with PART=2/4 the second of four parts
-	@$(node) tools/test.ts release source '$(or $(PART),1/1)'
+test-release: install ## before a release: all tests on machines that have not passed for this version (ONLY='stacked|restore' runs these again; PART=2/4)
+	@$(node) tools/test.ts release source '$(ONLY)' '$(or $(PART),1/1)'
+
+test-matrix: install ## when versions change: old and coming Kubernetes, a machine with its own kernel, 200 nodes, conformance (ONLY= as above)
+	@$(node) tools/test.ts matrix source '$(ONLY)'
 
 conformance: install ## Kubernetes' own tests on a cluster of lab machines (ARGS='--aged': after an upgrade and a rotation; ARGS='--focus DNS')
 	@$(node) tools/conformance.ts $(ARGS)

@@ -12,6 +12,7 @@ const long = '**/*.long.test.ts';
 /** Need a real control plane, but no machines. */
 const controlPlane = 'test/control-plane/**/*.test.ts';
 const ofRelease = 'test/control-plane/**/*.release.test.ts';
+const ofMatrix = 'test/control-plane/**/*.matrix.test.ts';
 
 /** Start many real processes, or wait for real time limits. `make test-long` runs them. */
 const slow = [
@@ -73,8 +74,9 @@ export default defineConfig({
           hookTimeout: 1_200_000,
         },
       },
-      { test: { ...onControlPlane, name: 'control-plane', include: [controlPlane], exclude: [ofRelease] } },
+      { test: { ...onControlPlane, name: 'control-plane', include: [controlPlane], exclude: [ofRelease, ofMatrix] } },
       { test: { ...onControlPlane, name: 'control-plane-release', include: [ofRelease] } },
+      { test: { ...onControlPlane, name: 'control-plane-matrix', include: [ofMatrix] } },
       {
         test: {
           name: 'e2e',

@@ -8,7 +8,7 @@ import { recordTime, timesFile } from './test/record.ts';
 import { targets } from './test/targets.ts';
 import { say } from './test/terminal.ts';
 
-// `make check`, `make test`, `make test-long`, `make test-release` and `make journey`. The last line is `N passed, N failed`.
+// `make check`, `make test`, `make test-long`, `make test-release`, `make test-matrix` and `make journey`. The last line is `N passed, N failed`.
 
 async function main([target = '', given = '', first = '', second = '']: readonly string[]): Promise<number> {
   const parts = targets[target]?.(first, second);

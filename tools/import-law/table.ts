@@ -134,7 +134,7 @@ export const law: Law = {
     lab: edge(['src'], 'any'),
     test: edge(['src', 'lab', 'tools'], 'any'),
     bench: edge(['src', 'lab', 'test', 'tools'], 'any'),
-    tools: edge(['src', 'lab', 'test'], 'any'),
+    tools: edge(['src', 'lab', 'test', 'package.json'], 'any'),
     'vitest.config.ts': edge(['tools'], 'any'),
   },
   fences: [

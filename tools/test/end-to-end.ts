@@ -14,6 +14,7 @@ import { keepLogs } from '../../lab/logs.ts';
 import { describeMissing } from '../lib/lab-computer.ts';
 import { watchProcessors } from './processors.ts';
 import { runDirectory } from './record.ts';
+import type { Results } from './results.ts';
 import { runVitest } from './run-vitest.ts';
 import { limitOf, longestFirst } from './schedule.ts';
 import { quote, report, say } from './terminal.ts';
@@ -30,6 +31,8 @@ export interface EndToEndOptions {
   readonly only?: string;
   /** Whether journeys leave out their further cases. */
   readonly short?: true;
+  /** Keeps the result of each file. */
+  readonly record?: Results['record'];
 }
 
 /**
@@ -41,7 +44,9 @@ export async function runEndToEnd(options: EndToEndOptions): Promise<Tally> {
   const sourceOf = (file: string): string => readFileSync(join(options.root, file), 'utf8');
   const clusters = files.filter((file) => makesClusters(sourceOf(file)));
   await prepare(options.software, files.map(sourceOf));
-  const inLanes = (lanes: number, some: readonly string[]) => pLimit(lanes).map(some, (file) => runFile(options, file));
+  const { record = (_, run) => run() } = options;
+  const inLanes = (lanes: number, some: readonly string[]) =>
+    pLimit(lanes).map(some, (file) => record(file, () => runFile(options, file)));
   const others = files.filter((file) => !clusters.includes(file));
   return sum([...(await inLanes(LANES, others)), ...(await inLanes(1, clusters))]);
 }

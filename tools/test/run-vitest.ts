@@ -8,7 +8,14 @@ import { type Tally, tallyOf, timesOf } from './vitest-report.ts';
 export interface VitestRun {
   readonly root: string;
   /** See vitest.config.ts. */
-  readonly projects: readonly ('fast*' | 'slow' | 'long' | 'control-plane' | 'control-plane-release' | 'e2e')[];
+  readonly projects: readonly (
+    | 'fast*'
+    | 'slow'
+    | 'long'
+    | 'control-plane'
+    | `control-plane-${'release' | 'matrix'}`
+    | 'e2e'
+  )[];
   /** Runs only this file. */
   readonly file?: string;
   /** vitest's reporter. `verbose` is shown at once; the output of `dot` is kept back and returned. */

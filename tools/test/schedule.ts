@@ -1,5 +1,7 @@
 /** Files with this suffix run in `make test-release`, and not in CI. */
 export const OF_A_RELEASE = '.release.e2e.test.ts';
+/** Files with this suffix need further versions of Kubernetes or another kernel. They run in `make test-matrix`. */
+export const OF_THE_MATRIX = '.matrix.e2e.test.ts';
 
 /** Rough minutes on two quiet CPUs. They give the order of files, their time limits and the parts of a release, and need not be exact. */
 const MINUTES: Readonly<Record<string, number>> = {
@@ -9,9 +11,11 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/first-application.release.e2e.test.ts': 12,
   'test/e2e/power-cut-later.release.e2e.test.ts': 10,
   'test/e2e/groups.release.e2e.test.ts': 5,
-  'test/e2e/own-kernel.release.e2e.test.ts': 60,
-  'test/e2e/upgrade-path.release.e2e.test.ts': 22,
-  'test/e2e/etcd-version.release.e2e.test.ts': 15,
+  'test/e2e/own-kernel.matrix.e2e.test.ts': 60,
+  'test/e2e/newest-version.matrix.e2e.test.ts': 15,
+  'test/e2e/adopt-old.matrix.e2e.test.ts': 15,
+  'test/e2e/upgrade-path.matrix.e2e.test.ts': 22,
+  'test/e2e/etcd-version.matrix.e2e.test.ts': 15,
   'test/e2e/released-version.release.e2e.test.ts': 20,
   'test/e2e/etcd-set-changes.release.e2e.test.ts': 7,
   'test/e2e/etcd-set-faults.release.e2e.test.ts': 7,
@@ -57,8 +61,6 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/variants.release.e2e.test.ts': 2,
   'test/contract/etcd-starts.release.e2e.test.ts': 4,
 };
-/** The last part of a release also runs the large cluster of test/control-plane. */
-const LARGE_CLUSTER = 25;
 
 const minutesOf = (file: string): number => MINUTES[file] ?? (file.endsWith(OF_A_RELEASE) ? 5 : 1);
 
@@ -72,10 +74,7 @@ export function longestFirst(files: readonly string[]): string[] {
 
 /** `part` of `parts` that take about as long as one another; from 1. */
 export function partOf(files: readonly string[], part: number, parts: number): string[] {
-  const all = Array.from({ length: parts }, (_, n) => ({
-    minutes: n === parts - 1 ? LARGE_CLUSTER : 0,
-    files: [] as string[],
-  }));
+  const all = Array.from({ length: parts }, () => ({ minutes: 0, files: [] as string[] }));
   for (const file of longestFirst(files)) {
     const least = all.reduce((a, b) => (b.minutes < a.minutes ? b : a));
     least.minutes += minutesOf(file);

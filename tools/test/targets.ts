@@ -6,20 +6,22 @@ import { ensureControlPlanePrograms } from '../../lab/bundle/index.ts';
 import type { Software } from '../../lab/bundle/versions.ts';
 import { ensureProgram } from '../../lab/ecosystem/programs.ts';
 import { standIns } from '../../lab/stand-ins/index.ts';
+import manifest from '../../package.json' with { type: 'json' };
 import { runCommand } from '../lib/run-command.ts';
 import { type EndToEndOptions, runEndToEnd } from './end-to-end.ts';
 import type { Part } from './parts.ts';
+import { openResults, type Pass } from './results.ts';
 import { runVitest, type VitestRun } from './run-vitest.ts';
-import { OF_A_RELEASE, partOf } from './schedule.ts';
+import { OF_A_RELEASE, OF_THE_MATRIX, partOf } from './schedule.ts';
 import { build, NOT_RUN, type Stage, stages } from './stages.ts';
-import { quote, report } from './terminal.ts';
+import { quote, report, say } from './terminal.ts';
 import { sum, type Tally } from './vitest-report.ts';
 
 // The content of each of make's test targets.
 
 const root = join(import.meta.dirname, '../..');
 const all = globSync('{lab,src,test}/**/*.e2e.test.ts', { cwd: root });
-const usual = all.filter((file) => !file.endsWith(OF_A_RELEASE));
+const usual = all.filter((file) => !file.endsWith(OF_A_RELEASE) && !file.endsWith(OF_THE_MATRIX));
 const journeyFile = (name: string): string => `test/journeys/${name}.e2e.test.ts`;
 
 /** These files hold keelson's commands, files and simulation to the real programs. */
@@ -33,7 +35,8 @@ export const machineFiles = {
   older,
   further: usual.filter((file) => !first.includes(file) && !older.includes(file)),
   /** A release repeats on the default version what CI may have run on conda-forge's. */
-  release: [...all.filter((file) => !usual.includes(file)), ...first, ...older],
+  release: [...all.filter((file) => file.endsWith(OF_A_RELEASE)), ...first, ...older],
+  matrix: all.filter((file) => file.endsWith(OF_THE_MATRIX)),
 };
 
 /** conda-forge does not have the default version. */
@@ -74,8 +77,7 @@ const long: Part = {
   run: async () => sum([await runStage(build), await runProjects('long tests', { projects: ['slow', 'long'] })]),
 };
 
-function onControlPlane(projects: VitestRun['projects']): Part {
-  const name = 'tests on a control plane';
+function onControlPlane(projects: VitestRun['projects'], name = 'tests on a control plane'): Part {
   const run: Part['run'] = async (chosen) => {
     const [started, software] = [performance.now(), await chosen()];
     await ensureControlPlanePrograms({ software, progress: quote });
@@ -88,7 +90,7 @@ function onControlPlane(projects: VitestRun['projects']): Part {
 
 function onMachines(
   name: string,
-  what: Pick<EndToEndOptions, 'files' | 'only' | 'short'>,
+  what: Pick<EndToEndOptions, 'files' | 'only' | 'short' | 'record'>,
   from = (one: Software) => one,
 ): Part {
   const run: Part['run'] = async (software) => runEndToEnd({ root, ...what, software: from(await software()) });
@@ -99,14 +101,42 @@ function onMachines(
 const ofLinux: Part = { ...checks, name: 'the tests in tools/test/linux-only.ts', needs: ['linux'] };
 const check = process.platform === 'linux' ? [checks] : [checks, ofLinux];
 
-function release(text: string): Part[] {
+const conformance: Part = {
+  name: 'conformance',
+  needs: ['linux', 'go', 'machines'],
+  run: () => runStage({ name: 'conformance', argv: ['node', 'tools/conformance.ts'] }),
+};
+
+function passedEarlier(passes: readonly Pass[]): Part {
+  const run: Part['run'] = async () => {
+    for (const { name, commit, minutes } of passes) say(`earlier ${name}: passed on ${commit}, in ${minutes} minutes`);
+    return { passed: passes.reduce((total, { passed }) => total + passed, 0), failed: 0, skipped: 0, problems: [] };
+  };
+  return { name: 'earlier results', needs: [], run };
+}
+
+/** Runs the parts and files that have not passed for this version yet, or else those whose names match `only`. */
+function recorded(parts: readonly Part[], files: readonly string[], only: string): Part[] {
+  const { passOf, record } = openResults(root, manifest.version);
+  const names = [...parts.map(({ name }) => name), ...files].filter((name) => new RegExp(only).test(name));
+  if (names.length === 0) throw new Error(`ONLY is "${only}"; it matches the name of no test file or part`);
+  const passes = only === '' ? names.flatMap((name) => passOf(name) ?? []) : [];
+  const isDue = (name: string): boolean => names.includes(name) && !passes.some((pass) => pass.name === name);
+  return [
+    passedEarlier(passes),
+    ...parts
+      .filter(({ name }) => isDue(name))
+      .map((part): Part => ({ ...part, run: (software) => record(part.name, () => part.run(software)) })),
+    ...(files.some(isDue) ? [onMachines('tests on machines', { files: files.filter(isDue), record })] : []),
+  ];
+}
+
+function release(only: string, text: string): Part[] {
   const [, part = 0, parts = 0] = (/^(\d+)\/(\d+)$/.exec(text) ?? []).map(Number);
   if (part < 1 || part > parts)
     throw new Error(`PART is "${text}"; it must be the number of a part and of all parts, as in 2/4`);
-  return [
-    ...(part === parts ? [onControlPlane(['control-plane']), onControlPlane(['control-plane-release'])] : []),
-    onMachines('release tests', { files: partOf(machineFiles.release, part, parts) }),
-  ];
+  const withoutMachines = part === parts ? [onControlPlane(['control-plane', 'control-plane-release'])] : [];
+  return recorded(withoutMachines, partOf(machineFiles.release, part, parts), only);
 }
 
 function journey(name: string, only: string): Part[] {
@@ -138,6 +168,8 @@ export const targets: Readonly<Record<string, (first: string, second: string) =>
     onMachines('tests of the default version on machines', { files: machineFiles.further }, ofDefaultVersion),
   ],
   release,
+  matrix: (only) =>
+    recorded([onControlPlane(['control-plane-matrix'], 'a large cluster'), conformance], machineFiles.matrix, only),
   journey,
   proof,
 };
