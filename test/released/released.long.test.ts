@@ -19,48 +19,67 @@ import { describeApplied } from '../scenarios/sim/apply.ts';
 import { applyStored, pausedRotations, planStored } from './apply-stored.ts';
 import { openStoredCluster, type StoredCluster } from './stored-cluster.ts';
 
-/** "CoreDNS grows with the cluster, and gets a disruption budget". */
-const DNS_SIZED = 'dns-sized on the operator';
 const [MEMBERS, CONTROL_PLANES] = [
   ['etcd-0', 'etcd-1', 'etcd-2'],
   ['cp-0', 'cp-1', 'cp-2'],
 ];
 const onEach = (kind: string, hosts: readonly string[]) => hosts.map((host) => `${kind} on ${host}`);
-/** "Machines get a new backup job, and each backup has the vault". */
-const NEW_BACKUPS = [...onEach('vault-copied', MEMBERS), ...onEach('backup-schedule', MEMBERS)];
 
-/**
- * Steps that today's plan has for a cluster that an older version left as it should be, by release and cluster: `KIND on HOST`. Each stands in a
- * release note, which is named beside it.
- */
-const toldInReleaseNotes: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
-  c6ae39d: { external: [DNS_SIZED], stacked: [DNS_SIZED] },
+/** Steps as `KIND on HOST`, under the sentence of CHANGELOG.md that announces them. */
+type Announced = Readonly<Record<string, readonly string[]>>;
+
+const DNS_SIZED: Announced = {
+  'CoreDNS grows with the cluster, and gets a disruption budget': ['dns-sized on the operator'],
+};
+const NEW_BACKUPS: Announced = {
+  'Machines get a new backup job, and each backup has the vault': [
+    ...onEach('vault-copied', MEMBERS),
+    ...onEach('backup-schedule', MEMBERS),
+  ],
+};
+
+/** Steps that today's plan has for a cluster that an older version left as it should be, by release and cluster. */
+const announced: Readonly<Record<string, Readonly<Record<string, Announced>>>> = {
+  c6ae39d: { external: DNS_SIZED, stacked: DNS_SIZED },
   e65270f9: {
-    external: [DNS_SIZED],
-    kept: [
-      // "Only root reads the mark of the proxy's password".
-      ...['etcd-0', 'etcd-2', 'etcd-1', 'cp-0', 'worker-0'].map((host) => `machine-proxy on ${host}`),
-
-      // "Machines get a new job for certificates and for room in etcd".
-      ...['etcd-0', 'etcd-1', 'etcd-2', 'cp-0'].map((host) => `upkeep-schedule on ${host}`),
-      DNS_SIZED,
+    external: DNS_SIZED,
+    kept: {
+      'Only root can read the systemd drop-in of a proxy with a password': onEach('machine-proxy', [
+        'etcd-0',
+        'etcd-2',
+        'etcd-1',
+        'cp-0',
+        'worker-0',
+      ]),
+      'Machines get a new job for certificate renewal and etcd maintenance': onEach('upkeep-schedule', [
+        ...MEMBERS,
+        'cp-0',
+      ]),
+      ...DNS_SIZED,
       ...NEW_BACKUPS,
-    ],
+    },
   },
   ae86eed2: {
     kept: NEW_BACKUPS,
-    // "Machines get the history of rotations and thefts".
-    'paused-etcd-ca': onEach('vault-copied', MEMBERS),
-    // "Kubelets send the chain to the old CA in the second pass".
-    'paused-keys': [
-      ...onEach('vault-copied', CONTROL_PLANES),
-      ...onEach('kubelet-serving', [...CONTROL_PLANES, 'worker-0']),
-    ],
+    'paused-etcd-ca': { 'Machines get the history of rotations and thefts': onEach('vault-copied', MEMBERS) },
+    'paused-keys': {
+      'Machines get the history of rotations and thefts': onEach('vault-copied', CONTROL_PLANES),
+      'Kubelets send the chain to the old CA in the second pass': onEach('kubelet-serving', [
+        ...CONTROL_PLANES,
+        'worker-0',
+      ]),
+      // `rotate` has these steps, not `apply`.
+      'The pod network restarts when a new service account key signs': [],
+    },
   },
   caff0fb0: {},
 };
 
-const releases = Object.keys(toldInReleaseNotes);
+function announcedSteps({ release, cluster }: { release: string; cluster: string }): readonly string[] {
+  return Object.values(announced[release]?.[cluster] ?? {}).flat();
+}
+
+const releases = Object.keys(announced);
 const recorded = releases.flatMap((release) =>
   readdirSync(join(import.meta.dirname, release)).map((cluster) => ({ release, cluster })),
 );
@@ -106,9 +125,17 @@ it('every release that was recorded is looked at', () => {
   expect(names.sort()).toEqual(releases.toSorted());
 });
 
-it.each(whole)('$release, $cluster: nothing is to be done but what release notes tell', async (one) => {
+it.each(releases)('%s: the changelog announces its new steps under a later version', (release) => {
+  const changelog = readFileSync(join(import.meta.dirname, '../../CHANGELOG.md'), 'utf8');
+  const [later, own] = changelog.split(new RegExp(`^## .*${release}`, 'm'));
+  expect(own).toBeDefined();
+  for (const sentence of Object.values(announced[release] ?? {}).flatMap(Object.keys))
+    expect(later).toContain(sentence);
+});
+
+it.each(whole)('$release, $cluster: nothing is to be done but what the changelog announces', async (one) => {
   const stored = await opened(copyOf(one));
-  expect(await stepsOf(stored)).toEqual(toldInReleaseNotes[one.release]?.[one.cluster] ?? []);
+  expect(await stepsOf(stored)).toEqual(announcedSteps(one));
   const result = await planStored(stored, 'cluster.yaml');
   expect(result.ok ? result.plan.steps.filter(({ risk }) => risk !== 'safe') : result.refusals).toEqual([]);
 });
@@ -119,8 +146,8 @@ it.each(changed)('$release, $cluster: a plan that was saved is still what has to
   const approved = await readSavedPlan(join(copy, 'changed.plan.json'));
   expect(approved.steps).not.toEqual([]);
   expect(describeApplied(await applyStored(stored, 'changed.yaml', { approved }))).toBe('done');
-  // The saved plan has run only its own steps. Those of the release notes are left for the next plan.
-  expect(await stepsOf(stored, 'changed.yaml')).toEqual(toldInReleaseNotes[one.release]?.[one.cluster] ?? []);
+  // The saved plan has run only its own steps. Those of the changelog are left for the next plan.
+  expect(await stepsOf(stored, 'changed.yaml')).toEqual(announcedSteps(one));
   expect([...stored.sim.check(), ...checkMade(stored.sim)]).toEqual([]);
 });
 
