@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { commands } from '../src/cli/commands.ts';
 import type { CommandSpec } from '../src/cli/define.ts';
+import { versionText } from '../src/cli/version.ts';
 
 // Unpacks the archive for this platform, and runs it where there is neither Node nor npm.
 
@@ -52,13 +53,17 @@ async function keelson(...args: readonly string[]) {
 }
 
 it('runs without Node, npm and a network', async () => {
-  expect(await keelson('version')).toMatchObject({ code: 0, out: expect.stringContaining(`keelson ${version}`) });
+  expect(await keelson('version')).toMatchObject({ code: 0, out: expect.stringContaining(versionText()) });
   expect(await keelson('validate')).toMatchObject({ code: 0, err: '' });
   expect(await keelson('validate', '-f', 'none.yaml')).toMatchObject({
     code: 1,
     out: '',
     err: expect.stringContaining('error[config.unreadable]'),
   });
+});
+
+it('has the changelog of its version', () => {
+  expect(readFileSync(join(folder, name, 'CHANGELOG.md'), 'utf8')).toContain(`\n## ${version}`);
 });
 
 /** By command: arguments with which it only reads, or writes a file of its own. Null: it changes machines or the vault, or asks a person. */

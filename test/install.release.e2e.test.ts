@@ -56,12 +56,12 @@ function install(...what: string[]): void {
 }
 
 /** Expects the installed keelson to write a cluster's configuration, and from that every file of its machines. */
-function expectToWork(): void {
+function expectToWork(commit = run(['git', 'rev-parse', 'HEAD'], clone).slice(0, 8)): void {
   const program = join(project, 'node_modules/.bin/keelson');
   const work = mkdtempSync(join(folder, 'work-'));
   const env = { HOME: work, PATH: `${folder}/old:${process.env.PATH}`, KEELSON_NODE: '' };
   const keelson = (...args: string[]) => run([program, ...args], work, env);
-  expect(keelson('--version')).toBe(`keelson ${version}`);
+  expect(keelson('--version')).toBe(`keelson ${version} (${commit})`);
   const hosts = [0, 1, 2].flatMap((index) => ['--host', `etcd-${index}=10.77.0.1${index}`]);
   // The default source would fetch the key of the packages' repository.
   keelson('init', '--name', 'lab', '--source', 'preinstalled', ...hosts);
@@ -78,7 +78,7 @@ it('runs when it was installed from a git address', { timeout }, () => {
 it('runs when it was installed from what npm pack makes', { timeout }, () => {
   const archive = run(['npm', 'pack', '--silent', '--pack-destination', folder], clone);
   install(join(folder, archive));
-  expectToWork();
+  expectToWork('unknown commit');
 });
 
 it('runs when it was installed from what npm run pack makes', { timeout }, () => {

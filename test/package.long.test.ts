@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { versionText } from '../src/cli/version.ts';
 
 const root = join(import.meta.dirname, '..');
 const env = { ...process.env, PATH: `${dirname(process.execPath)}:${process.env.PATH}` };
@@ -52,8 +53,7 @@ it('says how it is packed', () => {
 
 describe('the published package', () => {
   it('starts as a command', () => {
-    const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
-    expect(run([join(prefix, 'bin/keelson'), 'version'])).toContain(`keelson ${version}`);
+    expect(run([join(prefix, 'bin/keelson'), 'version'])).toContain(versionText());
     expect(run([join(prefix, 'bin/keelson'), '--help'])).toContain('apply');
     expect(run([join(prefix, 'bin/keelson'), 'version', '--output', 'yaml'])).toContain('kind: Version\n');
   });
@@ -79,7 +79,7 @@ describe('the published package', () => {
     const notices = readFileSync(join(installed, 'dist/THIRD-PARTY-NOTICES.txt'), 'utf8');
     expect(notices).toContain('==== zod ');
     expect(notices).toContain('==== commander ');
-    expect(readdirSync(installed)).toContain('LICENSE');
+    expect(readdirSync(installed)).toEqual(expect.arrayContaining(['CHANGELOG.md', 'LICENSE']));
     const files = readdirSync(installed, { recursive: true, encoding: 'utf8' });
     expect(files.filter((file) => /\.test\.|^src|(?<!\.d)\.ts$/.test(file))).toEqual([]);
   });

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline/promises';
@@ -33,9 +32,7 @@ async function confirm(question: string): Promise<boolean> {
 }
 
 function origin(): string {
-  const git = spawnSync('git', ['describe', '--always', '--dirty'], { cwd: root, encoding: 'utf8' });
-  const commit = git.status === 0 ? ` (${git.stdout.trim()})` : '';
-  return `${versionText()}${commit} on ${process.platform} ${process.arch}, ${new Date().toISOString().slice(0, 10)}`;
+  return `${versionText()} on ${process.platform} ${process.arch}, ${new Date().toISOString().slice(0, 10)}`;
 }
 
 try {

@@ -111,6 +111,17 @@ describe('bad usage', () => {
   });
 });
 
+it.each(['version', '--version', 'plan --version'])('%s begins with the version and the commit', async (words) => {
+  const { version, commit } = JSON.parse((await run(['version', '-o', 'json'])).out);
+  expect(commit).toMatch(/^[0-9a-f]{40}(-dirty)?$/);
+  const { code, out, err } = await run(words.split(' '));
+  expect([code, out.split('\n')[0], err]).toEqual([
+    0,
+    `keelson ${version} (${commit.slice(0, 8)}${commit.slice(40)})`,
+    '',
+  ]);
+});
+
 describe('-o json', () => {
   it('makes a document of the result', async () => {
     const { code, out } = await run(['version', '-o', 'json']);

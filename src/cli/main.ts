@@ -53,6 +53,8 @@ export async function main(
     });
     return exitCode;
   } catch (error) {
+    if (error instanceof CommanderError && error.code === 'commander.version')
+      io.stdout.write(`${(await import('./version.ts')).versionText()}\n`);
     if (error instanceof CommanderError && (error.exitCode === 0 || error.code === 'commander.help'))
       return error.exitCode;
     // Interrupted work fails with many different errors, but the real reason is the signal or the timeout.

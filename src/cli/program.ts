@@ -1,7 +1,6 @@
-import { Command } from 'commander';
+import { Command, CommanderError } from 'commander';
 import { commands, globalOptions } from './commands.ts';
 import { addCommand, addOption, type Dispatch, type Example, exampleText } from './define.ts';
-import { versionText } from './version.ts';
 
 const rootExamples: readonly Example[] = [
   {
@@ -24,7 +23,11 @@ export function buildProgram(dispatch: Dispatch, output: ProgramOutput): Command
     .description(
       'Makes and maintains highly available etcd and Kubernetes clusters on plain Linux machines, with the real kubeadm, over SSH.',
     )
-    .version(versionText(), '--version', 'show the version')
+    .option('--version', 'show the version')
+    // `main` prints it. Commander's own `version()` needs the text in advance, so every command would look for the commit.
+    .on('option:version', () => {
+      throw new CommanderError(0, 'commander.version', 'the version was asked for');
+    })
     .exitOverride()
     .configureHelp({ showGlobalOptions: true })
     .configureOutput({

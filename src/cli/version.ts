@@ -1,15 +1,21 @@
 import manifest from '../../package.json' with { type: 'json' };
+import { ownCommit } from './commit.ts';
 
 export interface VersionReport {
   version: string;
+  commit: string | null;
   node: string;
   platform: string;
 }
 
+export const NAME_AND_VERSION = `keelson ${manifest.version}`;
+
+/** Runs git in a checkout. */
 export function versionReport(): VersionReport {
-  return { version: manifest.version, node: process.version, platform: `${process.platform}-${process.arch}` };
+  const platform = `${process.platform}-${process.arch}`;
+  return { version: manifest.version, commit: ownCommit(), node: process.version, platform };
 }
 
-export function versionText(): string {
-  return `keelson ${manifest.version}`;
+export function versionText({ commit } = versionReport()): string {
+  return `${NAME_AND_VERSION} (${commit?.replace(/^(\w{8})\w+/, '$1') ?? 'unknown commit'})`;
 }

@@ -1,5 +1,6 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { COMMIT_FILE, commitOf } from '../../src/cli/commit.ts';
 
 /**
  * The fields of package.json that the published package takes over. All packages are bundled, so there are no dependencies. The optional ones are a Node for
@@ -26,11 +27,12 @@ export function assemblePackage(root: string, to: string): void {
   mkdirSync(join(to, 'dist'), { recursive: true });
   for (const name of contents) copy(join(root, name), join(to, name));
   for (const name of built) copy(join(root, 'dist', name), join(to, 'dist', name));
+  writeFileSync(join(to, COMMIT_FILE), `${commitOf(root) ?? ''}\n`);
   const own = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Record<string, unknown>;
   const manifest = Object.fromEntries(published.map((key) => [key, own[key]]));
   writeFileSync(
     join(to, 'package.json'),
-    `${JSON.stringify({ ...manifest, files: [...contents, 'dist'] }, null, 2)}\n`,
+    `${JSON.stringify({ ...manifest, files: [...contents, COMMIT_FILE, 'dist'] }, null, 2)}\n`,
   );
 }
 

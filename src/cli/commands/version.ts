@@ -4,6 +4,9 @@ import { versionReport, versionText } from '../version.ts';
 
 export const version: Handler = async (session) => {
   const report = versionReport();
-  await session.print(document('Version', report), () => [versionText(), `node ${report.node} on ${report.platform}`]);
+  await session.print(document('Version', report), () => [
+    versionText(report),
+    `node ${report.node} on ${report.platform}`,
+  ]);
   return 0;
 };

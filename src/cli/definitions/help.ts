@@ -34,7 +34,7 @@ export const completionCommand: CommandSpec = {
 
 export const versionCommand: CommandSpec = {
   name: 'version',
-  summary: 'Show the version',
+  summary: 'Show the version and the commit',
   examples: [{ says: 'For a script', line: 'keelson version -o json | jq -r .version' }],
   load: async () => (await import('../commands/version.ts')).version,
 };

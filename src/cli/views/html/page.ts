@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { versionText } from '../../version.ts';
+import { NAME_AND_VERSION } from '../../version.ts';
 import { type Content, html } from './html.ts';
 import { capital, type Fact, facts, sign, utc } from './parts.ts';
 import { stylesheet } from './stylesheet.ts';
@@ -27,7 +27,7 @@ export function page({ kind, subject, at, verdict, remarks = [], facts: known, b
     <html lang="en-GB">
     <head>
     <meta charset="utf-8">
-    <meta name="generator" content="${versionText()}">
+    <meta name="generator" content="${NAME_AND_VERSION}">
     <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'sha256-${digest}'; base-uri 'none'; form-action 'none'">
     <meta name="viewport" content="width=device-width, initial-scale=1">
     <title>${kind}: ${subject}, ${utc(at)}</title>
@@ -43,7 +43,7 @@ export function page({ kind, subject, at, verdict, remarks = [], facts: known, b
     ${facts(known)}
     </header>
     <main>${body}</main>
-    <footer>Written by ${versionText()}, which makes and maintains Kubernetes and etcd clusters. This report is a record, and does not update itself.</footer>
+    <footer>Written by ${NAME_AND_VERSION}, which makes and maintains Kubernetes and etcd clusters. This report is a record, and does not update itself.</footer>
     </body>
     </html>
   `.toString();
