@@ -127,6 +127,8 @@ export interface Symptom extends Finding {
   on?: readonly HostId[];
   /** Set if the finding names its own cause, such as a wrong flag. Nothing else explains it, and it explains the other failures of its part. */
   isOwn?: true;
+  /** Set if a certificate's files exist, and their content is wrong. */
+  isGarbled?: true;
 }
 
 /** Sorts findings: first the causes, the most harmful first, and then their effects. An effect gets `cause`, and a cause gets `effects`. */
@@ -165,9 +167,15 @@ export function rankByCause<T extends Symptom>(all: readonly T[], hosts: readonl
   return [...ranked, ...following];
 }
 
-type Ranked<T> = Omit<T, 'part' | 'on' | 'isOwn'> & Finding;
+type Ranked<T> = Omit<T, 'part' | 'on' | 'isOwn' | 'isGarbled'> & Finding;
 
-function plain<T extends Symptom>({ part: _part, on: _on, isOwn: _isOwn, ...found }: T): Ranked<T> {
+function plain<T extends Symptom>({
+  part: _part,
+  on: _on,
+  isOwn: _isOwn,
+  isGarbled: _isGarbled,
+  ...found
+}: T): Ranked<T> {
   return found as Ranked<T>;
 }
 

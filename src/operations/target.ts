@@ -118,6 +118,8 @@ export interface Planned {
    * to hand back.
    */
   readonly handover?: Handover;
+  /** Returns the directory to which the run of a release has moved the vault; null if it has not. */
+  readonly vaultArchive?: () => string | null;
   /** A message to show after this plan has run, before the next plan. */
   readonly beforeNext?: string;
   /** Returns the preflight errors that make `apply` refuse the plan. */

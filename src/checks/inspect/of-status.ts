@@ -51,7 +51,7 @@ function only(check: StatusCheck, counts: (found: Symptom) => boolean): StatusCh
 }
 
 /** A cluster may keep its certificates elsewhere, so machines.ts finds the missing ones by the components' flags. */
-const isGarbled = ({ message }: Symptom): boolean => /holds no certificate|belongs to another/.test(message);
+const isGarbled = (found: Symptom): boolean => found.isGarbled === true;
 
 /** The checks that run differently here. */
 const ADAPTED: Partial<Record<Name, StatusCheck>> = {

@@ -16,6 +16,7 @@ import type { Reply } from '../../ports/etcd-admin.ts';
 import { type ClusterKeyName, isBootstrapped } from '../../ports/vault.ts';
 import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
 import { type CertificateFault, certificateFaults, ofMember } from '../../state/keys/certificates.ts';
+import type { Symptom } from '../causes.ts';
 import { expiryFindings, urgencyOf } from '../common/certificates.ts';
 import { list, sanitizedLine } from '../text.ts';
 import { severityBefore } from './company-cas.ts';
@@ -213,7 +214,7 @@ function rotateAction({ config }: View['desired'], name: ClusterKeyName | 'etcd-
  */
 export const certificatesDamaged: StatusCheck = ({ view, plan }) => {
   if (!isBootstrapped(view.desired.cluster.phase)) return [];
-  return view.desired.members.flatMap(({ host }): Finding[] => {
+  return view.desired.members.flatMap(({ host }): Symptom[] => {
     if (lostData(view, host) !== null) return [];
     const faults = certificateFaults(view, host).filter(({ is }) => is !== 'expired');
     const [own, clients] = [faults.filter(ofMember), faults.filter((fault) => !ofMember(fault))];
@@ -221,11 +222,16 @@ export const certificatesDamaged: StatusCheck = ({ view, plan }) => {
     const code = 'status.certificate-damaged';
     const meaning = 'open connections still work, but new connections to its member, or its next start, will fail';
     return [
-      ...(own.length === 0 ? [] : [finding(code, 'error', `${unusable(host, own)}; ${meaning}`, details)]),
-      ...(clients.length === 0 ? [] : [finding(code, 'warning', unusable(host, clients), details)]),
+      ...ofFaults(own, finding(code, 'error', `${unusable(host, own)}; ${meaning}`, details)),
+      ...ofFaults(clients, finding(code, 'warning', unusable(host, clients), details)),
     ];
   });
 };
+
+function ofFaults(faults: readonly CertificateFault[], found: Finding): Symptom[] {
+  if (faults.length === 0) return [];
+  return [faults.some(({ isGarbled }) => isGarbled) ? { ...found, isGarbled: true } : found];
+}
 
 /** Returns a text such as `peer.crt on etcd-0 cannot be used: the file holds no certificate`. */
 function unusable(host: HostId, faults: readonly CertificateFault[]): string {

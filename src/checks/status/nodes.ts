@@ -108,7 +108,7 @@ export const staticPods = ofCluster(({ view, plan }) => {
  * check reports problems of etcd's certificates.
  */
 export const controlPlaneCertificates = ofCluster(({ view, plan }) =>
-  view.desired.nodes.flatMap(({ host, role }): Finding[] => {
+  view.desired.nodes.flatMap(({ host, role }): Symptom[] => {
     const state = role === 'control-plane' ? nodeStateOf(view, host) : null;
     const files = view.facts.hosts.get(host)?.files;
     if (state === null || !state.kubeconfigs.has('admin') || state.kubeadmPids.length > 0) return [];
@@ -122,7 +122,8 @@ export const controlPlaneCertificates = ofCluster(({ view, plan }) =>
       const name = certPath.slice(certPath.lastIndexOf('/') + 1, -'.crt'.length);
       const message = `${name}.crt on ${host} cannot be used: ${why}; the API server there cannot start again`;
       const advice = lacking === null ? { action: issueAgain(name) } : insteadOfApply(plan);
-      return [finding('status.certificate-damaged', 'error', message, { host, ...advice })];
+      const found = finding('status.certificate-damaged', 'error', message, { host, ...advice });
+      return [lacking === null ? { ...found, isGarbled: true } : found];
     });
   }),
 );

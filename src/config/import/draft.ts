@@ -59,10 +59,10 @@ export class Draft {
     const { path, from } = proposal;
     const first = path.includes(NEXT) ? undefined : this.proposalAt(path);
     if (typeof from === 'object') {
-      const reason = objection(from, proposal, first);
+      const objected = objection(from, proposal, first);
       this.use(from);
-      if (reason !== null) {
-        this.leave(from, reason, reason.startsWith('is overridden') ? 'difference' : effectOf(from));
+      if (objected !== null) {
+        this.leave(from, ...objected);
         return;
       }
     }
@@ -130,12 +130,17 @@ export function effectOf(setting: Setting): Effect {
 }
 
 /** Returns why a proposed value is rejected before validation; null if there is no reason. `first` is an earlier proposal for the same field. */
-function objection(from: Setting, { path, value }: Proposal, first: Proposal | undefined): string | null {
+function objection(
+  from: Setting,
+  { path, value }: Proposal,
+  first: Proposal | undefined,
+): [reason: string, effect: Effect] | null {
   const text = JSON.stringify(value);
-  if (holdsSecret(from, path)) return SECRET;
-  if (isTemplate(text)) return TEMPLATE;
+  if (holdsSecret(from, path)) return [SECRET, effectOf(from)];
+  if (isTemplate(text)) return [TEMPLATE, effectOf(from)];
   if (first === undefined || JSON.stringify(first.value) === text) return null;
-  return `is overridden by ${typeof first.from === 'object' ? placeOf(first.from) : (first.from ?? 'another setting')}`;
+  const by = typeof first.from === 'object' ? placeOf(first.from) : (first.from ?? 'another setting');
+  return [`is overridden by ${by}`, 'difference'];
 }
 
 function holdsSecret(setting: Setting, names: Path): boolean {

@@ -27,13 +27,20 @@ export async function planRelease(context: Context, { policy }: OperationDeps, r
   const handover = result.ok && result.plan.steps.length > 0 ? await readHandover(context, view, signal) : undefined;
   const warnings = [...result.warnings, ...(handover === undefined ? [] : warningsOf(handover))];
   const { found } = await checkSteps({ result, view }, intent, ports, signal, policy);
+  let archive: string | null = null;
+  const retire = async () => {
+    archive = await ports.vault.retire();
+    return archive;
+  };
+  const vault = { ...ports.vault, retire };
   return {
     report: planReport(context, intent, withFindings({ ...result, warnings }, found)),
     ...(handover && { handover }),
+    vaultArchive: () => archive,
     locked: withoutDead(ports, view, intent).machines,
     unfit: async () => errorsIn(found),
     run: (approved) => (operator, run) =>
-      runPlan(subject, ports, operator, { ...run, intent, approved, seen: view }, policy),
+      runPlan(subject, { ...ports, vault }, operator, { ...run, intent, approved, seen: view }, policy),
     leftOut: () => [],
     verify: async () => {},
   };

@@ -1,5 +1,4 @@
 import type { RunSignals } from '../../engine/types.ts';
-import { KEPT_IN, vaultRetire } from '../../steps/vault/vault-retire.ts';
 import type { Asks } from '../apply.ts';
 import type { RunReport } from '../reports/run-report.ts';
 import { type Command, runCommand } from '../run/command.ts';
@@ -24,22 +23,18 @@ export interface ReleaseReport extends RunReport {
  * confirmed. The same request continues an interrupted release.
  */
 export async function release(target: Target, request: ReleaseRequest): Promise<ReleaseReport | null> {
-  let handover = undefined as Handover | undefined;
+  let handover = undefined as ReleaseReport['handover'];
   const command: Command = {
     name: 'release',
     plan: (asked) => target.plan({ kind: 'release' }, asked),
     isPart: true,
     ran: (planned) => {
-      handover = planned.handover;
+      handover = planned.handover && { ...planned.handover, vault: planned.vaultArchive?.() ?? null };
     },
   };
   const run = await runCommand(target, command, request);
   if (run === null) return null;
-  const kept = run.steps
-    .find(({ kind }) => kind === vaultRetire.kind)
-    ?.notes.findLast(({ text }) => text.startsWith(KEPT_IN));
-  const vault = kept?.text.slice(KEPT_IN.length) ?? null;
-  const report = handover === undefined ? run : { ...run, handover: { ...handover, vault } };
+  const report = handover === undefined ? run : { ...run, handover };
   await request.report?.(report);
   return report;
 }

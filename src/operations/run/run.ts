@@ -58,7 +58,12 @@ export function readAll(subject: Subject, ports: Ports, signal: AbortSignal): Pr
   return readWhole(readerOf(subject, ports, standardPolicy), null, ports.clock, signal);
 }
 
-/** Reads all facts and makes a plan. Writes nothing. Facts in `seen` are reused only if the machines report that nothing has changed. */
+/**
+ * Reads all facts and makes a plan. Writes nothing. Facts in `seen` are reused only if the machines report that nothing has changed.
+ *
+ * Refusals and safety rules apply, but this function skips the checks that commands add: preflight, and those before an upgrade or a drain. So `apply` may refuse
+ * a plan that it returns.
+ */
 export async function makePlan(
   subject: Subject,
   ports: Ports,
@@ -126,6 +131,8 @@ export interface Ran<V = View> extends RunOutcome<V> {
 /**
  * Opens the journal, takes the lock, stops leftover commands of earlier runs, and plans again with fresh facts. Runs the new plan only if the approved plan
  * contains all its steps. Returns `nothing-to-do` if the new plan is empty.
+ *
+ * This function skips the same checks as {@link makePlan}. It also makes no backup before an upgrade, and tests no pods afterwards. `apply` does all of that.
  */
 export async function runPlan(
   subject: Subject,

@@ -19,6 +19,8 @@ export interface LeafProblem {
    */
   is: 'damaged' | 'expired' | 'foreign' | 'exposed' | 'other';
   why: string;
+  /** Set if the files exist, but hold no certificate, or the key of another one. */
+  isGarbled?: true;
 }
 
 /**
@@ -31,7 +33,7 @@ export function leafProblems(view: View, on: HostId, spec: CertificateSpec): Lea
   if (missing !== null) return [missing];
   const pem = files.text.get(spec.certPath) ?? '';
   const certificate = tryParseCertificate(pem);
-  if (certificate === null) return [{ is: 'damaged', why: 'the file holds no certificate' }];
+  if (certificate === null) return [{ is: 'damaged', why: 'the file holds no certificate', isGarbled: true }];
   const problems = [...signature(view, pem, certificate), ...contents(view, spec, certificate)];
   const at = readAt(view, on);
   if (Date.parse(certificate.notAfter) <= at) {
@@ -48,7 +50,7 @@ export function leafProblems(view: View, on: HostId, spec: CertificateSpec): Lea
   const publicKey = files.publicKeys.get(spec.keyPath);
   if (publicKey === undefined) problems.push({ is: 'damaged', why: 'its private key cannot be read' });
   else if (!verifyPair(pem, publicKey))
-    problems.push({ is: 'damaged', why: 'its private key belongs to another certificate' });
+    problems.push({ is: 'damaged', why: 'its private key belongs to another certificate', isGarbled: true });
   // A key that other users could read may have been copied. So the key is replaced; correcting the file mode is not enough.
   const key = files.at.get(spec.keyPath);
   if (key?.is === 'file' && (key.mode !== KEY_MODE || key.owner !== 'root' || key.group !== 'root'))
@@ -124,7 +126,7 @@ function caProblem(view: View, on: HostId): LeafProblem | null {
     return { is, why: 'the CA’s certificate is missing' };
   }
   const found = tryParseCertificate(text);
-  if (found === null) return { is: 'damaged', why: 'the file holds no certificate' };
+  if (found === null) return { is: 'damaged', why: 'the file holds no certificate', isGarbled: true };
   if (isOfRotation(view, text)) return null;
   if (found.fingerprint256 !== ours.fingerprint256) {
     if (found.publicKeySpkiSha256 === ours.publicKeySpkiSha256 || (ours.ski !== null && found.ski === ours.ski))
@@ -168,7 +170,7 @@ export function repairsOnly(view: View, on: HostId): boolean {
   return !careful && !caIsAnother(view, on);
 }
 
-export interface CertificateFault {
+export interface CertificateFault extends Pick<LeafProblem, 'isGarbled'> {
   name: CertificateSpec['name'] | typeof etcdCa.name;
   path: string;
   /** The reason. For a leaf certificate, it may describe the certificate or its key. */

@@ -5,9 +5,6 @@ import { factOf } from '../../state/fact.ts';
 import { hostsParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
-/** The text with which the note of the step `vaultRetire` begins. The rest of the note is the path of the archive. */
-export const KEPT_IN = 'kept in ';
-
 /** Archives the cluster's files in the vault, after all machines have been reset or released, and no longer have the cluster's record. Nothing is deleted. */
 export const vaultRetire = defineStep<{ hosts: readonly HostId[] }, { hosts: string }>({
   kind: 'vault-retire',
@@ -37,6 +34,6 @@ export const vaultRetire = defineStep<{ hosts: readonly HostId[] }, { hosts: str
         action: errorCodes.internal.action,
       });
     }
-    world.note(`${KEPT_IN}${await world.vault.retire()}`, 'important');
+    world.note(`kept in ${await world.vault.retire()}`, 'important');
   },
 });

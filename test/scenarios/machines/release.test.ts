@@ -35,7 +35,11 @@ it('keelson release shows its plan, asks, and reports what is left to the user',
     {
       kind: 'Run',
       outcome: 'done',
-      handover: { differences: [], upgrade: { others: 'kubeadm upgrade node --patches /etc/kubernetes/patches' } },
+      handover: {
+        vault: '.keelson/lab/released-UID',
+        differences: [],
+        upgrade: { others: 'kubeadm upgrade node --patches /etc/kubernetes/patches' },
+      },
     },
   ]);
   expect(await keelson()).toMatchObject({ code: 0, out: 'Nothing to do: keelson does not manage lab.\n' });

@@ -74,6 +74,8 @@ const WHEN_OVERLOADED = 3;
 interface Waiting {
   node: string;
   why: string;
+  /** The key of the taint that keeps pods from the node, if that is the reason. */
+  taint?: string;
 }
 
 /**
@@ -109,7 +111,9 @@ export function waitingIn(view: View, except: readonly HostId[] | null = null): 
       ];
     // The node controller removes `NOT_READY` a moment after the kubelet has reported Ready. Only then are pods scheduled to the node.
     const taint = node.taints.find(({ key }) => key === NOT_READY || (key === UNINITIALIZED && hasCloud));
-    return taint === undefined ? [] : [{ node: name, why: `${name} still has the taint ${taint.key}` }];
+    return taint === undefined
+      ? []
+      : [{ node: name, why: `${name} still has the taint ${taint.key}`, taint: taint.key }];
   });
 }
 
@@ -147,6 +151,7 @@ function notReady(view: View, waiting: readonly Waiting[], troubles: readonly Po
   const [first] = [...troubles].sort((a, b) => Number(b.lasting) - Number(a.lasting));
   const nodes = waiting.map(({ why }) => why).join('; ');
   const host = view.desired.nodes.find(({ name }) => name === (first?.node ?? waiting[0]?.node))?.host;
+  const needsCloudController = waiting.some(({ taint }) => taint === UNINITIALIZED);
   return new KeelsonError(
     'node.not-ready',
     first === undefined ? nodes : `${nodes}. The pod ${first.pod}: ${first.why}`,
@@ -154,7 +159,7 @@ function notReady(view: View, waiting: readonly Waiting[], troubles: readonly Po
       output: sentences(waiting, troubles).join('\n'),
       ...(host === undefined ? {} : { host }),
       ...(first !== undefined ? { action: first.action } : isOthersNetwork(view) ? { action: OWN_NETWORK } : {}),
-      ...(nodes.includes(UNINITIALIZED) && first?.certain !== true ? { action: CLOUD_CONTROLLER } : {}),
+      ...(needsCloudController && first?.certain !== true ? { action: CLOUD_CONTROLLER } : {}),
     },
   );
 }
