@@ -37,11 +37,25 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
   ],
 
   // --- adoption
+  'adopt.refused': [
+    'The guide adopting.md lists the kinds of cluster that keelson cannot adopt. You can repair the following obstacles in place.',
+    'etcd as a service, and expired certificates or an unfinished upgrade: renew them with kubeadm, or finish the upgrade.',
+    'A control plane that is down, no quorum, a learner, or an unknown member: repair etcd first.',
+    'A copy such as etcd.yaml.backup among the manifests: move it away.',
+    'Machines with the same /etc/machine-id: give each a new one.',
+    'Control planes with different CAs or encryption configurations: make the files equal.',
+    'A chain or a second key in a ca.crt or in sa.pub: finish the rotation. keelson keeps only one, so check first that no client needs the others.',
+    'etcd’s volume at another path than --data-dir, as after a restore by hand: set the flag and the mountPath to the hostPath, never the other way round. keelson recognises a member’s process and data by that flag, and must not take the old directory for the current one.',
+    'A certificate embedded in kubelet.conf: point the file at kubelet-client-current.pem, and restart the kubelet.',
+    'A volume of etcd that is mounted outside /etc and /usr/share, certificates at other paths, or an image of its own for one component: change the manifest by hand.',
+  ],
   'adopt.hold': [
     'An adopted cluster may have traits that cluster.yaml cannot express, such as another container runtime, a load balancer on each node or a KMS plug-in. keelson keeps each of them, and calls it a hold. A hold blocks only the operations that would lose or break the trait. All other changes, renewals and reboots work.',
     'This command lists each hold with its machines, the operations that it blocks, and the way to lift it:',
     '    keelson status',
     'keelson finds the holds anew at each run, so a hold ends as soon as its trait is gone. There is no flag that overrides a hold.',
+    'keelson apply lifts the hold etcd-service by converting the members to static pods. If a member is lost before that has ended, run the command below on the others. keelson apply then starts them as pods, without a rollback, and a second apply removes the lost one.',
+    '    systemctl disable --now etcd.service',
   ],
 
   // --- lock
@@ -117,6 +131,10 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     'A PodDisruptionBudget says how many pods of a workload must keep running. If one more pod stopped now, there would be too few. keelson always respects this limit. It has tried for as long as spec.timeouts.drain allows. To see the budgets, and the pods on the node:',
     '    kubectl get pdb -A\n    kubectl get pods -A -o wide --field-selector spec.nodeName=NODE',
     'If a workload has one replica and its budget requires one, its pod can never move: add a second replica. Then run the same command again. Until then the node gets no new pods, and its existing pods keep running.',
+  ],
+  'drain.stranded': [
+    'To rename or move a label, add the new one, change the workloads, and then remove the old one.',
+    'A kubelet also restarts for new keys, a new endpoint or its serving certificate. If its node has lost a label that a running pod needs, that step waits with this code, and a rotation is refused. keelson rotate --stolen and the repair of a broken kubelet do not wait.',
   ],
   'leave.not-dead': [
     'keelson cannot log in to the machine, but the cluster still sees it running: its kubelet reports, its etcd member answers, or a load balancer can reach it. If keelson removed the machine from the cluster now, the machine would keep its keys, and could keep running its pods or hold the virtual IP.',
@@ -203,6 +221,11 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     'The vault is the directory .keelson/CLUSTER next to cluster.yaml. If you have moved cluster.yaml, or are in another directory, go to the right directory, or name the vault with --vault. Otherwise restore the vault directory from its backup or from git. If there is no copy, rebuild the vault from the keys and records on the machines:',
     '    keelson hosts trust\n    keelson vault recover',
   ],
+  'safety.vault-old': [
+    'Look for the newest copy of the vault first: in git, or with the colleague who ran keelson last. Without one, the way depends on what the message names.',
+    'If the backup that you restore has keys that this vault lacks, move the vault’s directory away. keelson restore FILE then uses the vault in the backup.',
+    'If a machine has keys or members that this vault lacks, run keelson vault recover. In a restore, name the addresses of lost members with --destroyed.',
+  ],
   'safety.data-gone': [
     'The member had data, and now the data is missing: the disk is empty or lost, or is not mounted. Check the mount first. If the disk was simply not mounted, mount it again, and nothing is lost.',
     '    findmnt --target /var/lib/etcd\n    ls /var/lib/etcd/member',
@@ -224,6 +247,11 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
   ],
 
   // --- objects and people in the cluster
+  'kube.skipped': [
+    'keelson skips a Helm release once Argo CD, Flux or another GitOps tool has applied one of its objects after keelson’s last revision. It does not notice a tool that has written nothing since then. A chart without a release is skipped only if the tool applies one of its workloads.',
+    'To take a release back, stop that tool’s sync, and run this for each object that the plan names:',
+    '    kubectl patch KIND NAME -n NAMESPACE --type merge -p \'{"metadata":{"managedFields":[{}]}}\'',
+  ],
   'status.claim-waits': [
     'A StorageClass names a driver that creates volumes: the CSI driver of your storage system, or one that uses the disks of the nodes, such as Longhorn or local-path-provisioner. Claims that name no class get the default class, even if they are older. To make a class the default:',
     '    kubectl annotate storageclass NAME storageclass.kubernetes.io/is-default-class=true',
@@ -250,11 +278,58 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     'Put the identity file back from your password manager. Or ask a colleague who can open the vault to run the command. Without any identity, the cluster keeps running and keelson status still works, but keelson plan and keelson apply do not. If nobody has an identity that opens the vault, make a new vault:',
     '    keelson vault recover',
   ],
+  'recover.rotation': [
+    'In pass 2 of a rotation of Kubernetes’ keys, the new vault trusts both keys. Run the command that the message names: the rotation can no longer change its direction. If the message says that the old CA cannot cross-sign, people need new kubeconfigs at once.',
+    'In pass 1 or 3, the new vault keeps the key that signs, and apply drops the other. After pass 1, begin the rotation again. etcd’s members trust both CAs until they restart, so repeat an interrupted keelson rotate etcd-ca after that apply.',
+  ],
+  'recover.ca-replaced': [
+    'keelson rotate etcd-ca has three passes if all certificates are valid for another hour. It has one pass if certificates have expired or come from two CAs, or if a member is missing. etcd is then down until most members have restarted. If certificates expire or a member is lost before the second of three passes, run keelson vault recover again.',
+  ],
 
   internal: [
     'This is a bug in keelson, not a fault of your cluster. keelson has stopped before the next step, and the same command continues from there. To see the details:',
     '    keelson runs show last -v',
     'Check that the output contains nothing private, then report it. If the bug concerns keys or access permissions, do not report it in public: use “Report a vulnerability” on the Security page of the repository.',
+  ],
+
+  // --- changes
+  'change.address': [
+    'keelson apply moves a cluster to the new addresses in cluster.yaml. It refuses in the following cases, some of which have other codes.',
+    'An old address still shows the machine’s host key, or the machine reaches etcd, an API server or a kubelet there. Switch the original off: the machine may be a copy. keelson cannot notice an original that neither your computer nor the copy reaches.',
+    'A machine still has its old address, and a login there fails or shows another boot ID. Remove the old address, or switch the original off.',
+    'Cilium in cluster.yaml keeps the old endpoint, or a kubelet’s own NO_PROXY lacks the new one. Correct it.',
+    'A machine has the old address of another one. Move to unused addresses first.',
+    'A control plane or an etcd machine is down. Boot it. If it is permanently lost, remove it from cluster.yaml: the others must be a quorum. Repeat apply once its Node is NotReady.',
+    'A control plane has lost etcd’s data. Mount its disk. Or switch it off, and treat it as permanently lost.',
+    'The endpoint changes, but only some control planes move. Change the endpoint in a second apply.',
+  ],
+  'change.endpoint': [
+    'keelson refuses a new endpoint during an upgrade, a rotation, or the removal of a working control plane or load balancer. It also refuses a virtual IP of the other IP family, and a Cilium in cluster.yaml that keeps the old k8sServiceHost.',
+    'The old endpoint stays while spec.controlPlane.apiServer.certSANs lists its name or virtual IP, and in the following cases. Remove the cause, and run keelson apply again.',
+    'A worker is down; kube-proxy does not move either. Start the worker, or remove it.',
+    'A node resolves the endpoint’s name, or a name in certSANs, to the old virtual IP. Change the DNS record, and wait for its TTL. Or list the old virtual IP too.',
+    'A DaemonSet, Deployment or pod on the host network has the old endpoint in KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT. Change them, and restart its pods: keelson cannot see what a running pod has read from a ConfigMap. For Cilium, set k8sServiceHost and k8sServicePort.',
+  ],
+
+  // --- upgrades
+  'upgrade.services': [
+    'Services stopped working on a control plane while kube-proxy rolled out. That node gets the new pod first, and is the only one that keelson tests.',
+    'After a failed upgrade, kube-proxy has its previous image back, unless the node still ran the old pod or the API servers refused the rollback.',
+    'A corrected image with the same tag arrives only after you have run this on each node:',
+    '    ctr -n k8s.io images rm IMAGE',
+  ],
+  'upgrade.etcd': [
+    'Before etcd 3.7, a member that once ran 3.5 must have made a Raft snapshot since, as it does after 10,000 writes. On a quiet cluster, set snapshot-count to "10" in spec.etcd.extraArgs for one keelson apply.',
+    'etcd goes back from 3.6 to 3.5 while one member still has 3.5. Otherwise run this, wait ten seconds, and run keelson apply:',
+    '    etcdctl downgrade enable 3.5',
+    ETCDCTL,
+  ],
+
+  // --- restore
+  'restore.begun': [
+    'An interrupted restore resumes with the same command. Once it has reported the data as restored, keelson apply does the rest. If it was creating the whole cluster again, keep the backup’s file in its place, and run keelson apply.',
+    'The copy of a backup to a machine stops at the first Ctrl-C, and resumes with the restore. Until then, its unencrypted part is in /var/lib/keelson/restore. This command removes it, together with the old data that restores have kept:',
+    '    keelson restore --discard-old',
   ],
 
   // --- reboots
