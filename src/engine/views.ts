@@ -5,6 +5,7 @@ import { factProblem } from '../plan/facts.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { clusterOf } from '../state/cluster-view.ts';
 import { isControlPlane } from '../state/control-plane/control-plane.ts';
+import { factIfKnown } from '../state/fact.ts';
 import { downMinority } from '../state/minority.ts';
 import { suspects } from './connection.ts';
 
@@ -47,8 +48,8 @@ export const machineViews: Views<View> = {
     !isBootstrapped(first.desired.cluster.phase) && now.desired.cluster.phase !== 'handed-over',
   isRebooted: (first, now) =>
     [...first.facts.hosts].some(([id, { machine }]) => {
-      const fact = now.facts.hosts.get(id)?.machine;
-      return machine.is === 'known' && fact?.is === 'known' && fact.value.bootId !== machine.value.bootId;
+      const fact = factIfKnown(now.facts, id, 'machine');
+      return machine.is === 'known' && fact !== undefined && fact.bootId !== machine.value.bootId;
     }),
   seesCluster: (view) => clusterOf(view) !== null,
 };

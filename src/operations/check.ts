@@ -10,6 +10,7 @@ import type { HostId } from '../model/ids.ts';
 import type { ImageTrial } from '../ports/commands/software/image-trial.ts';
 import type { PackageTrial } from '../ports/commands/software/package-trial.ts';
 import { proxyVariables } from '../render/proxy.ts';
+import { factIfKnown } from '../state/fact.ts';
 import { imagePulls } from '../state/software/image-pulls.ts';
 import { packages, trialOf } from '../steps/machine/packages.ts';
 import { checkSteps } from './findings/before-run.ts';
@@ -138,8 +139,8 @@ function pullsOf(view: View): ReadonlyMap<HostId, ImageTrial> {
   return new Map(
     machines.flatMap(({ id }) => {
       const urls = [...new Set(imagePulls(view, id).flatMap((pull) => pull.urls))];
-      const images = view.facts.hosts.get(id)?.images;
-      const isListed = images?.is === 'known' && images.value !== null;
+      const images = factIfKnown(view.facts, id, 'images');
+      const isListed = images !== undefined && images !== null;
       return urls.length === 0 ? [] : [[id, { urls, proxy, isListed }] as const];
     }),
   );
@@ -169,9 +170,9 @@ function isReported({ code, host }: Finding, own: readonly Finding[]): boolean {
 }
 
 function checkedHost(view: View, host: HostId, address: string): CheckedHost {
-  const machine = view.facts.hosts.get(host)?.machine;
-  if (machine?.is !== 'known') return { host, address, reachable: false, about: null };
-  const { os, architecture, systemd } = machine.value;
+  const machine = factIfKnown(view.facts, host, 'machine');
+  if (machine === undefined) return { host, address, reachable: false, about: null };
+  const { os, architecture, systemd } = machine;
   const name = os.id === '' ? os.name : `${os.id.charAt(0).toUpperCase()}${os.id.slice(1)} ${os.version}`.trim();
   const about = [name, architecture, systemd === '' ? 'no systemd' : `systemd ${systemd}`]
     .map(sanitizedLine)

@@ -5,6 +5,7 @@ import type { PlannedStep, PlanResult } from '../plan/types.ts';
 import { unfinishedAdoption } from '../state/adoption/adoption.ts';
 import { auditGrows } from '../state/control-plane/audit-log.ts';
 import { nextEtcd } from '../state/etcd/etcd-change.ts';
+import { factIfKnown } from '../state/fact.ts';
 import { isKnownMachine } from '../state/nodes/known-machine.ts';
 import { etcdConverted } from '../steps/conversion/etcd-converted.ts';
 import { etcdMemberRun } from '../steps/etcd/etcd-member.ts';
@@ -65,8 +66,7 @@ export function stepsNeeding(
 
 /** Whether the machine is new: keelson has never begun to set it up, and is not adopting it. */
 export function isUntouched(view: View, host: HostId): boolean {
-  const record = view.facts.hosts.get(host)?.record;
-  const hasNoRecord = record?.is === 'known' && record.value.is === 'absent';
+  const hasNoRecord = factIfKnown(view.facts, host, 'record')?.is === 'absent';
   return hasNoRecord && !isKnownMachine(view, host) && unfinishedAdoption(view) === undefined;
 }
 

@@ -6,6 +6,7 @@ import type { HostId } from '../model/ids.ts';
 import { kubeadmBegan } from '../state/cluster-complete.ts';
 import { joinsOrLeaves, replacements } from '../state/control-plane/lost-control-plane.ts';
 import { awaitingQuota } from '../state/etcd/raised-quota.ts';
+import { factIfKnown } from '../state/fact.ts';
 import {
   awaitsRestoredData,
   hasOwnKeys,
@@ -198,8 +199,8 @@ function isRestored({ desired }: View): boolean {
  */
 function whenBootstrapped(view: View): Later | false {
   const hasBegun = (host: HostId): boolean => {
-    const node = view.facts.hosts.get(host)?.node;
-    return node?.is === 'known' && kubeadmBegan(node.value);
+    const node = factIfKnown(view.facts, host, 'node');
+    return node !== undefined && kubeadmBegan(node);
   };
   const isResumed = situationOf(view).goal === 'bootstrap' && [...view.desired.controlPlanes.keys()].some(hasBegun);
   const unlisted = unlistedIn(view);

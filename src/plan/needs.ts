@@ -9,7 +9,7 @@ import { type HostId, OPERATOR } from '../model/ids.ts';
 import { kubeletUnit } from '../render/systemd.ts';
 import { unitOn } from '../state/adoption/adopted.ts';
 import { nextEtcd } from '../state/etcd/etcd-change.ts';
-import { factOf } from '../state/fact.ts';
+import { factIfKnown, factOf } from '../state/fact.ts';
 import { nextPass } from '../state/keys/encryption.ts';
 import { isKnown } from '../state/last-applied.ts';
 import { endpointChange } from '../state/network/endpoint-change.ts';
@@ -94,8 +94,8 @@ const hasObjects: Condition = (view) => inventoryIn(view) !== undefined || view.
 
 const isSetUp: Condition = (view, on) => {
   if (inventoryIn(view) === undefined) return false;
-  const node = view.facts.hosts.get(on)?.node;
-  const hasJoined = node?.is === 'known' && node.value?.kubeconfigs.has('kubelet') !== false;
+  const node = factIfKnown(view.facts, on, 'node');
+  const hasJoined = node !== undefined && node?.kubeconfigs.has('kubelet') !== false;
   return on === OPERATOR || (isKnown(view, on) && hasJoined);
 };
 
@@ -183,8 +183,7 @@ const hasOwnKubelet: Condition = (view, on) => {
 };
 
 const lacksBalancerImages: Condition = ({ desired, facts }, on) => {
-  const images = facts.hosts.get(on)?.images;
-  const present = images?.is === 'known' ? images.value : null;
+  const present = factIfKnown(facts, on, 'images') ?? null;
   return (
     desired.software.source === 'bundle' && balancerImages(desired.loadBalancer).some((one) => !present?.includes(one))
   );

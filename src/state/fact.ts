@@ -1,13 +1,30 @@
-import type { Fact, FilesFact, HostFactName, HostFacts, UnitFacts, View } from '../facts/types.ts';
+import type { ClusterFacts, Fact, FilesFact, HostFactName, HostFacts, UnitFacts, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 
 /**
  * Returns the value of a fact that the step lists in `reads`. The value is always known here, because planner and engine skip a step whose facts are unknown.
  */
 export function factOf<N extends HostFactName>(view: View, on: HostId, name: N): KnownValue<N> {
-  const fact = view.facts.hosts.get(on)?.[name] as Fact<KnownValue<N>> | undefined;
-  if (fact === undefined || fact.is === 'unknown') throw new Error(`the fact ${name} of ${on} is not known`);
-  return fact.value;
+  const value = factIfKnown(view.facts, on, name);
+  if (value === undefined) throw new Error(`the fact ${name} of ${on} is not known`);
+  return value;
+}
+
+/**
+ * Returns the value of a fact, or undefined if it could not be read. No fact has the value undefined, so unknown stays distinct from null and from `absent`.
+ */
+export function factIfKnown<N extends HostFactName>(
+  facts: ClusterFacts,
+  on: HostId,
+  name: N,
+): KnownValue<N> | undefined {
+  const fact = facts.hosts.get(on)?.[name] as Fact<KnownValue<N>> | undefined;
+  return fact?.is === 'known' ? fact.value : undefined;
+}
+
+/** Returns a file's text. Undefined does not prove that the file is absent: the machine's files may be unknown. */
+export function textOn({ facts }: View, on: HostId, path: string): string | undefined {
+  return factIfKnown(facts, on, 'files')?.text.get(path);
 }
 
 type KnownValue<N extends HostFactName> = HostFacts[N] extends Fact<infer T> ? T : never;

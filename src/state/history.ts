@@ -6,6 +6,7 @@ import { isMap, parseJson } from '../model/fields.ts';
 import type { HostId } from '../model/ids.ts';
 import { type History, isStolen, type KeyId, type KeyName, keyIds, NO_HISTORY, nameOfKey } from '../ports/history.ts';
 import { clusterKeyNames } from '../ports/vault.ts';
+import { textOn } from './fact.ts';
 
 const NAMES: readonly KeyName[] = ['etcd-ca', ...clusterKeyNames, 'encryption-key'];
 
@@ -19,9 +20,8 @@ export function historyOf({ facts: { vault } }: View): History {
 }
 
 /** Returns a machine's copy of the history of key rotations and thefts; null if there is none. */
-export function historyOn({ facts }: View, on: HostId): History | null {
-  const files = facts.hosts.get(on)?.files;
-  const text = files?.is === 'known' ? files.value.text.get(paths.history) : undefined;
+export function historyOn(view: View, on: HostId): History | null {
+  const text = textOn(view, on, paths.history);
   const found = parseJson(text ?? '');
   return isMap(found) && Array.isArray(found.rotations) && Array.isArray(found.thefts)
     ? (found as unknown as History)

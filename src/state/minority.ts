@@ -6,6 +6,7 @@ import type { HostId } from '../model/ids.ts';
 import { quorumOf } from '../model/quorum.ts';
 import { lossOf } from './etcd/lost-member.ts';
 import { holdsData } from './etcd/new-member.ts';
+import { factIfKnown } from './fact.ts';
 import { endpointChange } from './network/endpoint-change.ts';
 import { isUnreachable } from './nodes/leaving-machine.ts';
 import { isInReboot } from './nodes/reboot.ts';
@@ -44,10 +45,9 @@ function isRotating({ desired }: View): boolean {
 function hasPass(view: View, on: HostId): boolean {
   if (!isRotating(view)) return true;
   const { rotation, caCertificate, clusterKeys } = view.desired;
-  const files = view.facts.hosts.get(on)?.files;
-  if (files?.is !== 'known' || rotation?.keyLost === true || rotation?.outright === true) return false;
-  const has = (path: string, wanted: string | null = null): boolean =>
-    (files.value.text.get(path) ?? wanted) === wanted;
+  const files = factIfKnown(view.facts, on, 'files');
+  if (files === undefined || rotation?.keyLost === true || rotation?.outright === true) return false;
+  const has = (path: string, wanted: string | null = null): boolean => (files.text.get(path) ?? wanted) === wanted;
   return (
     has(etcdCa.certPath, caCertificate) && clusterKeyFiles.every((one) => has(one.public, clusterKeys.get(one.name)))
   );

@@ -1,7 +1,7 @@
 import type { FilesFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { hasMark } from '../model/mark.ts';
-import { factOf } from './fact.ts';
+import { factIfKnown, factOf } from './fact.ts';
 
 /**
  * Returns who has set up one part of a machine. `part` lists the paths of that part's configuration files.
@@ -21,8 +21,6 @@ export function isMarked(files: FilesFact, path: string): boolean {
 
 /** Whether the machine answers, and its /etc/keelson/host.json says that it belongs to this cluster. */
 export function hasOurRecord({ desired, facts }: View, host: HostId): boolean {
-  const record = facts.hosts.get(host)?.record;
-  return (
-    record?.is === 'known' && record.value.is === 'record' && record.value.record.clusterUid === desired.cluster.uid
-  );
+  const record = factIfKnown(facts, host, 'record');
+  return record?.is === 'record' && record.record.clusterUid === desired.cluster.uid;
 }

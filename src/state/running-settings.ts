@@ -7,7 +7,8 @@ import { settingIn } from '../render/cluster-configuration.ts';
 import { withFields } from '../render/fields.ts';
 import { flagsOf, flagValue } from '../render/flags.ts';
 import { manifestCommand, manifestImage } from '../render/manifest.ts';
-import { isAdopted, textOn } from './adoption/adopted.ts';
+import { isAdopted } from './adoption/adopted.ts';
+import { textOn } from './fact.ts';
 
 const flag = (name: string) => (text: string) => flagValue(flagsOf(manifestCommand(text)), name);
 

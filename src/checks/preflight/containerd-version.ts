@@ -5,6 +5,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions } from '../../model/version.ts';
 import { keepsRuntime } from '../../state/adoption/adopted-software.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { versionChangeOf } from '../../state/software/upgrade.ts';
 import { sanitizedLine } from '../text.ts';
 import { ofEachKubelet } from './types.ts';
@@ -27,9 +28,8 @@ export const containerdVersion = ofEachKubelet('check.runtime', ({ id, node, vie
 export function oldContainerd(view: View, host: HostId): readonly Finding[] {
   const { config } = view.desired;
   const software = keepsRuntime(view, host) ? ({ source: 'preinstalled' } as const) : view.desired.software;
-  const tools = view.facts.hosts.get(host)?.tools;
   const bundle = bundleIn(software);
-  const installed = tools?.is === 'known' ? tools.value.get('containerd') : undefined;
+  const installed = factIfKnown(view.facts, host, 'tools')?.get('containerd');
   const version = ((bundle === undefined ? undefined : programOf(bundle.manifest, 'containerd')) ?? installed)?.version;
   const { kubernetesVersion } = config.spec;
   const advised = advisedContainerd(kubernetesVersion);

@@ -15,6 +15,7 @@ import { kindOfKey, type ParsedCertificate, publicKeyAlgorithm, tryParseCertific
 import type { Reply } from '../../ports/etcd-admin.ts';
 import { type ClusterKeyName, isBootstrapped } from '../../ports/vault.ts';
 import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { type CertificateFault, certificateFaults, ofMember } from '../../state/keys/certificates.ts';
 import type { Symptom } from '../causes.ts';
 import { expiryFindings, urgencyOf } from '../common/certificates.ts';
@@ -49,10 +50,10 @@ function etcdCertificates(
   now: number,
 ): CertificateReport[] {
   const host = view.desired.hosts.get(id);
-  const files = view.facts.hosts.get(id)?.files;
-  if (host === undefined || files?.is !== 'known' || isEtcdSystemdUnit(view, id)) return [];
+  const files = factIfKnown(view.facts, id, 'files');
+  if (host === undefined || files === undefined || isEtcdSystemdUnit(view, id)) return [];
   return [etcdCa, ...host.certificates].flatMap(({ name, certPath }): CertificateReport[] => {
-    const parsed = tryParseCertificate(files.value.text.get(certPath) ?? '');
+    const parsed = tryParseCertificate(files.text.get(certPath) ?? '');
     if (parsed === null) return [];
     return [reportOf(id, certPath, parsed, servedIs(view, id, served, name, parsed.fingerprint256), now)];
   });
@@ -162,8 +163,7 @@ export const serviceAccountKeys: StatusCheck = ({ view, plan }) => {
   if (rotates(view.desired, 'service-account')) return [];
   const path = clusterKeyFiles.find(({ name }) => name === 'service-account')?.key ?? '';
   const keys = [...view.desired.controlPlanes.keys()].flatMap((host) => {
-    const files = view.facts.hosts.get(host)?.files;
-    const key = files?.is === 'known' ? files.value.publicKeys.get(path) : undefined;
+    const key = factIfKnown(view.facts, host, 'files')?.publicKeys.get(path);
     return key ? [{ host, key }] : [];
   });
   const [usual = [], ...others] = [...Map.groupBy(keys, ({ key }) => key).values()].toSorted(

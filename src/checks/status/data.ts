@@ -5,11 +5,12 @@ import { isBootstrapped } from '../../ports/vault.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { isBetween } from '../../state/etcd/set-aside-data.ts';
+import { factIfKnown } from '../../state/fact.ts';
 
 /** Returns the host record on the machine, which names the machine's cluster; null when it is missing or unknown. */
 export function recordOf(view: View, host: HostId): HostRecord | null {
-  const record = view.facts.hosts.get(host)?.record;
-  return record?.is === 'known' && record.value.is === 'record' ? record.value.record : null;
+  const record = factIfKnown(view.facts, host, 'record');
+  return record?.is === 'record' ? record.record : null;
 }
 
 /** The advice when a bootstrap is not finished. */
@@ -47,15 +48,15 @@ export function recordedClusterId(view: View, host: HostId): string | null {
 
 /** Describes the loss if an etcd member of a bootstrapped cluster has lost its data. Returns null when the data exists, or when its state is unknown. */
 export function lostData(view: View, host: HostId): string | null {
-  const data = view.facts.hosts.get(host)?.etcdData;
+  const data = factIfKnown(view.facts, host, 'etcdData');
   if (!view.desired.members.some((member) => member.host === host) || isToJoin(view, host)) return null;
-  if (data?.is !== 'known' || data.value.is === 'data' || formerDataDir(view, host) !== null) return null;
+  if (data === undefined || data.is === 'data' || formerDataDir(view, host) !== null) return null;
   if (!isBootstrapped(view.desired.cluster.phase) && recordedClusterId(view, host) === null) return null;
   if (isBetween(view, host)) return 'a restore that is not finished has moved its data away';
   const { dataDir } = view.desired.config.spec.etcd;
-  if (data.value.is === 'foreign') return `its data is gone: ${dataDir} contains something that is not from etcd`;
-  if (data.value.is === 'remains') return `its data is gone: ${dataDir} contains no write-ahead log`;
-  return `its data is gone: ${dataDir} is ${data.value.is === 'empty' ? 'empty' : 'not there'}`;
+  if (data.is === 'foreign') return `its data is gone: ${dataDir} contains something that is not from etcd`;
+  if (data.is === 'remains') return `its data is gone: ${dataDir} contains no write-ahead log`;
+  return `its data is gone: ${dataDir} is ${data.is === 'empty' ? 'empty' : 'not there'}`;
 }
 
 /** Whether the member's etcd is not running only because the cluster has not been bootstrapped yet. That state is not a problem. */

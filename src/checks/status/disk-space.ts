@@ -1,5 +1,6 @@
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import type { Symptom } from '../causes.ts';
 import { diskSpace, fileSystem } from '../preflight/disk.ts';
 import { unknown } from '../preflight/unknown.ts';
@@ -19,10 +20,8 @@ const PLENTY = 0.25;
 export const room: StatusCheck = (input) => {
   const { view } = input;
   const holding = [...input.room].filter(([host]) => {
-    const data = view.facts.hosts.get(host)?.etcdData;
-    return (
-      view.desired.members.some((member) => member.host === host) && data?.is === 'known' && data.value.is === 'data'
-    );
+    const data = factIfKnown(view.facts, host, 'etcdData');
+    return view.desired.members.some((member) => member.host === host) && data?.is === 'data';
   });
   const found = { view, preflight: new Map(holding.filter(([host]) => brokenDisks(input, host).length === 0)) };
   return [

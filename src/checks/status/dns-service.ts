@@ -5,9 +5,10 @@ import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
 import { settingIn } from '../../render/cluster-configuration.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
-import { textOn, unitOn } from '../../state/adoption/adopted.ts';
+import { unitOn } from '../../state/adoption/adopted.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { lostObjects } from '../../state/control-plane/lost-objects.ts';
+import { textOn } from '../../state/fact.ts';
 import type { StatusCheck } from './types.ts';
 import { failingWorkloads } from './workloads.ts';
 

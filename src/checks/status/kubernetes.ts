@@ -4,6 +4,7 @@ import type { Node } from '../../desired/nodes.ts';
 import { LEADERS } from '../../facts/kube.ts';
 import type { KubeClusterFact, KubeLeaseFact, KubeNodeFact, NodeFact, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { isNodeGone } from '../../state/nodes/known-machine.ts';
 import { readinessOf } from '../common/api-servers.ts';
 import { observeEndpoint } from './load-balancer.ts';
@@ -48,8 +49,7 @@ function controlPlanesOf({ desired }: View): readonly Node[] {
 
 /** Returns the files that kubeadm has left on the machine. null when they are unknown. */
 export function nodeStateOf({ facts }: View, host: HostId): NodeFact | null {
-  const fact = facts.hosts.get(host)?.node;
-  return fact?.is === 'known' ? fact.value : null;
+  return factIfKnown(facts, host, 'node') ?? null;
 }
 
 /** Whether the cluster has been created, according to the files on its control planes. Used when no API server answers. null when this is unknown. */

@@ -4,6 +4,7 @@ import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { endpointWord } from '../../state/network/endpoint.ts';
 import { hasAddress } from '../../state/network/virtual-ip.ts';
 import type { Symptom } from '../causes.ts';
@@ -16,8 +17,7 @@ export function observeEndpoint(view: View): EndpointReport | null {
   if (endpoint === null) return null;
   const watchers = endpointWatchers(view.desired);
   const seenFrom = (host: HostId) => {
-    const fact = view.facts.hosts.get(host)?.endpoint;
-    return fact?.is === 'known' ? fact.value : null;
+    return factIfKnown(view.facts, host, 'endpoint') ?? null;
   };
   // Prefer a control plane that cannot reach the endpoint, so that successful tests do not hide a failed one.
   const from = watchers.find((host) => seenFrom(host)?.is !== 'answers' && seenFrom(host) !== null) ?? watchers[0];
@@ -36,8 +36,8 @@ export function observeEndpoint(view: View): EndpointReport | null {
 }
 
 function holds(view: View, host: HostId, virtualIp: string): boolean {
-  const fact = view.facts.hosts.get(host)?.balancer;
-  return fact?.is === 'known' && hasAddress(fact.value, virtualIp);
+  const fact = factIfKnown(view.facts, host, 'balancer');
+  return fact !== undefined && hasAddress(fact, virtualIp);
 }
 
 /** Finds problems of the control plane endpoint. Returns nothing if the cluster does not exist yet. */
@@ -86,9 +86,9 @@ function endpointFindings(endpoint: string, report: EndpointReport): Symptom[] {
 function balancerFindings({ desired, facts }: View, logs: StatusInput['logs']): Finding[] {
   if (desired.loadBalancer?.kind !== 'haproxy-keepalived' || desired.loadBalancer.runs.as !== 'service') return [];
   return desired.loadBalancer.hosts.flatMap(({ host }): Finding[] => {
-    const units = facts.hosts.get(host)?.units;
-    if (units?.is !== 'known') return [];
-    const idle = [HAPROXY, KEEPALIVED].filter((name) => units.value.get(name)?.active !== 'active');
+    const units = factIfKnown(facts, host, 'units');
+    if (units === undefined) return [];
+    const idle = [HAPROXY, KEEPALIVED].filter((name) => units.get(name)?.active !== 'active');
     if (idle.length === 0) return [];
     const [error] = idle.flatMap((name) => logs.get(host)?.errors.get(name) ?? []);
     const message = `${list(idle)} on ${host} ${idle.length === 1 ? 'does' : 'do'} not run: ${error === undefined ? 'this machine cannot hold the virtual IP' : sanitizedLine(error)}`;

@@ -6,6 +6,7 @@ import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { damageOf, lossOf } from '../../state/etcd/lost-member.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import type { Symptom } from '../causes.ts';
 import type { Answered } from '../common/etcd.ts';
 import {
@@ -118,9 +119,8 @@ const LOOK_AT_IT =
 
 /** Whether etcd runs and accepts connections, but does not answer in time. In that case SSH port forwarding is not the cause of the failure. */
 function isSlow({ facts }: StatusInput['view'], host: HostId): boolean {
-  const process = facts.hosts.get(host)?.etcdProcess;
   const status = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(host)?.status : undefined;
-  const runs = process?.is === 'known' && process.value.is === 'running';
+  const runs = factIfKnown(facts, host, 'etcdProcess')?.is === 'running';
   return runs && status?.is === 'failed' && status.reason === 'timeout';
 }
 

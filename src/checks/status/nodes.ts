@@ -11,6 +11,7 @@ import { tryParseCertificate } from '../../model/x509.ts';
 import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
 import { notJoined } from '../../state/etcd/new-member.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { isNetworkSeen } from '../../state/network/network-seen.ts';
 import { formerSubnet } from '../../state/network/pod-subnet.ts';
 import { machineFacts } from '../../state/nodes/reboot.ts';
@@ -110,12 +111,12 @@ export const staticPods = ofCluster(({ view, plan }) => {
 export const controlPlaneCertificates = ofCluster(({ view, plan }) =>
   view.desired.nodes.flatMap(({ host, role }): Symptom[] => {
     const state = role === 'control-plane' ? nodeStateOf(view, host) : null;
-    const files = view.facts.hosts.get(host)?.files;
+    const files = factIfKnown(view.facts, host, 'files');
     if (state === null || !state.kubeconfigs.has('admin') || state.kubeadmPids.length > 0) return [];
-    if (files?.is !== 'known') return [];
+    if (files === undefined) return [];
     return controlPlaneCertificateFiles.flatMap(({ certPath, keyPath }) => {
-      const text = files.value.text.get(certPath);
-      const hasKey = files.value.entries.some(({ path }) => path === keyPath);
+      const text = files.text.get(certPath);
+      const hasKey = files.entries.some(({ path }) => path === keyPath);
       if (hasKey && text !== undefined && tryParseCertificate(text) !== null) return [];
       const lacking = text === undefined ? 'it does not exist' : hasKey ? null : 'its private key does not exist';
       const why = lacking ?? 'the file holds no certificate';

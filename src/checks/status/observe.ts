@@ -8,6 +8,7 @@ import { isBootstrapped } from '../../ports/vault.ts';
 import { damageOf } from '../../state/etcd/lost-member.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { isMember, isToJoin } from '../../state/etcd/new-member.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { sanitizedLine } from '../text.ts';
 import { alarmsOf } from './alarms.ts';
 import { lostData, neverStarted } from './data.ts';
@@ -124,8 +125,7 @@ function observeMember(view: View, member: Member | null, entry: EtcdMember | nu
 
 function healthOf(view: View, member: Member | null, entry: EtcdMember | null, learner: boolean): MemberHealth {
   if (member === null || neverStarted(view, member.host)) return 'unknown';
-  const process = view.facts.hosts.get(member.host)?.etcdProcess;
-  const stopped = process?.is === 'known' && process.value.is === 'absent';
+  const stopped = factIfKnown(view.facts, member.host, 'etcdProcess')?.is === 'absent';
   const status = endpointOf(view, member.host)?.status;
   if (status?.is === 'ok')
     return entry !== null && !learner && memberHealth(view, member.host) === null ? 'healthy' : 'ill';

@@ -7,7 +7,7 @@ import { bindingText, grantedBy, subjectText } from '../../model/rbac.ts';
 import { bindingNames } from '../../render/rights.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { otherAdministrators } from '../../state/control-plane/administrators.ts';
-import { fileExists } from '../../state/fact.ts';
+import { factIfKnown, fileExists } from '../../state/fact.ts';
 import { historyOf, namesOf } from '../../state/history.ts';
 import {
   etcdKeysOnWorkers,
@@ -76,15 +76,14 @@ export const openAccess: StatusCheck = ({ view, grants }) => {
 /** Finds bootstrap tokens that never expire, and keys that workers must not have. */
 export const credentials: StatusCheck = ({ view }) => {
   const workers = view.desired.nodes.flatMap(({ host, role }) => {
-    const files = view.facts.hosts.get(host)?.files;
+    const files = factIfKnown(view.facts, host, 'files');
     // A control plane needs the key, even if cluster.yaml calls it a worker.
-    if (role !== 'worker' || files?.is !== 'known' || nodeStateOf(view, host)?.manifests.has('kube-apiserver'))
-      return [];
+    if (role !== 'worker' || files === undefined || nodeStateOf(view, host)?.manifests.has('kube-apiserver')) return [];
     return [
       {
         host,
-        files: files.value.entries.map(({ path }) => path),
-        hasEtcdKey: fileExists(files.value, etcdClientKeyOf(host)),
+        files: files.entries.map(({ path }) => path),
+        hasEtcdKey: fileExists(files, etcdClientKeyOf(host)),
       },
     ];
   });

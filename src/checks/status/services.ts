@@ -5,7 +5,7 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { presentMembers } from '../../state/etcd/new-member.ts';
-import { hasExited, isUp } from '../../state/fact.ts';
+import { factIfKnown, hasExited, isUp } from '../../state/fact.ts';
 import { hasLostKubeletCertificate } from '../../state/keys/lost-kubelet-certificate.ts';
 import { wrongNodeName } from '../../state/nodes/kubelet-flags.ts';
 import { lackedFiles, nextBoot, notEnabled } from '../../state/nodes/next-boot.ts';
@@ -44,11 +44,11 @@ export function lostCertificate({ plan }: StatusInput, host: HostId): Symptom {
 }
 
 export function stoppedServices({ view, plan, logs }: StatusInput, host: HostId): readonly Symptom[] {
-  const units = view.facts.hosts.get(host)?.units;
+  const units = factIfKnown(view.facts, host, 'units');
   // A machine whose etcd data is lost is skipped, because etcd should stay stopped there.
-  if (units?.is !== 'known' || lostData(view, host) !== null) return [];
+  if (units === undefined || lostData(view, host) !== null) return [];
   const found: Symptom[] = [];
-  const kubelet = units.value.get(KUBELET);
+  const kubelet = units.get(KUBELET);
   const errors = logs.get(host)?.errors;
   const error = hasExited(kubelet) ? errors?.get(KUBELET) : undefined;
   const wrongName = wrongNodeName(view, host);
@@ -67,7 +67,7 @@ export function stoppedServices({ view, plan, logs }: StatusInput, host: HostId)
     const message = `the kubelet on ${host} is ${sanitizedLine(state)}: nothing would restart ${pods} there`;
     found.push(finding('status.kubelet', 'warning', message, { host, ...insteadOfApply(plan) }));
   }
-  const containerd = units.value.get(CONTAINERD);
+  const containerd = units.get(CONTAINERD);
   if (!view.desired.criSocket.includes('containerd')) return found;
   if (containerd?.masked && !isUp(containerd)) found.push(masked('status.container-runtime', host, CONTAINERD));
   if (!containerd?.loaded) return found;

@@ -3,6 +3,7 @@ import { PROGRAMS } from '../../desired/units.ts';
 import { LEADERS } from '../../facts/kube.ts';
 import { finding } from '../../model/finding.ts';
 import { unhealthyInstances } from '../../state/control-plane/component-health.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import type { Symptom } from '../causes.ts';
 import { nodeStateOf } from './kubernetes.ts';
 import { causeFinding, ofCluster, podAdvice } from './nodes.ts';
@@ -57,8 +58,8 @@ function isReported(input: StatusInput, { servers, nodes }: KubernetesReport, { 
 /** Returns why the pod is not ready. null when it is ready, or still starting. */
 function problemOf({ view, staticPods, now }: StatusInput, { host, name }: Node, pod: string): string | null {
   const pods = staticPods.get(host);
-  const machine = view.facts.hosts.get(host)?.machine;
-  if (pods === undefined || machine?.is !== 'known') return null;
+  const machine = factIfKnown(view.facts, host, 'machine');
+  if (pods === undefined || machine === undefined) return null;
   const [own, server] = [pods.get(`${pod}-${name}`), pods.get(`kube-apiserver-${name}`)];
   if (own === undefined) {
     const idle = LEADERS.some(
@@ -70,6 +71,6 @@ function problemOf({ view, staticPods, now }: StatusInput, { host, name }: Node,
   // has reported again.
   if (own.ready || server?.ready === false) return null;
   const since = Math.max(Date.parse(own.since), Date.parse(server?.since ?? own.since));
-  const lastsMs = now + machine.value.clockSkewMs - since;
+  const lastsMs = now + machine.clockSkewMs - since;
   return lastsMs > (BALANCERS.includes(pod) ? BALANCER_MS : LEADER_MS) ? 'its kubelet does not say why' : null;
 }

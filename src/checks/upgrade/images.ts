@@ -1,6 +1,7 @@
 import { etcdTagOf } from '../../desired/etcd-versions.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { needsManualInstall } from '../../state/software/awaited-programs.ts';
 import { imageName, runsOn } from '../../state/software/bundle-images.ts';
 import { list, sanitizedLine } from '../text.ts';
@@ -19,9 +20,9 @@ export const images: UpgradeCheck = ({ view, change: { to }, facts }) => {
   const known = facts.images.filter((image) => isNew || image.endsWith(`:${to}`) || image.endsWith(`:${imageTag}`));
   const lacking = new Map<string, readonly HostId[]>();
   for (const { host, role } of nodes) {
-    const present = view.facts.hosts.get(host)?.images;
-    if (present?.is !== 'known' || present.value === null) continue;
-    const there = [...present.value, ...bundled];
+    const present = factIfKnown(view.facts, host, 'images');
+    if (present === undefined || present === null) continue;
+    const there = [...present, ...bundled];
     const missing = known.filter((image) => runsOn(imageName(image), role, topology) && !there.includes(image));
     const names = list(missing.map(sanitizedLine), missing.length);
     if (names !== '') lacking.set(names, [...(lacking.get(names) ?? []), host]);

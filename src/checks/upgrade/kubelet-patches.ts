@@ -6,6 +6,7 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { fieldDifferences } from '../../render/fields.ts';
 import { merge } from '../../render/merge.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { list } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
@@ -31,8 +32,7 @@ export const kubeletPatches: UpgradeCheck = ({ view }) => {
 };
 
 function lackingOn({ desired, facts }: View, on: HostId): readonly string[] {
-  const files = facts.hosts.get(on)?.files;
-  const text = files?.is === 'known' ? files.value.text.get(paths.nodeKubeletConfig) : undefined;
+  const text = factIfKnown(facts, on, 'files')?.text.get(paths.nodeKubeletConfig);
   const wanted = mergedKubeletPatches(desired.files.patches[on] ?? []).reduce(merge, {});
   const isRemoved = (path: readonly string[], value: unknown) => value === null || isLeftOut(path, value);
   return fieldDifferences(text ?? '', wanted, {}, isRemoved)

@@ -5,6 +5,7 @@ import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ifAnswered } from '../../ports/answer.ts';
 import { copiedTo } from '../../state/etcd/set-aside-data.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
 import type { MadePlan } from '../run/run.ts';
 import type { BackupContext } from './create.ts';
@@ -29,9 +30,9 @@ export async function withDiskSpace(
   const copied = (receiver && (await ifAnswered(readPartialCopy(receiver, files, signal)))) ?? 0;
   const { dataDir } = view.desired.config.spec.etcd;
   const refusals = [...room].flatMap(([host, { disks }]): Finding[] => {
-    const data = view.facts.hosts.get(host)?.etcdData;
+    const data = factIfKnown(view.facts, host, 'etcdData');
     // Skips a member that has a second database from an interrupted restore. Deleting that database frees the space for the new one.
-    if (disks.is !== 'known' || (data?.is === 'known' && data.value.restored !== undefined)) return [];
+    if (disks.is !== 'known' || (data !== undefined && data.restored !== undefined)) return [];
     const disk = disks.value.get(dataDir);
     const sendsHere = host === first && disks.value.get(paths.stateDirectory)?.mount === disk?.mount;
     const need = LOG_BYTES + bytes + (sendsHere ? bytes - copied : 0);

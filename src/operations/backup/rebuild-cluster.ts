@@ -8,6 +8,7 @@ import type { InventoryHost, Seed, VaultState } from '../../ports/vault.ts';
 import { wasCleared } from '../../state/control-plane/control-plane.ts';
 import { holdsData } from '../../state/etcd/new-member.ts';
 import { givenUpBy, tokenInstead } from '../../state/etcd/replaced-cluster-id.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { returnsToOwnKeys, stolenAfter } from '../../state/keys/backup-keys.ts';
 import { switchedOff } from '../../state/keys/encryption.ts';
 import { isKnownMachine } from '../../state/nodes/known-machine.ts';
@@ -33,10 +34,10 @@ export interface Rebirth {
  */
 export function isGone(view: View): boolean {
   return view.desired.members.every(({ host }) => {
-    const record = view.facts.hosts.get(host)?.record;
+    const record = factIfKnown(view.facts, host, 'record');
     // An etcd member that still has its data belongs to the cluster, even if its host record is lost.
     if (isKnownMachine(view, host) && holdsData(view, host)) return false;
-    return record?.is === 'known' && (record.value.is === 'absent' || wasCleared(view, host));
+    return record !== undefined && (record.is === 'absent' || wasCleared(view, host));
   });
 }
 

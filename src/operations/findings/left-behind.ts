@@ -8,6 +8,7 @@ import { list } from '../../model/text.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listFacts } from '../../ports/kube-list.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import { factIfKnown } from '../../state/fact.ts';
 
 const MOST_NAMED = 10;
 
@@ -95,8 +96,7 @@ async function publishedAt(kube: KubeApi, call: KubeCall, begunAt: string): Prom
 /** Returns the time at which the current pass of the key rotation reached the last control plane. */
 function passBeganAt({ desired, facts }: View): number {
   const times = [...desired.controlPlanes.keys()].map((on) => {
-    const files = facts.hosts.get(on)?.files;
-    const mark = files?.is === 'known' ? files.value.at.get(paths.keyRotation) : undefined;
+    const mark = factIfKnown(facts, on, 'files')?.at.get(paths.keyRotation);
     return mark?.is === 'file' ? mark.mtime * 1000 : 0;
   });
   return Math.max(...times);

@@ -13,6 +13,7 @@ import { listAll } from '../../ports/kube-list.ts';
 import { waitFor } from '../../ports/wait.ts';
 import { TEST_LABEL, TEST_NAMESPACE, testPod } from '../../render/test-pod.ts';
 import { nodeFactOf } from '../../state/cluster-view.ts';
+import { factIfKnown } from '../../state/fact.ts';
 
 /** The result of a node's test pod. `untested` means that the result says nothing about the node: admission has refused the pod, or the node is full. */
 export type TestPod = { is: 'started'; uid: string } | { is: 'failed' | 'untested'; why: string };
@@ -61,9 +62,9 @@ async function create(
   const untested = (why: string): [HostId, TestPod][] => [[host, { is: 'untested', why }]];
   const node = nodeFactOf(view, name);
   if (node?.ready !== true) return untested('its node is not Ready');
-  const runtime = view.facts.hosts.get(host)?.runtime;
-  if (runtime?.is !== 'known') return untested('the machine does not answer');
-  const image = runtime.value.is === 'containerd' ? runtime.value.sandboxImage : '';
+  const runtime = factIfKnown(view.facts, host, 'runtime');
+  if (runtime === undefined) return untested('the machine does not answer');
+  const image = runtime.is === 'containerd' ? runtime.sandboxImage : '';
   if (image === '') return untested('its container runtime names no sandbox image');
   const made = await kube.create(call, testPod({ name, uid: node.uid }, image, test));
   return 'message' in made ? untested(`the API server refuses the test pod: ${sanitizedLine(made.message)}`) : [];

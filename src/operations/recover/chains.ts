@@ -6,13 +6,13 @@ import type { HostId } from '../../model/ids.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { publicKeySha256 } from '../../model/x509.ts';
 import type { ClusterIdentity } from '../../ports/vault.ts';
+import { textOn } from '../../state/fact.ts';
 
 /** Finds the chains and anchors of the company's Kubernetes CAs. A CA whose chain no API server sends gets it from cluster.yaml at the next run. */
-export function chainsOn({ facts }: View, hosts: readonly HostId[]): Pick<ClusterIdentity, 'chains'> {
+export function chainsOn(view: View, hosts: readonly HostId[]): Pick<ClusterIdentity, 'chains'> {
   const filesAt = (path: string) =>
     hosts.map((on) => {
-      const files = facts.hosts.get(on)?.files;
-      return certificatesIn(files?.is === 'known' ? (files.value.text.get(path) ?? '') : '');
+      return certificatesIn(textOn(view, on, path) ?? '');
     });
   const anchors = filesAt(paths.trustedCas).flat();
   const chains = [...new Set(filesAt(paths.kubernetesCa).flat())].filter(isIntermediate).flatMap((ca) => {

@@ -7,6 +7,7 @@ import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
 import { ask } from '../../ports/answer.ts';
 import { readSecretFiles } from '../../ports/commands/files/files.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import type { RecoveredVault, VaultRemains } from '../../vault/recover.ts';
 import { recoverEncryption } from './encryption.ts';
 import type { Recovery } from './judge.ts';
@@ -57,8 +58,7 @@ async function accessOn(view: View, ports: Ports, signal: AbortSignal): Promise<
   const found = await Promise.all(
     accessFilesOf(view.desired.config).map(async ({ path, name }): Promise<[string, Secret][]> => {
       const holder = view.desired.members.find(({ host }) => {
-        const files = view.facts.hosts.get(host)?.files;
-        return files?.is === 'known' && files.value.at.get(path)?.is === 'file';
+        return factIfKnown(view.facts, host, 'files')?.at.get(path)?.is === 'file';
       });
       return holder === undefined ? [] : [[name, await secretOn(ports, holder.host, path, signal)]];
     }),

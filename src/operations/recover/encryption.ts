@@ -7,14 +7,15 @@ import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
 import { readSecretFiles } from '../../ports/commands/files/files.ts';
 import type { EncryptionRecord } from '../../ports/encryption.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { encryptionFilesIn } from '../../state/keys/encrypting-servers.ts';
 import { parseEncryptionText } from '../../vault/records.ts';
 
 /** Returns the encryption configuration files on the control planes, the newest first. */
 export function encryptionFilesOn({ desired, facts }: View): readonly { on: HostId; path: string }[] {
   const found = [...desired.controlPlanes.keys()].flatMap((on) => {
-    const files = facts.hosts.get(on)?.files;
-    return files?.is === 'known' ? encryptionFilesIn(files.value).map((path) => ({ on, path })) : [];
+    const files = factIfKnown(facts, on, 'files');
+    return files !== undefined ? encryptionFilesIn(files).map((path) => ({ on, path })) : [];
   });
   return found.toSorted((a, b) => (serialOf(b.path) ?? 0) - (serialOf(a.path) ?? 0));
 }

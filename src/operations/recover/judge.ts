@@ -16,6 +16,7 @@ import type { ClusterIdentity, Inventory, VaultState } from '../../ports/vault.t
 import { isBootstrapped } from '../../ports/vault.ts';
 import { holdsData } from '../../state/etcd/new-member.ts';
 import { clustersAside } from '../../state/etcd/set-aside-data.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { possibleServers } from '../../state/keys/encrypting-servers.ts';
 import { markOn } from '../../state/keys/key-files.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
@@ -114,8 +115,8 @@ function silentMachines({ desired, facts }: View, except: readonly string[]): re
 function recordsOf({ desired, facts }: View): ReadonlyMap<HostId, HostRecord> {
   return new Map(
     desired.machines.flatMap(({ id }) => {
-      const fact = facts.hosts.get(id)?.record;
-      return fact?.is === 'known' && fact.value.is === 'record' ? [[id, fact.value.record]] : [];
+      const fact = factIfKnown(facts, id, 'record');
+      return fact?.is === 'record' ? [[id, fact.record]] : [];
     }),
   );
 }
@@ -247,10 +248,8 @@ function isRotating(view: View): boolean {
   if (desired.machines.some(({ id }) => markOn(view, id) !== null)) return true;
   const trusting = [etcdCa.certPath, ...clusterKeyFiles.map((file) => file.public)];
   return desired.machines.some(({ id }) => {
-    const files = facts.hosts.get(id)?.files;
-    return (
-      files?.is === 'known' && trusting.some((path) => publicHalvesIn(files.value.text.get(path) ?? '').length > 1)
-    );
+    const files = factIfKnown(facts, id, 'files');
+    return files !== undefined && trusting.some((path) => publicHalvesIn(files.text.get(path) ?? '').length > 1);
   });
 }
 

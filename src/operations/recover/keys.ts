@@ -1,12 +1,13 @@
 import { certificateFiles, etcdCa } from '../../desired/certificates.ts';
 import { clusterKeyFiles, controlPlaneCertificateFiles } from '../../desired/cluster-keys.ts';
-import type { FilesFact, View } from '../../facts/types.ts';
+import type { View } from '../../facts/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { publicHalvesIn } from '../../model/trusted.ts';
 import { chainsTo, publicKeySha256, tryParseCertificate } from '../../model/x509.ts';
 import { madeAt } from '../../plan/refusals/vault/old-authority.ts';
 import type { ClusterKeyName } from '../../ports/vault.ts';
+import { factIfKnown, textOn } from '../../state/fact.ts';
 import { type BothKeys, type FoundRotation, rotationOf } from './key-rotation.ts';
 
 /** A key pair of the cluster that was found on the machines. */
@@ -91,11 +92,11 @@ interface Found {
 
 function copiesOf(view: View, { public: path, key, on }: Place): { halves: readonly Copy[]; keys: readonly Copy[] } {
   const halves = on.flatMap((host): Copy[] => {
-    const digest = publicKeySha256(filesOn(view, host)?.text.get(path) ?? '');
+    const digest = publicKeySha256(textOn(view, host, path) ?? '');
     return digest === null ? [] : [{ host, path, digest }];
   });
   const keys = on.flatMap((host): Copy[] => {
-    const digest = filesOn(view, host)?.publicKeys.get(key);
+    const digest = factIfKnown(view.facts, host, 'files')?.publicKeys.get(key);
     return digest === undefined ? [] : [{ host, path: key, digest }];
   });
   return { halves, keys };
@@ -126,7 +127,7 @@ function keyAt(view: View, place: Place): Found {
     return { key: null, problems: [refusal('recover.key-missing', `no machine of the cluster has ${path}`)] };
   const different = [...halves, ...keys].filter(({ digest }) => digest !== usual.digest);
   const source = keys.find(({ digest }) => digest === usual.digest)?.host ?? null;
-  const text = filesOn(view, half.host)?.text.get(path) ?? '';
+  const text = textOn(view, half.host, path) ?? '';
   const problems = different.map((copy) =>
     refusal(
       'recover.keys-differ',
@@ -147,7 +148,7 @@ function keyAt(view: View, place: Place): Found {
 
 /** Whether a CA rotation explains why the machines' CA files differ: together they contain several CAs, and a rotation has created one of them. */
 function hasRotatedCa(view: View, { public: path, on }: Place): boolean {
-  const trusted = new Set(on.flatMap((host) => publicHalvesIn(filesOn(view, host)?.text.get(path) ?? '')));
+  const trusted = new Set(on.flatMap((host) => publicHalvesIn(textOn(view, host, path) ?? '')));
   return trusted.size > 1 && [...trusted].some((ca) => madeAt(ca) !== '');
 }
 
@@ -162,7 +163,7 @@ function otherIssuer(
 ): readonly Finding[] {
   const issued = on.flatMap((machine) =>
     leaves.flatMap((leaf) => {
-      const text = filesOn(view, machine)?.text.get(leaf);
+      const text = textOn(view, machine, leaf);
       return text === undefined || tryParseCertificate(text) === null ? [] : [{ machine, leaf, text }];
     }),
   );
@@ -177,9 +178,4 @@ function otherIssuer(
 function mostFrequent(copies: readonly Copy[]): Copy | undefined {
   const count = ({ digest }: Copy): number => copies.filter((copy) => copy.digest === digest).length;
   return copies.toSorted((a, b) => count(b) - count(a))[0];
-}
-
-function filesOn({ facts }: View, host: HostId): FilesFact | undefined {
-  const files = facts.hosts.get(host)?.files;
-  return files?.is === 'known' ? files.value : undefined;
 }

@@ -10,7 +10,7 @@ import { needsLostKey } from '../../plan/refusals/vault/authority.ts';
 import { madeAt } from '../../plan/refusals/vault/old-authority.ts';
 import type { RotationRecord } from '../../ports/rotation.ts';
 import { holdsData } from '../../state/etcd/new-member.ts';
-import { fileExists } from '../../state/fact.ts';
+import { factIfKnown, fileExists } from '../../state/fact.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { nextCa } from '../../steps/rotation/rotation-moved.ts';
 import { secretOn } from './contents.ts';
@@ -41,12 +41,12 @@ export function lentClient(view: View, now: Date): LentClient | null {
   if (client === undefined || notAfter === undefined || endsTooSoon(view, now)) return null;
   if (needsNewCa(view) || view.desired.members.some(({ host }) => awaitsRestart(view, host))) return null;
   for (const { host } of view.desired.members) {
-    const files = view.facts.hosts.get(host)?.files;
-    if (files?.is !== 'known') continue;
-    const certificate = files.value.text.get(client.certPath) ?? '';
+    const files = factIfKnown(view.facts, host, 'files');
+    if (files === undefined) continue;
+    const certificate = files.text.get(client.certPath) ?? '';
     const isGood =
-      chainsTo(certificate, files.value.text.get(etcdCa.certPath) ?? '') &&
-      verifyPair(certificate, files.value.publicKeys.get(client.keyPath) ?? '');
+      chainsTo(certificate, files.text.get(etcdCa.certPath) ?? '') &&
+      verifyPair(certificate, files.publicKeys.get(client.keyPath) ?? '');
     if (isGood) return { on: host, certificate, keyPath: client.keyPath, notAfter };
   }
   return null;
@@ -57,9 +57,9 @@ export function lentClient(view: View, now: Date): LentClient | null {
  * may refuse the certificates on the member's own disk.
  */
 function awaitsRestart({ facts }: View, on: HostId): boolean {
-  const files = facts.hosts.get(on)?.files;
-  if (files?.is !== 'known' || !fileExists(files.value, paths.preparedManifest)) return false;
-  return certificatesIn(files.value.text.get(etcdCa.certPath) ?? '').every((ca) => madeAt(ca) !== '');
+  const files = factIfKnown(facts, on, 'files');
+  if (files === undefined || !fileExists(files, paths.preparedManifest)) return false;
+  return certificatesIn(files.text.get(etcdCa.certPath) ?? '').every((ca) => madeAt(ca) !== '');
 }
 
 /** Whether an etcd member needs new certificates, which the CA cannot issue because its key is lost. A member that is only down needs none. */
@@ -82,8 +82,8 @@ export function firstEnd({ desired, facts }: View): string | undefined {
       .map((node) => ({ id: node.host, spec: etcdClientCertificateOf(node) })),
   ];
   const ends = used.flatMap(({ id, spec }) => {
-    const files = facts.hosts.get(id)?.files;
-    const texts = files?.is === 'known' ? [etcdCa, spec].map(({ certPath }) => files.value.text.get(certPath)) : [];
+    const files = factIfKnown(facts, id, 'files');
+    const texts = files !== undefined ? [etcdCa, spec].map(({ certPath }) => files.text.get(certPath)) : [];
     return texts.flatMap((text) => tryParseCertificate(text ?? '')?.notAfter ?? []);
   });
   return ends.toSorted()[0];

@@ -4,6 +4,7 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { certificatesIn } from '../../model/trusted.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import type { VaultRemains } from '../../vault/recover.ts';
 import { encryptionFilesOn } from './encryption.ts';
 import type { Recovery } from './judge.ts';
@@ -107,8 +108,8 @@ export function ownCaLost(view: View): Finding {
  */
 function secondCa({ desired, facts }: View): readonly Finding[] {
   const hasTwo = desired.members.some(({ host }) => {
-    const files = facts.hosts.get(host)?.files;
-    return files?.is === 'known' && certificatesIn(files.value.text.get(etcdCa.certPath) ?? '').length > 1;
+    const files = factIfKnown(facts, host, 'files');
+    return files !== undefined && certificatesIn(files.text.get(etcdCa.certPath) ?? '').length > 1;
   });
   const message =
     'a rotation of etcd’s CA was in progress, and the new vault cannot finish it: the members trust both the old and the new CA until they restart';

@@ -9,6 +9,7 @@ import { parseCertificate, publicKeySha256 } from '../../model/x509.ts';
 import { authoritiesIn } from '../../ports/rotation.ts';
 import { clusterKeyNames, isBootstrapped, type VaultState } from '../../ports/vault.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import {
   type RecoveredVault,
   readRemains,
@@ -144,8 +145,8 @@ function usable(remains: VaultRemains, view: View, isOld: boolean): VaultRemains
   // A member's CA file may contain several CAs. Only the first is read, because it is the signing CA.
   const trusted = new Set(
     view.desired.members.flatMap(({ host }) => {
-      const files = view.facts.hosts.get(host)?.files;
-      return files?.is === 'known' ? (publicKeySha256(files.value.text.get(etcdCa.certPath) ?? '') ?? []) : [];
+      const files = factIfKnown(view.facts, host, 'files');
+      return files !== undefined ? (publicKeySha256(files.text.get(etcdCa.certPath) ?? '') ?? []) : [];
     }),
   );
   const pairs = [remains.etcdCa, ...(remains.rotated ?? []), remains.own].flatMap((pair) => pair ?? []);

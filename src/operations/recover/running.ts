@@ -8,6 +8,7 @@ import { compareVersions } from '../../model/version.ts';
 import { type KeyAlgorithm, kindOfKey, tryParseCertificate } from '../../model/x509.ts';
 import type { Inventory } from '../../ports/vault.ts';
 import { manifestCommand, manifestVersion } from '../../render/manifest.ts';
+import { factIfKnown, textOn } from '../../state/fact.ts';
 
 /** The settings of the running cluster, as read from the files on its machines. */
 export type Running = Pick<Inventory, 'ports' | 'dataDir' | 'algorithm' | 'kubernetesVersion'> & {
@@ -23,8 +24,7 @@ export function runningSettings(view: View, among: readonly HostId[]): Running {
   const { spec } = view.desired.config;
   const textsAt = (path: string): readonly string[] =>
     among.flatMap((host) => {
-      const files = view.facts.hosts.get(host)?.files;
-      const text = files?.is === 'known' ? files.value.text.get(path) : undefined;
+      const text = textOn(view, host, path);
       return text === undefined ? [] : [text];
     });
   const [etcd = ''] = textsAt(paths.manifest);
@@ -53,10 +53,10 @@ export function runningSettings(view: View, among: readonly HostId[]): Running {
 /** Returns a refusal for each machine whose static pods use another address than the one in cluster.yaml. */
 export function movedMachines({ desired, facts }: View, among: readonly HostId[]): readonly Finding[] {
   return desired.machines.flatMap(({ id, address }) => {
-    const files = facts.hosts.get(id)?.files;
-    if (!among.includes(id) || files?.is !== 'known') return [];
-    const etcd = flagsIn(files.value.text.get(paths.manifest) ?? '').get('initial-advertise-peer-urls');
-    const server = flagsIn(files.value.text.get(paths.apiServerManifest) ?? '').get('advertise-address');
+    const files = factIfKnown(facts, id, 'files');
+    if (!among.includes(id) || files === undefined) return [];
+    const etcd = flagsIn(files.text.get(paths.manifest) ?? '').get('initial-advertise-peer-urls');
+    const server = flagsIn(files.text.get(paths.apiServerManifest) ?? '').get('advertise-address');
     const used = normalizeAddress(
       server ?? /^https:\/\/(.*):\d+$/.exec(etcd ?? '')?.[1]?.replace(/^\[|\]$/g, '') ?? '',
     );

@@ -6,7 +6,7 @@ import type { RunId } from '../../model/ids.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { EtcdAdmin } from '../../ports/etcd-admin.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
-import { fileExists } from '../../state/fact.ts';
+import { factIfKnown, fileExists } from '../../state/fact.ts';
 
 /** A run of keelson writes this etcd key. While the key exists, the maintenance timers on the machines do nothing. */
 const OURS = 'keelson/apply';
@@ -38,8 +38,8 @@ export async function withoutTimers<T>(
 ): Promise<T> {
   const { timerPath } = ownTimer('maintenance');
   const timed = view.desired.members.some(({ host }) => {
-    const files = view.facts.hosts.get(host)?.files;
-    return files?.is === 'known' && fileExists(files.value, timerPath);
+    const files = factIfKnown(view.facts, host, 'files');
+    return files !== undefined && fileExists(files, timerPath);
   });
   const through = view.desired.members.filter(({ host }) => memberHealth(view, host) === null);
   const say = async (): Promise<boolean> => {

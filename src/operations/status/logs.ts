@@ -20,7 +20,7 @@ import { nodeLogs } from '../../ports/commands/node/node-logs.ts';
 import { serviceLog } from '../../ports/commands/services.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import { nodeFactOf } from '../../state/cluster-view.ts';
-import { hasExited } from '../../state/fact.ts';
+import { factIfKnown, hasExited } from '../../state/fact.ts';
 
 /** Only log lines of containers and the kubelet from this many past minutes are read. */
 const MINUTES = 10;
@@ -56,8 +56,8 @@ async function logsOn(
   failing: readonly Component[],
   read: (command: ReadCommand) => Promise<string>,
 ): Promise<Logged> {
-  const units = view.facts.hosts.get(host)?.units;
-  const exits = (name: string): boolean => units?.is === 'known' && hasExited(units.value.get(name));
+  const units = factIfKnown(view.facts, host, 'units');
+  const exits = (name: string): boolean => units !== undefined && hasExited(units.get(name));
   const isSilent = view.desired.nodes.some((node) => node.host === host && nodeFactOf(view, node.name)?.silent);
   const words = nodeLogsIn(failing.length > 0 || exits(KUBELET) || isSilent ? await read(nodeLogs(MINUTES)) : '');
   const causes = new Map<Component, Cause>();
@@ -79,7 +79,6 @@ function failingOn({ facts }: View, host: HostId): readonly Component[] {
   const server = facts.kube.is === 'known' ? facts.kube.value.servers.get(host) : undefined;
   if (server === undefined) return [];
   if (server.is !== 'ok' || !server.ready) return ['kube-apiserver'];
-  const node = facts.hosts.get(host)?.node;
-  const running = node?.is === 'known' ? node.value?.componentArguments : undefined;
+  const running = factIfKnown(facts, host, 'node')?.componentArguments;
   return running === undefined ? [] : LEADERS.filter((name) => (running.get(name) ?? []).length === 0);
 }

@@ -4,6 +4,7 @@ import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
 import { otherHolders } from '../../ports/commands/load-balancer/other-holders.ts';
 import type { ReadHost } from '../../ports/host.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { hasAddress } from '../../state/network/virtual-ip.ts';
 
 /**
@@ -18,8 +19,8 @@ export async function foreignHolders(
   const { loadBalancer } = desired;
   if (loadBalancer === null) return [];
   const holders = holdersOf(desired).filter((host) => {
-    const fact = facts.hosts.get(host)?.balancer;
-    return fact?.is === 'known' && hasAddress(fact.value, loadBalancer.virtualIp);
+    const fact = factIfKnown(facts, host, 'balancer');
+    return fact !== undefined && hasAddress(fact, loadBalancer.virtualIp);
   });
   const [holder] = holders;
   const connection = holder === undefined ? undefined : hosts.get(holder);

@@ -14,8 +14,8 @@ import { publicHalvesIn } from '../../model/trusted.ts';
 import { ask } from '../../ports/answer.ts';
 import { readFiles } from '../../ports/commands/files/files.ts';
 import type { ClusterIdentity } from '../../ports/vault.ts';
-import { textOn } from '../../state/adoption/adopted.ts';
 import { settingsDigest } from '../../state/adoption/adoption.ts';
+import { factIfKnown, textOn } from '../../state/fact.ts';
 import type { RecoveredVault } from '../../vault/recover.ts';
 import { contentsOf } from '../recover/contents.ts';
 import { inventoryOf } from '../recover/judge.ts';
@@ -74,11 +74,11 @@ export async function adoptedVault(
     throw new KeelsonError(code, because, { host });
   });
   const edited = seenIn(survey).find(({ id, seen }) => {
-    const files = view.facts.hosts.get(id)?.files;
+    const files = factIfKnown(view.facts, id, 'files');
     return (
-      files?.is === 'known' &&
+      files !== undefined &&
       Object.values(manifestPaths).some(
-        (path) => files.value.text.has(path) && files.value.text.get(path) !== seen.manifests.get(path),
+        (path) => files.text.has(path) && files.text.get(path) !== seen.manifests.get(path),
       )
     );
   });

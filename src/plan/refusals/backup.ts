@@ -12,6 +12,7 @@ import { recordedHosts } from '../../ports/vault.ts';
 import { manifestCommand } from '../../render/manifest.ts';
 import { componentProblem } from '../../state/control-plane/component-health.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { commandAfterTheft, keysInUse, namesOf } from '../../state/history.ts';
 import { isAheadOfVault, stolenAfter } from '../../state/keys/backup-keys.ts';
 import { hasOwnKeys } from '../../state/keys/encryption.ts';
@@ -69,8 +70,7 @@ const unknownServers: RestoreRefusal = (view, { destroyed }) => {
   if (desired.config.spec.etcd.topology !== 'external' || inventoryIn(view) === undefined) return [];
   const known = [...[...desired.members, ...recordedHosts(vault)].map(({ address }) => address), ...destroyed];
   for (const on of desired.controlPlanes.keys()) {
-    const files = facts.hosts.get(on)?.files;
-    const manifest = files?.is === 'known' ? (files.value.text.get(paths.apiServerManifest) ?? '') : '';
+    const manifest = factIfKnown(facts, on, 'files')?.text.get(paths.apiServerManifest) ?? '';
     const urls = manifestCommand(manifest).findLast((word) => word.startsWith('--etcd-servers=')) ?? '';
     const addresses = [...urls.matchAll(/https:\/\/\[?([^,\]]+)\]?:\d+/g)].flatMap(
       ([, host = '']) => normalizeAddress(host) ?? [],
@@ -99,8 +99,8 @@ const unknownControlPlanes: RestoreRefusal = (view) => {
     memberHealth(view, on) !== null &&
     componentProblem(view, on, 'kube-apiserver') !== null;
   const on = hosts.find((host) => {
-    const seen = facts.hosts.get(host)?.endpoint;
-    return seen?.is === 'known' && seen.value?.is === 'answers' && seen.value.denied !== true;
+    const seen = factIfKnown(facts, host, 'endpoint');
+    return seen?.is === 'answers' && seen.denied !== true;
   });
   if (on === undefined || !hosts.every(isDown)) return [];
   const message = `an API server of this cluster is ready at ${controlPlaneEndpoint(desired.config)}, but it runs on a machine that neither cluster.yaml nor this copy of the vault knows`;

@@ -12,10 +12,11 @@ import { list } from '../../model/text.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { fieldDifferences, sameValue } from '../../render/fields.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
-import { hasForeignKubelet, isAdopted, textOn, traitsOn, unitOn } from '../../state/adoption/adopted.ts';
+import { hasForeignKubelet, isAdopted, traitsOn, unitOn } from '../../state/adoption/adopted.ts';
 import { guardsOf, type Operation } from '../../state/adoption/holds.ts';
 import { lossOf } from '../../state/etcd/lost-member.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
+import { factIfKnown, textOn } from '../../state/fact.ts';
 import { lastApplied } from '../../state/last-applied.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { needsManualInstall } from '../../state/software/awaited-programs.ts';
@@ -100,8 +101,7 @@ function workOf(view: View, intent: Intent): readonly Work[] {
 function ofMachines(view: View): readonly Work[] {
   const { nodes, members, controlPlanes, leaving } = view.desired;
   const joining = nodes.flatMap(({ host }) => {
-    const node = view.facts.hosts.get(host)?.node;
-    return node?.is === 'known' && node.value?.kubeletConfigured === false ? host : [];
+    return factIfKnown(view.facts, host, 'node')?.kubeletConfigured === false ? host : [];
   });
   const going = leaving.filter(({ host, role }) => role === 'control-plane' && !isUnreachable(view, host));
   return [

@@ -11,6 +11,7 @@ import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { clusterOf, isNodeOf } from '../../state/cluster-view.ts';
 import { cannotVote, formerPeerUrl } from '../../state/etcd/moved-member.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { hasRepairableCertificates } from '../../state/keys/certificates.ts';
 import { isKnown } from '../../state/last-applied.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
@@ -138,12 +139,12 @@ function alive(view: View, machine: Leaving): Finding[] {
 function heard({ desired: { loadBalancer }, facts }: View, { host, address }: Leaving): Finding[] {
   const stay = loadBalancer?.kind === 'haproxy-keepalived' ? loadBalancer.hosts : [];
   const found = stay.flatMap(({ host: by }): Finding[] => {
-    const fact = facts.hosts.get(by)?.formerPeers;
-    if (fact?.is !== 'known') {
+    const fact = factIfKnown(facts, by, 'formerPeers');
+    if (fact === undefined) {
       const message = `cannot tell whether ${host} still runs: ${by} could not check this`;
       return [refusal('safety.unknown-fact', message, by)];
     }
-    const seen = fact.value.get(host);
+    const seen = fact.get(host);
     if (seen === undefined || isSilence(seen)) return [];
     const message = `keelson cannot log in to ${host}, but ${by} reaches it at ${address}: both would hold the virtual IP`;
     return [refusal('leave.not-dead', message, host)];

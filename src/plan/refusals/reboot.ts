@@ -3,6 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { minorOf } from '../../model/version.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { nextBoot, notEnabled } from '../../state/nodes/next-boot.ts';
 import { machineFacts } from '../../state/nodes/reboot.ts';
@@ -27,9 +28,9 @@ export const reboot: PlanRefusal<IntentOf<'reboot'>> = (view, intent) => {
 };
 
 function disabled({ desired, facts }: View, host: HostId): readonly Finding[] {
-  const units = facts.hosts.get(host)?.units;
+  const units = factIfKnown(facts, host, 'units');
   return [KUBELET, HAPROXY, KEEPALIVED].flatMap((name) => {
-    const found = notEnabled(host, name, units?.is === 'known' ? units.value.get(name) : undefined);
+    const found = notEnabled(host, name, units?.get(name));
     const isUsers = name !== KUBELET && desired.loadBalancer === null;
     return isUsers ? found : found.map((one) => ({ ...one, action: 'Run keelson apply, which enables it.' }));
   });

@@ -8,6 +8,7 @@ import { sameManifest } from '../../render/manifest-difference.ts';
 import { isReleased, movedComponents, releasedManifest } from '../../state/adoption/release.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { currentLists } from '../../state/etcd/member-lists.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { encryptionLacks, hasOwnKeys, isLastState, nextPass, noteIn } from '../../state/keys/encryption.ts';
 import { hasOurRecord } from '../../state/owner.ts';
 import { versionChangeOf } from '../../state/software/upgrade.ts';
@@ -67,8 +68,8 @@ function unfinishedWork(view: View): readonly [what: string, command: string] | 
 }
 
 function manifestProblems(view: View, on: HostId): readonly Finding[] {
-  const made = view.facts.hosts.get(on)?.components;
-  const wanted = made?.is === 'known' && made.value?.is === 'made' ? made.value.texts : null;
+  const made = factIfKnown(view.facts, on, 'components');
+  const wanted = made?.is === 'made' ? made.texts : null;
   return components.flatMap((name) => {
     const text = releasedManifest(view, on, name);
     // A missing manifest (empty `text`) is not refused. An interrupted restart may have removed it, and the component's restart step puts it back.

@@ -2,6 +2,7 @@ import { refusal } from '../../model/finding.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import type { SafetyRule } from '../types.ts';
 import { endsMember } from './ends-member.ts';
 
@@ -10,14 +11,14 @@ export const dataGone: SafetyRule = (step, view) => {
   if (!isBootstrapped(view.desired.cluster.phase) || !view.desired.hosts.has(step.on) || endsMember(step)) return [];
   // An etcd member that has yet to join, or to move its data directory, has no data in the configured directory yet. The rule is checked again after the join.
   if (isToJoin(view, step.on) || formerDataDir(view, step.on) !== null) return [];
-  const data = view.facts.hosts.get(step.on)?.etcdData;
-  if (data?.is !== 'known')
+  const data = factIfKnown(view.facts, step.on, 'etcdData');
+  if (data === undefined)
     return [refusal('safety.unknown-fact', `etcd’s data directory on ${step.on} could not be inspected`, step.on)];
-  if (data.value.is === 'data') return [];
+  if (data.is === 'data') return [];
   return [
     refusal(
       'safety.data-gone',
-      `${step.on} has lost etcd’s data (${view.desired.config.spec.etcd.dataDir} is ${data.value.is})`,
+      `${step.on} has lost etcd’s data (${view.desired.config.spec.etcd.dataDir} is ${data.is})`,
       step.on,
     ),
   ];

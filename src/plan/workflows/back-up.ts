@@ -1,6 +1,7 @@
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { leaderOf } from '../../state/etcd/quorum.ts';
+import { textOn } from '../../state/fact.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { backupMade, endOf } from '../../steps/backup/backup-made.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
@@ -13,8 +14,7 @@ export function backUpCandidates(view: View): readonly Candidate[] {
     .filter(({ host }) => !isUnreachable(view, host))
     .toSorted((a, b) => Number(a.host === leader) - Number(b.host === leader));
   if (first === undefined) return found;
-  const files = view.facts.hosts.get(first.host)?.files;
-  const after = endOf(files?.is === 'known' ? files.value.text.get(paths.backupDone) : undefined);
+  const after = endOf(textOn(view, first.host, paths.backupDone));
   add(backupMade, first.host, [], 'you asked for a backup', { after: String(after) });
   return found;
 }

@@ -6,6 +6,7 @@ import type { RebootRequest } from '../../ports/vault.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { unhealthyInstances } from '../../state/control-plane/component-health.ts';
 import { careOrder, leaderOf } from '../../state/etcd/quorum.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { hasAddress } from '../../state/network/virtual-ip.ts';
 import { isInMaintenance } from '../../state/nodes/cordoned.ts';
@@ -156,6 +157,6 @@ function inOrder(view: View, { boots }: RebootRequest): readonly HostId[] {
 }
 
 function hasVirtualIp({ desired: { loadBalancer }, facts }: View, host: HostId): boolean {
-  const balancer = facts.hosts.get(host)?.balancer;
-  return loadBalancer !== null && balancer?.is === 'known' && hasAddress(balancer.value, loadBalancer.virtualIp);
+  const balancer = factIfKnown(facts, host, 'balancer');
+  return loadBalancer !== null && balancer !== undefined && hasAddress(balancer, loadBalancer.virtualIp);
 }

@@ -8,6 +8,7 @@ import { wasCleared } from '../../state/control-plane/control-plane.ts';
 import { wantedEtcd } from '../../state/etcd/etcd-change.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { canPutBack, copiedTo, hasUnused, keptOn } from '../../state/etcd/set-aside-data.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { returnsToOwnKeys, stolenAfter } from '../../state/keys/backup-keys.ts';
 import { hasUselessCertificate } from '../../state/keys/certificates.ts';
 import { isKnownMachine } from '../../state/nodes/known-machine.ts';
@@ -98,10 +99,9 @@ function serversToResume(view: View, first: HostId): readonly HostId[] {
 function startKubelet(view: View, on: HostId, add: Add): readonly string[] {
   const why = 'it has to run the restored member';
   if (isHalfAdded(view, on)) return [add(kubeletService, on, [], why)];
-  const units = view.facts.hosts.get(on)?.units;
   // If the kubelet's systemd unit could not be read, the step that starts the kubelet is listed anyway. The planner then reports why it cannot tell whether
   // that step is needed.
-  const runs = units?.is === 'known' && units.value.get(KUBELET)?.active === 'active';
+  const runs = factIfKnown(view.facts, on, 'units')?.get(KUBELET)?.active === 'active';
   if (runs || wasCleared(view, on) || isToJoin(view, on)) return [];
   const { topology } = view.desired.config.spec.etcd;
   return [add(topology === 'stacked' ? nodeKubelet : kubeletService, on, [], why)];

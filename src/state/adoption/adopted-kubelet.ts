@@ -9,9 +9,9 @@ import { hasMark } from '../../model/mark.ts';
 import { Secret } from '../../model/secret.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
 import { kubeadmDropIn } from '../../render/systemd.ts';
-import { factOf, newerThan } from '../fact.ts';
+import { factOf, newerThan, textOn } from '../fact.ts';
 import { isMarked } from '../owner.ts';
-import { hasForeignKubelet, isAdoptedMachine, textOn, traitsOn, unitOn } from './adopted.ts';
+import { hasForeignKubelet, isAdoptedMachine, traitsOn, unitOn } from './adopted.ts';
 import { addedSettings } from './kubeadm-drop-in.ts';
 
 /** Matches the flags that kubeadm's drop-in sets itself. */

@@ -6,6 +6,7 @@ import type { HostId } from '../../model/ids.ts';
 import { hasMark } from '../../model/mark.ts';
 import { parsedFields } from '../../render/fields.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
+import { factIfKnown, textOn } from '../fact.ts';
 import { isKnownMachine } from '../nodes/known-machine.ts';
 
 // These functions detect what the owner of an adopted cluster has set up. If keelson could not read something from a machine, they treat it as not set up.
@@ -23,18 +24,11 @@ export function isAdoptedMachine(view: View, on: HostId): boolean {
 }
 
 export function traitsOn({ facts }: View, on: HostId): TraitsFact | null {
-  const fact = facts.hosts.get(on)?.traits;
-  return fact?.is === 'known' ? fact.value : null;
+  return factIfKnown(facts, on, 'traits') ?? null;
 }
 
 export function unitOn({ facts }: View, on: HostId, name: string): UnitFacts | undefined {
-  const units = facts.hosts.get(on)?.units;
-  return units?.is === 'known' ? units.value.get(name) : undefined;
-}
-
-export function textOn({ facts }: View, on: HostId, path: string): string | undefined {
-  const files = facts.hosts.get(on)?.files;
-  return files?.is === 'known' ? files.value.text.get(path) : undefined;
+  return factIfKnown(facts, on, 'units')?.get(name);
 }
 
 /** Whether the kubelet of an adopted node ignores kubeadm's flags or kubeadm's configuration file. */

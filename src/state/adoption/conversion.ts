@@ -6,6 +6,7 @@ import type { FileFact } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { clusterOf } from '../cluster-view.ts';
+import { factIfKnown } from '../fact.ts';
 import { isAdopted, unitOn } from './adopted.ts';
 import { convertedKubelet, isKubeletToConvert } from './adopted-kubelet.ts';
 import { replacedSources, uncopiedPrograms } from './adopted-software.ts';
@@ -14,8 +15,8 @@ import { replacedSources, uncopiedPrograms } from './adopted-software.ts';
 // as no sign of the installer.
 
 function fileOn(view: View, on: HostId, path: string): FileFact | undefined {
-  const files = view.facts.hosts.get(on)?.files;
-  return isAdopted(view) && files?.is === 'known' ? (files.value.at.get(path) ?? { is: 'absent' }) : undefined;
+  const files = factIfKnown(view.facts, on, 'files');
+  return isAdopted(view) && files !== undefined ? (files.at.get(path) ?? { is: 'absent' }) : undefined;
 }
 
 /** Whether the machine's etcd is being converted from a systemd service to a static pod. This stays true until keelson has seen the static pod healthy. */

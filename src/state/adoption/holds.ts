@@ -12,8 +12,8 @@ import type { HostId } from '../../model/ids.ts';
 import { list } from '../../model/text.ts';
 import { minorOf } from '../../model/version.ts';
 import { clusterOf } from '../cluster-view.ts';
-import { isUp } from '../fact.ts';
-import { hasForeignKubelet, hasOtherRuntime, isAdopted, textOn, traitsOn, unitOn } from './adopted.ts';
+import { isUp, textOn } from '../fact.ts';
+import { hasForeignKubelet, hasOtherRuntime, isAdopted, traitsOn, unitOn } from './adopted.ts';
 import { hasEditedDropIn } from './adopted-kubelet.ts';
 import { convertsKubelet, hasInstallersDirectories, isEtcdSystemdUnit } from './conversion.ts';
 import {

@@ -4,6 +4,7 @@ import { isLoopback, parseHostPorts } from '../../facts/survey/cluster.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { clusterOf } from '../cluster-view.ts';
+import { factIfKnown } from '../fact.ts';
 import { traitsOn } from './adopted.ts';
 
 // Kubespray and KubeKey give each worker a proxy on localhost that forwards to all API servers. A worker keeps it until the endpoint is as reliable.
@@ -28,8 +29,7 @@ export function ownProxyOn(view: View, on: HostId): string | undefined {
 
 /** Whether the machine is a worker whose kubelet reaches the API through localhost. On a control plane, that is its own API server. */
 export function kubeletUsesProxy(view: View, on: HostId): boolean {
-  const node = view.facts.hosts.get(on)?.node;
-  const server = node?.is === 'known' ? node.value?.kubeconfigServers?.get('kubelet') : undefined;
+  const server = factIfKnown(view.facts, on, 'node')?.kubeconfigServers?.get('kubelet');
   return !view.desired.controlPlanes.has(on) && isLocalhost(server);
 }
 

@@ -18,6 +18,7 @@ import type { NameValue } from '../../render/kubeadm-config.ts';
 import { flagsIn, manifestCommand } from '../../render/manifest.ts';
 import { clusterOf } from '../cluster-view.ts';
 import { componentProblem } from '../control-plane/component-health.ts';
+import { factIfKnown } from '../fact.ts';
 import { appliedSince } from '../last-applied.ts';
 
 // A static pod would lose some of its flags if keelson wrote its manifest anew. These functions find such flags for encryption, authentication, authorization
@@ -78,9 +79,9 @@ interface Judged {
 export function securityFlags(view: View): Judged {
   const { desired, facts } = view;
   const all = desired.machines.flatMap(({ id }) => {
-    const files = facts.hosts.get(id)?.files;
+    const files = factIfKnown(facts, id, 'files');
     const own = pods.filter(({ of }) => (of === 'etcd' ? desired.hosts : desired.controlPlanes).has(id));
-    return files?.is === 'known' ? own.map((pod) => judgePod(view, id, files.value, pod)) : [];
+    return files !== undefined ? own.map((pod) => judgePod(view, id, files, pod)) : [];
   });
   const { flags: told = [] } = appliedSince(view) ?? {};
   return {

@@ -2,6 +2,7 @@ import { type Component, components } from '../../desired/components.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { memberHealth } from '../etcd/member-health.ts';
+import { factIfKnown } from '../fact.ts';
 import { isControlPlane } from './control-plane.ts';
 
 /** Returns the control planes on which the component does not work, with the reasons. */
@@ -22,8 +23,8 @@ export function componentProblem({ facts }: View, host: HostId, component: Compo
     if (server.is === 'failed') return server.message;
     return server.ready ? null : `it is not ready: ${server.failing.join(', ')}`;
   }
-  const node = facts.hosts.get(host)?.node;
-  const runs = node?.is === 'known' && (node.value?.componentArguments.get(component) ?? []).length > 0;
+  const node = factIfKnown(facts, host, 'node');
+  const runs = node !== undefined && (node?.componentArguments.get(component) ?? []).length > 0;
   return runs ? null : 'its process does not run';
 }
 

@@ -3,7 +3,7 @@ import type { NodeFact, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { kubeadmBegan, wasEverComplete } from '../cluster-complete.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../cluster-view.ts';
-import { factOf } from '../fact.ts';
+import { factIfKnown, factOf } from '../fact.ts';
 import { isKnownMachine } from '../nodes/known-machine.ts';
 import { trustsOurs } from '../nodes/node-remains.ts';
 
@@ -88,17 +88,17 @@ export function hasNoServer(view: View): boolean {
   const { config, controlPlanes } = view.desired;
   if (config.spec.etcd.topology !== 'external' || !wasEverComplete(view) || clusterOf(view) !== null) return false;
   return [...controlPlanes.keys()].every((host) => {
-    const node = view.facts.hosts.get(host)?.node;
+    const node = factIfKnown(view.facts, host, 'node');
     // kubeadm configures the kubelet last. So a machine with an interrupted `kubeadm init` still counts as new, and the init is continued.
-    return node?.is === 'known' && node.value?.kubeletConfigured !== true;
+    return node !== undefined && node?.kubeletConfigured !== true;
   });
 }
 
 /** Returns the control planes that cluster.yaml no longer lists, and whose machines were neither replaced nor reset. */
 export function formerServers({ desired, facts }: View): readonly HostId[] {
   const isReset = (host: HostId): boolean => {
-    const node = facts.hosts.get(host)?.node;
-    return node?.is === 'known' && isBare(node.value);
+    const node = factIfKnown(facts, host, 'node');
+    return node !== undefined && isBare(node);
   };
   return desired.leaving.flatMap(({ host, role, replaced }) =>
     role === 'control-plane' && !replaced && !isReset(host) ? [host] : [],

@@ -9,6 +9,7 @@ import { settingIn } from '../../render/cluster-configuration.ts';
 import { ADMINS, bindsKubeletClient, JOIN_RBAC, KUBELET_CLIENT } from '../../render/kubeadm-rbac.ts';
 import { isAdopted } from '../adoption/adopted.ts';
 import { clusterOf, nodeFactOf } from '../cluster-view.ts';
+import { factIfKnown } from '../fact.ts';
 
 export interface LostObject {
   of: Installed;
@@ -67,8 +68,8 @@ function needsProxy(view: View): boolean {
 
 function someoneJoins(view: View): boolean {
   return view.desired.nodes.some(({ host, name }) => {
-    const node = view.facts.hosts.get(host)?.node;
-    return node?.is === 'known' && (node.value?.kubeletConfigured !== true || nodeFactOf(view, name) === undefined);
+    const node = factIfKnown(view.facts, host, 'node');
+    return node !== undefined && (node?.kubeletConfigured !== true || nodeFactOf(view, name) === undefined);
   });
 }
 

@@ -2,7 +2,7 @@ import { etcdCa } from '../../desired/certificates.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { fileExists } from '../fact.ts';
+import { factIfKnown, fileExists } from '../fact.ts';
 
 /**
  * Whether the machine is cut off from etcd because it does not use etcd's new CA yet. This happens only in an `outright` rotation, which has no period in which
@@ -20,11 +20,9 @@ export function isCutOff(view: View, on: HostId): boolean {
  * or if `paths.preparedManifest` exists. keelson writes that manifest before the new CA, and it stays until the restart.
  */
 export function awaitsLastRestart({ desired, facts }: View, on: HostId): boolean {
-  const files = facts.hosts.get(on)?.files;
+  const files = factIfKnown(facts, on, 'files');
   const { pass, outright, lent } = desired.rotation ?? {};
-  if (pass !== 'drop' || (outright !== true && lent === undefined) || files?.is !== 'known') return false;
-  const trusted = files.value.text.get(etcdCa.certPath);
-  return (
-    trusted !== undefined && (trusted !== desired.caCertificate || fileExists(files.value, paths.preparedManifest))
-  );
+  if (pass !== 'drop' || (outright !== true && lent === undefined) || files === undefined) return false;
+  const trusted = files.text.get(etcdCa.certPath);
+  return trusted !== undefined && (trusted !== desired.caCertificate || fileExists(files, paths.preparedManifest));
 }

@@ -5,12 +5,12 @@ import type { HostId } from '../../model/ids.ts';
 import { isUnknown } from '../../model/kubernetes/minors.ts';
 import { compareVersions, isSameMinor, minorOf, parseVersion } from '../../model/version.ts';
 import { manifestVersion } from '../../render/manifest.ts';
+import { factIfKnown, textOn } from '../fact.ts';
 import { statusOf } from './member-status.ts';
 
 /** Returns the etcd version in the manifest that kubeadm generates for this member; null while this is unknown. */
 export function wantedEtcd({ facts }: View, on: HostId): string | null {
-  const manifests = facts.hosts.get(on)?.manifests;
-  const running = manifests?.is === 'known' ? manifests.value.running : undefined;
+  const running = factIfKnown(facts, on, 'manifests')?.running;
   return running?.is === 'made' ? manifestVersion(running.text) : null;
 }
 
@@ -33,8 +33,7 @@ export function nextEtcd(view: View): string | null {
 
 /** Returns the version that the member runs, or that of its manifest while it does not answer; null when neither is known. */
 export function presentEtcd(view: View, on: HostId): string | null {
-  const files = view.facts.hosts.get(on)?.files;
-  const manifest = files?.is === 'known' ? files.value.text.get(paths.manifest) : undefined;
+  const manifest = textOn(view, on, paths.manifest);
   const version = statusOf(view, on)?.version ?? manifestVersion(manifest ?? '');
   return version !== null && parseVersion(version) !== null ? version : null;
 }

@@ -3,6 +3,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { size } from '../../model/text.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
+import { factIfKnown } from '../fact.ts';
 
 /**
  * Returns a finding when the disk is too full, or read-only, for etcd to start. etcd would exit at once, perhaps without any log, because the log needs free
@@ -11,8 +12,8 @@ import { isBootstrapped } from '../../ports/vault.ts';
 export function lacksSpace({ facts, desired }: View, host: HostId): Finding | null {
   // Before the bootstrap, the preflight checks report missing disk space instead.
   if (!isBootstrapped(desired.cluster.phase)) return null;
-  const data = facts.hosts.get(host)?.etcdData;
-  return data?.is === 'known' ? fullDisk(data.value, host) : null;
+  const data = factIfKnown(facts, host, 'etcdData');
+  return data !== undefined ? fullDisk(data, host) : null;
 }
 
 export function fullDisk({ full }: DataDirectoryFact, host: HostId): Finding | null {

@@ -1,6 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
+import { factIfKnown } from '../fact.ts';
 import { corruptMembers } from './corrupt-members.ts';
 import { formerDataDir } from './former-data-dir.ts';
 import { currentLists } from './member-lists.ts';
@@ -15,8 +16,8 @@ export type Loss = 'elsewhere' | 'data' | 'corrupt' | 'damaged' | 'removed' | 'l
 
 /** Returns the log line with which the member's etcd exited because of damaged data; null when etcd runs, or exited for another reason. */
 export function damageOf({ facts }: View, host: HostId): string | null {
-  const process = facts.hosts.get(host)?.etcdProcess;
-  return process?.is === 'known' && process.value.is === 'absent' ? (process.value.damage ?? null) : null;
+  const process = factIfKnown(facts, host, 'etcdProcess');
+  return process?.is === 'absent' ? (process.damage ?? null) : null;
 }
 
 /** Whether the member has to be removed from etcd before it joins again. A member without usable data cannot vote, but still raises the size of the quorum. */
@@ -28,11 +29,11 @@ export function countsInVain(view: View, host: HostId): boolean {
 /** Returns why a member has to join again with empty data; null when it can keep its data, or when the reason is unknown. */
 export function lossOf(view: View, host: HostId): Loss | null {
   const member = view.desired.members.find((one) => one.host === host);
-  const data = view.facts.hosts.get(host)?.etcdData;
-  if (member === undefined || data?.is !== 'known') return null;
+  const data = factIfKnown(view.facts, host, 'etcdData');
+  if (member === undefined || data === undefined) return null;
   if (!isBootstrapped(view.desired.cluster.phase) || isToJoin(view, host)) return null;
   if (formerDataDir(view, host) !== null) return 'elsewhere';
-  if (data.value.is !== 'data') return 'data';
+  if (data.is !== 'data') return 'data';
   if (isLetGo(view, member)) return 'removed';
   if (corruptMembers(view)?.includes(host) === true) return 'corrupt';
   if (damageOf(view, host) !== null) return 'damaged';

@@ -1,7 +1,7 @@
 import { paths } from '../../desired/paths.ts';
 import type { EtcdProcessFact, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { factOf, fileExists } from '../fact.ts';
+import { factIfKnown, factOf, fileExists } from '../fact.ts';
 import { isBeingReplaced } from '../nodes/pod-cgroup.ts';
 import { corruptMembers } from './corrupt-members.ts';
 
@@ -23,8 +23,7 @@ export function founds(process: EtcdProcessFact): boolean {
 /** Returns why the member is not a healthy voter of this cluster; null when it is one. */
 export function memberHealth(view: View, on: HostId): string | null {
   if (view.facts.etcd.is === 'unknown') return view.facts.etcd.because;
-  const machine = view.facts.hosts.get(on)?.machine;
-  if (machine?.is === 'known' && machine.value.reboots === true) return 'its machine is about to reboot';
+  if (factIfKnown(view.facts, on, 'machine')?.reboots === true) return 'its machine is about to reboot';
   const endpoint = view.facts.etcd.value.endpoints.get(on);
   if (endpoint === undefined) return 'it was not asked';
   if (endpoint.status.is === 'failed') return endpoint.status.message;

@@ -2,6 +2,7 @@ import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { manifestCommand } from '../../render/manifest.ts';
+import { factIfKnown, textOn } from '../fact.ts';
 import { currentLists } from './member-lists.ts';
 import { isMember } from './new-member.ts';
 
@@ -17,8 +18,7 @@ export function formerPeerUrl(view: View, host: HostId): string | null {
   const [list] = currentLists(view);
   const listed = list?.find((entry) => isMember(entry, member));
   if (listed !== undefined) return listed.peerUrls.includes(member.peerUrl) ? null : listed.peerUrls.join(', ');
-  const files = view.facts.hosts.get(host)?.files;
-  const text = files?.is === 'known' ? files.value.text.get(paths.manifest) : undefined;
+  const text = textOn(view, host, paths.manifest);
   const argument = manifestCommand(text ?? '').find((one) => one.startsWith(ADVERTISES));
   const url = argument?.slice(ADVERTISES.length) ?? member.peerUrl;
   return url === member.peerUrl ? null : url;
@@ -26,6 +26,6 @@ export function formerPeerUrl(view: View, host: HostId): string | null {
 
 /** Whether the machine's own facts prove that its member cannot vote now: etcd does not run, or listens on an address that the machine no longer has. */
 export function cannotVote({ facts }: View, host: HostId): boolean {
-  const process = facts.hosts.get(host)?.etcdProcess;
-  return process?.is === 'known' && (process.value.is === 'absent' || process.value.moved === true);
+  const process = factIfKnown(facts, host, 'etcdProcess');
+  return process !== undefined && (process.is === 'absent' || process.moved === true);
 }

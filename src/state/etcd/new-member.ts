@@ -5,6 +5,7 @@ import type { HostId } from '../../model/ids.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { nodeFactOf } from '../cluster-view.ts';
+import { factIfKnown } from '../fact.ts';
 import { currentLists } from './member-lists.ts';
 import { restoredOn } from './restored-on.ts';
 
@@ -23,8 +24,8 @@ export function isToJoin(view: View, host: HostId): boolean {
   const replaced = before?.replaced === true;
   if (inventory === undefined || (before !== undefined && !replaced)) return false;
   if (replaced && !holdsData(view, host)) return true;
-  const record = view.facts.hosts.get(host)?.record;
-  const founded = record?.is === 'known' && record.value.is === 'record' && record.value.record.etcdClusterId;
+  const record = factIfKnown(view.facts, host, 'record');
+  const founded = record?.is === 'record' && record.record.etcdClusterId;
   return !founded && (member === undefined || !votes(view, member));
 }
 
@@ -81,16 +82,15 @@ function hasNoVote(view: View, member: Member): boolean {
   const lists = currentLists(view);
   const on = restoredOn(view);
   if (lists.length === 0 && on !== undefined && on !== member.host) {
-    const data = view.facts.hosts.get(member.host)?.etcdData;
-    return data?.is === 'known' && data.value.is !== 'data' && !votes(view, member);
+    const data = factIfKnown(view.facts, member.host, 'etcdData');
+    return data !== undefined && data.is !== 'data' && !votes(view, member);
   }
   const isVoter = (listed: EtcdMember): boolean => !listed.isLearner && isMember(listed, member);
   return lists.length > 0 && !lists.some((members) => members.some(isVoter));
 }
 
 export function holdsData({ facts }: View, host: HostId): boolean {
-  const data = facts.hosts.get(host)?.etcdData;
-  return data?.is === 'known' && data.value.is === 'data';
+  return factIfKnown(facts, host, 'etcdData')?.is === 'data';
 }
 
 /** Whether any member lists this member as a voter. This check needs no quorum. */

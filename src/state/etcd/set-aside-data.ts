@@ -2,6 +2,7 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
+import { factIfKnown } from '../fact.ts';
 import { holdsData, presentMembers } from './new-member.ts';
 import { restoredOn } from './restored-on.ts';
 
@@ -10,12 +11,12 @@ import { restoredOn } from './restored-on.ts';
  * cluster that wrote the data.
  */
 export function keptOn(view: View, host: HostId): readonly string[] {
-  return dataOn(view, host)?.kept ?? [];
+  return factIfKnown(view.facts, host, 'etcdData')?.kept ?? [];
 }
 
 /** Returns the files of a backup that an interrupted restore has left on the machine. */
 export function copiedTo(view: View, host: HostId): readonly string[] {
-  return dataOn(view, host)?.copied ?? [];
+  return factIfKnown(view.facts, host, 'etcdData')?.copied ?? [];
 }
 
 /** A restore moves the old etcd data aside. Returns the etcd cluster id of each such data directory on the machine. */
@@ -26,7 +27,7 @@ export function clustersAside(view: View, host: HostId): readonly string[] {
 /** Whether an interrupted restore has moved the member's data aside, and the member has no other data yet. */
 export function isBetween(view: View, host: HostId): boolean {
   const { etcdClusterId } = view.desired.cluster;
-  const data = dataOn(view, host);
+  const data = factIfKnown(view.facts, host, 'etcdData');
   if (data === undefined || holdsData(view, host) || etcdClusterId === null) return false;
   return clustersAside(view, host).includes(etcdClusterId);
 }
@@ -78,7 +79,7 @@ function ableWithout(view: View, members: readonly HostId[], stopped: readonly H
 /** Whether this member may already have served clients from a restored backup, although the vault has not yet recorded the id of the restored etcd cluster. */
 function mayServeRestored(view: View, host: HostId): boolean {
   const on = restoredOn(view);
-  const data = dataOn(view, host);
+  const data = factIfKnown(view.facts, host, 'etcdData');
   // The data of an unreachable machine cannot be inspected. But only one machine starts etcd with the restored data, and the vault names that machine (`on`).
   // If the vault names none, this member may have served clients, unless another machine has restored data that etcd has never used. Such unused data shows
   // that the restore has not started any member yet.
@@ -89,7 +90,7 @@ function mayServeRestored(view: View, host: HostId): boolean {
 /** Whether the machine has data of an interrupted restore, and may have begun to serve that data. */
 export function isHalfRestored(view: View, host: HostId): boolean {
   const { etcdClusterId } = view.desired.cluster;
-  return etcdClusterId !== null && dataOn(view, host)?.insteadOf === etcdClusterId;
+  return etcdClusterId !== null && factIfKnown(view.facts, host, 'etcdData')?.insteadOf === etcdClusterId;
 }
 
 /** Whether a machine has restored data that no etcd has used yet. */
@@ -99,7 +100,7 @@ export function isUnused(view: View): boolean {
 
 /** Whether the machine has restored data that etcd has never used. An interrupted restore leaves such data. */
 export function hasUnused(view: View, host: HostId): boolean {
-  return dataOn(view, host)?.restored !== undefined;
+  return factIfKnown(view.facts, host, 'etcdData')?.restored !== undefined;
 }
 
 /**
@@ -108,15 +109,9 @@ export function hasUnused(view: View, host: HostId): boolean {
  */
 export function formerCluster({ facts, desired }: View, host: HostId): string | null {
   const { etcdClusterId } = desired.cluster;
-  const record = facts.hosts.get(host)?.record;
-  const recorded =
-    record?.is === 'known' && record.value.is === 'record' ? record.value.record.etcdClusterId : undefined;
+  const record = factIfKnown(facts, host, 'record');
+  const recorded = record?.is === 'record' ? record.record.etcdClusterId : undefined;
   const status = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(host)?.status : undefined;
   const id = status?.is === 'ok' ? status.value.clusterId : recorded;
   return id === undefined || id === etcdClusterId ? null : id;
-}
-
-function dataOn({ facts }: View, host: HostId) {
-  const data = facts.hosts.get(host)?.etcdData;
-  return data?.is === 'known' ? data.value : undefined;
 }

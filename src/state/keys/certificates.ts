@@ -8,7 +8,7 @@ import { chainIn, formerSigns } from '../../ports/rotation.ts';
 import { isEtcdSystemdUnit } from '../adoption/conversion.ts';
 import { isCutOff } from '../etcd/cut-off-member.ts';
 import { isToJoin } from '../etcd/new-member.ts';
-import { factOf, fileExists } from '../fact.ts';
+import { factIfKnown, factOf, fileExists } from '../fact.ts';
 import { expiryIfRenewalDue } from './renewal.ts';
 
 export interface LeafProblem {
@@ -245,8 +245,8 @@ export function readAt(view: View, on: HostId): number {
 
 /** Returns when the facts were read, by the machine's clock; 0 when that is unknown. */
 function clockOf(view: View, on: HostId): number {
-  const machine = view.facts.hosts.get(on)?.machine;
-  return machine?.is === 'known' ? readAt(view, on) + machine.value.clockSkewMs : 0;
+  const machine = factIfKnown(view.facts, on, 'machine');
+  return machine !== undefined ? readAt(view, on) + machine.clockSkewMs : 0;
 }
 
 function sameSet(a: readonly string[], b: readonly string[]): boolean {

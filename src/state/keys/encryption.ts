@@ -6,6 +6,7 @@ import { digestOf } from '../../model/canonical-json.ts';
 import { type Encryptable, encryptable } from '../../model/encryptable.ts';
 import { type Encryption, type EncryptionState, placedPart } from '../../ports/encryption.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
+import { factIfKnown } from '../fact.ts';
 import { versionChangeOf } from '../software/upgrade.ts';
 import { namedFiles, possibleServers, serversBehind } from './encrypting-servers.ts';
 
@@ -140,8 +141,8 @@ export function nextPass(view: View, rotation?: EncryptionState['rotation'], uni
 
 function haveNoKeys({ desired, facts }: View): boolean {
   return [...desired.controlPlanes.keys()].every((on) => {
-    const files = facts.hosts.get(on)?.files;
-    return files?.is === 'known' && namedFiles(files.value).every((path) => path === null);
+    const files = factIfKnown(facts, on, 'files');
+    return files !== undefined && namedFiles(files).every((path) => path === null);
   });
 }
 

@@ -11,7 +11,7 @@ import { chainsTo, publicKeySha256 } from '../../model/x509.ts';
 import type { PastRotation } from '../../ports/history.ts';
 import type { RotationState } from '../../ports/rotation.ts';
 import { type ClusterKeyName, clusterKeyNames } from '../../ports/vault.ts';
-import { factOf } from '../fact.ts';
+import { factOf, textOn } from '../fact.ts';
 import { historyOf } from '../history.ts';
 import { namesOtherFile } from './encrypting-servers.ts';
 
@@ -26,9 +26,8 @@ export interface RotationMark extends RotationState {
 }
 
 /** Returns the content of a machine's key rotation marker file; null when it has none, or when its files are unknown. */
-export function markOn({ facts }: View, on: HostId): RotationMark | null {
-  const files = facts.hosts.get(on)?.files;
-  const mark = parseJson(files?.is === 'known' ? (files.value.text.get(paths.keyRotation) ?? '') : '');
+export function markOn(view: View, on: HostId): RotationMark | null {
+  const mark = parseJson(textOn(view, on, paths.keyRotation) ?? '');
   return isMap(mark) && isMap(mark.keys) ? (mark as unknown as RotationMark) : null;
 }
 

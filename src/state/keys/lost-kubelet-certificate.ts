@@ -1,12 +1,13 @@
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
+import { factIfKnown } from '../fact.ts';
 import { isKnownMachine } from '../nodes/known-machine.ts';
 
 /** Whether the client certificate that a node's kubelet.conf names is missing or empty, although the node has finished its join. */
 export function lacksKubeletCertificate(view: View, host: HostId): boolean {
-  const node = view.facts.hosts.get(host)?.node;
-  if (node?.is !== 'known' || node.value === null) return false;
-  const { kubeletCertificateLost, kubeletConfigured, kubeconfigs, kubeadmPids } = node.value;
+  const node = factIfKnown(view.facts, host, 'node');
+  if (node === undefined || node === null) return false;
+  const { kubeletCertificateLost, kubeletConfigured, kubeconfigs, kubeadmPids } = node;
   if (!kubeletCertificateLost || !kubeletConfigured) return false;
   return kubeadmPids.length === 0 && !kubeconfigs.has('bootstrap-kubelet');
 }

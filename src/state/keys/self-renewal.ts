@@ -1,6 +1,7 @@
 import { certificatesOfVault, dutiesOf, successorOf } from '../../desired/upkeep.ts';
 import type { View } from '../../facts/types.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
+import { factIfKnown } from '../fact.ts';
 
 /**
  * Returns the time (ISO 8601) until which the machines can renew their certificates without an apply. That is the earliest expiry of the Kubernetes CA, or of a
@@ -12,9 +13,9 @@ export function renewedUntil(view: View): string | null {
   const ends: string[] = [];
   for (const { id } of desired.machines) {
     if (!dutiesOf(desired, id).includes('renewal')) continue;
-    const files = facts.hosts.get(id)?.files;
-    if (files?.is !== 'known') return null;
-    const endOf = (path: string): string => tryParseCertificate(files.value.text.get(path) ?? '')?.notAfter ?? '';
+    const files = factIfKnown(facts, id, 'files');
+    if (files === undefined) return null;
+    const endOf = (path: string): string => tryParseCertificate(files.text.get(path) ?? '')?.notAfter ?? '';
     for (const spec of certificatesOfVault(desired, id))
       ends.push([endOf(spec.certPath), endOf(successorOf(spec).certPath)].toSorted().at(-1) ?? '');
     const ca = desired.controlPlanes.has(id)

@@ -1,5 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import { clusterOf } from '../cluster-view.ts';
+import { factIfKnown } from '../fact.ts';
 
 /** The size of a cluster, as far as its DNS depends on it. */
 export interface ClusterSize {
@@ -18,8 +19,7 @@ export function sizeAfterPlan(view: View): ClusterSize {
   const cores = new Map([...(clusterOf(view)?.nodes ?? [])].map(([name, node]) => [name, node.cores]));
   for (const { host } of desired.leaving) cores.delete(host);
   for (const { name, host } of desired.nodes) {
-    const machine = facts.hosts.get(host)?.machine;
-    if (!cores.has(name)) cores.set(name, machine?.is === 'known' ? (machine.value.cpus ?? 0) : 0);
+    if (!cores.has(name)) cores.set(name, factIfKnown(facts, host, 'machine')?.cpus ?? 0);
   }
   return { nodes: cores.size, cores: [...cores.values()].reduce((all, one) => all + one, 0) };
 }

@@ -9,6 +9,7 @@ import { kubeadmNetworking } from '../../render/cluster-configuration.ts';
 import { isLocalhost, usesOwnProxies } from '../adoption/own-proxies.ts';
 import { wasEverComplete } from '../cluster-complete.ts';
 import { clusterOf } from '../cluster-view.ts';
+import { factIfKnown, textOn } from '../fact.ts';
 
 // A running cluster can get another control plane endpoint. The old one keeps working (see former-endpoint.ts), so the clients can move one at a time.
 
@@ -30,8 +31,7 @@ export function endpointChange(view: View): 'wanted' | 'published' | null {
 
 /** Returns the SANs of a control plane's API server; undefined if its certificate cannot be read. */
 export function certifiedNames(view: View, on: HostId): readonly string[] | undefined {
-  const files = view.facts.hosts.get(on)?.files;
-  const found = tryParseCertificate((files?.is === 'known' && files.value.text.get(API_SERVER_CERTIFICATE)) || '');
+  const found = tryParseCertificate(textOn(view, on, API_SERVER_CERTIFICATE) ?? '');
   return found === null ? undefined : [...found.dns, ...found.ips];
 }
 
@@ -57,8 +57,8 @@ export function isOnMachines(view: View): boolean {
 /** Returns the servers in the control planes' admin.conf files, as `host:port`. */
 export function adminPlaces(view: View): readonly string[] {
   return [...view.desired.controlPlanes.keys()].flatMap((on) => {
-    const node = view.facts.hosts.get(on)?.node;
-    return placeOf(view, (node?.is === 'known' && node.value?.kubeconfigServers?.get('admin')) || '') ?? [];
+    const node = factIfKnown(view.facts, on, 'node');
+    return placeOf(view, node?.kubeconfigServers?.get('admin') ?? '') ?? [];
   });
 }
 

@@ -12,6 +12,7 @@ import { kubeVipAddresses } from '../../render/kube-vip.ts';
 import { isLocalhost } from '../adoption/own-proxies.ts';
 import { wasEverComplete } from '../cluster-complete.ts';
 import { clusterOf } from '../cluster-view.ts';
+import { factIfKnown } from '../fact.ts';
 import { isMarked } from '../owner.ts';
 import { adminPlaces, formerPlaces, ownerOf } from './endpoint-change.ts';
 import { inSubnet, isSameAddress } from './virtual-ip.ts';
@@ -22,21 +23,20 @@ import { inSubnet, isSameAddress } from './virtual-ip.ts';
 /** Returns keelson's load balancer file on a machine. A new machine gets that of its peers, because it must serve the same addresses. */
 function fileOf(view: View, on: HostId, path: string): string {
   for (const host of wasEverComplete(view) ? [on, ...holdersOf(view.desired)] : []) {
-    const files = view.facts.hosts.get(host)?.files;
-    if (files?.is === 'known' && isMarked(files.value, path)) return files.value.text.get(path) ?? '';
+    const files = factIfKnown(view.facts, host, 'files');
+    if (files !== undefined && isMarked(files, path)) return files.text.get(path) ?? '';
   }
   return '';
 }
 
 /** Returns the virtual IPs in the machine's present configuration, without those that are in none of its networks. */
 export function carriedAddresses(view: View, on: HostId): readonly string[] {
-  const state = view.facts.hosts.get(on)?.balancer;
   const all =
     view.desired.loadBalancer?.kind === 'kube-vip'
       ? kubeVipAddresses(fileOf(view, on, paths.kubeVipManifest))
       : keepalivedAddresses(fileOf(view, on, paths.keepalivedConfig));
   const own = view.desired.machines.find(({ id }) => id === on)?.address ?? '';
-  const present = (state?.is === 'known' && state.value?.addresses) || [];
+  const present = factIfKnown(view.facts, on, 'balancer')?.addresses ?? [];
   const name =
     view.desired.loadBalancer?.interface ?? present.find(({ address }) => isSameAddress(address, own))?.interface;
   // A virtual IP that the machine holds is no proof of a network.

@@ -11,6 +11,7 @@ import { isLocalhost } from '../adoption/own-proxies.ts';
 import { currentLists } from '../etcd/member-lists.ts';
 import { presentMembers } from '../etcd/new-member.ts';
 import { restoredOn } from '../etcd/restored-on.ts';
+import { factIfKnown } from '../fact.ts';
 
 // A relocation is a change of addresses that the ordinary steps cannot follow: that of a control plane, of a load balancer machine, or of all members of etcd.
 
@@ -74,11 +75,9 @@ const ADDRESS = /(?<![\w.])\d+(?:\.\d+){3}(?![\w.])|(?<![\w:])[\da-f]*(?::[\da-f
 export function isOnlyVaultBehind(view: View): boolean {
   const seen = (inventoryIn(view)?.hosts ?? []).flatMap(({ name, address: old }) => {
     const { address = old, role } = view.desired.machines.find(({ id }) => id === name) ?? {};
-    const files = view.facts.hosts.get(name)?.files;
-    if (address === old || role === 'worker' || files?.is !== 'known') return [];
-    const texts = [paths.kubeletFlags, paths.manifest, paths.keepalivedConfig].map((path) =>
-      files.value.text.get(path),
-    );
+    const files = factIfKnown(view.facts, name, 'files');
+    if (address === old || role === 'worker' || files === undefined) return [];
+    const texts = [paths.kubeletFlags, paths.manifest, paths.keepalivedConfig].map((path) => files.text.get(path));
     const named = new Set(texts.join('\n').match(ADDRESS));
     return named.has(address) && !named.has(old);
   });

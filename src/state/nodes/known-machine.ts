@@ -4,7 +4,7 @@ import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../cluster-view.ts';
-import { factOf } from '../fact.ts';
+import { factIfKnown, factOf } from '../fact.ts';
 import { isMarked } from '../owner.ts';
 import { trustsAnother, trustsOurs, wasNode } from './node-remains.ts';
 
@@ -26,9 +26,8 @@ export function isKnownMachine(view: View, host: HostId): boolean {
  * removes the file and the certificate, so the result is false after a reset.
  */
 export function hasLostRecord(view: View, host: HostId): boolean {
-  const record = view.facts.hosts.get(host)?.record;
   const { cluster, caCertificate } = view.desired;
-  if (record?.is !== 'known' || record.value.is !== 'absent' || cluster.uid === null || !isKnownMachine(view, host))
+  if (factIfKnown(view.facts, host, 'record')?.is !== 'absent' || cluster.uid === null || !isKnownMachine(view, host))
     return false;
   const files = factOf(view, host, 'files');
   const wasMember = isMarked(files, paths.kubeletDropIn) && files.text.get(etcdCa.certPath) === caCertificate;

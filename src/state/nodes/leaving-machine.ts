@@ -7,6 +7,7 @@ import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import { clusterOf, isNodeOf } from '../cluster-view.ts';
 import { memberLists } from '../etcd/member-lists.ts';
 import { holdsData, isMember } from '../etcd/new-member.ts';
+import { factIfKnown } from '../fact.ts';
 import { hasLostRecord } from './known-machine.ts';
 
 /** Error codes for a machine that does not answer. A machine with another host key, or one that refuses the login, does answer. */
@@ -32,11 +33,9 @@ export function isUnreachable({ desired, facts }: View, host: HostId): boolean {
 
 /** Whether keelson's record on a leaving machine (`/etc/keelson/host.json`) names another cluster. */
 function isOthers({ desired, facts }: View, host: HostId): boolean {
-  const record = facts.hosts.get(host)?.record;
-  if (record?.is !== 'known' || record.value.is !== 'record' || desired.cluster.uid === null) return false;
-  return (
-    record.value.record.clusterUid !== desired.cluster.uid && desired.leaving.some((machine) => machine.host === host)
-  );
+  const record = factIfKnown(facts, host, 'record');
+  if (record?.is !== 'record' || desired.cluster.uid === null) return false;
+  return record.record.clusterUid !== desired.cluster.uid && desired.leaving.some((machine) => machine.host === host);
 }
 
 /** Returns the leaving machine's entry in etcd's member list; null when the list has no such entry, `unknown` when no trustworthy list is available. */
@@ -64,6 +63,5 @@ export function hasLeft(view: View, leaving: Leaving): boolean {
   if (role !== 'etcd' && (cluster === null || (node !== undefined && isNodeOf(leaving, node)))) return false;
   if (listedAs(view, leaving) !== null) return false;
   if (isUnreachable(view, host)) return true;
-  const record = view.facts.hosts.get(host)?.record;
-  return record?.is === 'known' && record.value.is === 'absent' && !hasLostRecord(view, host);
+  return factIfKnown(view.facts, host, 'record')?.is === 'absent' && !hasLostRecord(view, host);
 }

@@ -6,7 +6,7 @@ import type { FilesFact, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { publicHalvesIn } from '../../model/trusted.ts';
 import { chainsTo, publicKeySha256 } from '../../model/x509.ts';
-import { factOf } from '../fact.ts';
+import { factIfKnown, factOf } from '../fact.ts';
 import { encryptionFilesIn } from '../keys/encrypting-servers.ts';
 import { isMarked, ownerOf } from '../owner.ts';
 
@@ -58,8 +58,8 @@ export function nodeRemainsOf(view: View, on: HostId): NodeRemains | null {
 export function wasNode(view: View, on: HostId): boolean {
   const owner = ownerOf(view, on, paths.nodeSysctls, paths.nodeModules);
   if (owner !== 'adopted') return owner === 'keelson';
-  const node = view.facts.hosts.get(on)?.node;
-  return node?.is === 'known' && node.value !== null && (node.value.kubeconfigs.size > 0 || trustsOurs(view, on));
+  const node = factIfKnown(view.facts, on, 'node');
+  return node !== undefined && node !== null && (node.kubeconfigs.size > 0 || trustsOurs(view, on));
 }
 
 function pkiOf(view: View, files: FilesFact): string[] {
@@ -102,8 +102,7 @@ function sameKey(pem: string | undefined, half: string): boolean {
 
 /** Whether the machine has this cluster's Kubernetes CA. If so, the machine has joined the cluster, through keelson or by hand. */
 export function trustsOurs({ desired, facts }: View, on: HostId): boolean {
-  const files = facts.hosts.get(on)?.files;
-  const theirs = publicHalvesIn(files?.is === 'known' ? (files.value.text.get(paths.kubernetesCa) ?? '') : '');
+  const theirs = publicHalvesIn(factIfKnown(facts, on, 'files')?.text.get(paths.kubernetesCa) ?? '');
   return trustedPublicKeys(desired, 'kubernetes-ca').some((mine) => theirs.some((one) => sameKey(one, mine)));
 }
 

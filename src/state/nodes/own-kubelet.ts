@@ -9,6 +9,7 @@ import { MARK } from '../../model/mark.ts';
 import { parsedFields } from '../../render/fields.ts';
 import { merge } from '../../render/merge.ts';
 import { yamlText } from '../../render/yaml.ts';
+import { textOn } from '../fact.ts';
 
 // The file `paths.ownKubelet` holds the kubelet settings and flags that apply only to this node. kubeadm applies the file as a patch when the node joins. The
 // file is also a record on the node: when a setting is deleted from cluster.yaml, keelson sees there that it must remove the setting. This works even if the
@@ -26,9 +27,8 @@ const FLAGS = '# Flags of the kubelet:';
  * Returns the kubelet settings and flags that keelson has recorded for this node alone. The record may also list settings that the kubelet does not use at
  * present.
  */
-export function recordedKubelet({ facts }: View, on: HostId): OwnKubelet {
-  const files = facts.hosts.get(on)?.files;
-  const text = (files?.is === 'known' ? files.value.text.get(paths.ownKubelet) : undefined) ?? '';
+export function recordedKubelet(view: View, on: HostId): OwnKubelet {
+  const text = textOn(view, on, paths.ownKubelet) ?? '';
   const flags = text.split('\n').find((line) => line.startsWith(FLAGS)) ?? '';
   return { fields: parsedFields(text) ?? {}, flags: flags.slice(FLAGS.length).match(/\S+/g) ?? [] };
 }

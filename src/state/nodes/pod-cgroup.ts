@@ -1,11 +1,11 @@
 import { parse } from 'yaml';
 import { paths } from '../../desired/paths.ts';
 import { CONTAINERD, KUBELET } from '../../desired/units.ts';
-import type { HostFactName, HostFacts, View } from '../../facts/types.ts';
+import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { memoize } from '../../model/memoize.ts';
 import { keepsRuntime } from '../adoption/adopted-software.ts';
-import { newerThan } from '../fact.ts';
+import { factIfKnown, newerThan, textOn } from '../fact.ts';
 import { wrongNodeName } from './kubelet-flags.ts';
 
 // When a kubelet starts, it replaces every pod whose cgroup does not match the kubelet's configuration: `!pcm.Exists(pod) && !firstSync` in SyncPod,
@@ -16,7 +16,7 @@ const SOON_MS = 60_000;
 
 /** Whether etcd's container is replaced when the machine's kubelet starts again with this configuration. */
 export function restartReplacesEtcd(view: View, on: HostId, kubeletConfig: string): boolean {
-  const process = known(view, on, 'etcdProcess');
+  const process = factIfKnown(view.facts, on, 'etcdProcess');
   if (process?.is !== 'running' || process.podsIn === undefined) return false;
   const next = podsCgroup(kubeletConfig, runtimesDriver(view, on));
   return next !== null && next !== process.podsIn;
@@ -29,18 +29,18 @@ export function restartReplacesEtcd(view: View, on: HostId, kubeletConfig: strin
  */
 export function restartReplacesPods(view: View, on: HostId, kubeletConfig: string): boolean {
   if (wrongNodeName(view, on) !== null) return true;
-  if (known(view, on, 'etcdProcess')?.is === 'running') return restartReplacesEtcd(view, on, kubeletConfig);
+  if (factIfKnown(view.facts, on, 'etcdProcess')?.is === 'running') return restartReplacesEtcd(view, on, kubeletConfig);
   const driver = runtimesDriver(view, on);
   const next = podsCgroup(kubeletConfig, driver);
-  const today = known(view, on, 'files')?.text.get(paths.nodeKubeletConfig);
+  const today = textOn(view, on, paths.nodeKubeletConfig);
   return today !== undefined && next !== null && next !== podsCgroup(today, driver);
 }
 
 /** Whether the kubelet has just started, and is about to replace etcd's container. Until then, etcd still answers from the old container. */
 export function isBeingReplaced(view: View, on: HostId): boolean {
-  const units = known(view, on, 'units');
+  const units = factIfKnown(view.facts, on, 'units');
   const kubelet = units?.get(KUBELET);
-  const files = known(view, on, 'files');
+  const files = factIfKnown(view.facts, on, 'files');
   if (kubelet?.active !== 'active' || files === undefined) return false;
   // The kubelet asks containerd for the cgroup driver at its own start. If containerd started later, the kubelet has not learnt the current driver, and is not
   // expected to replace etcd's container.
@@ -54,7 +54,7 @@ export function isBeingReplaced(view: View, on: HostId): boolean {
 /** Returns the time on the machine's clock at the moment when keelson read the machine's services. */
 function now({ facts }: View, on: HostId): number {
   const units = facts.hosts.get(on)?.units;
-  return Date.parse(units?.is === 'known' ? units.at : '') + (known({ facts }, on, 'machine')?.clockSkewMs ?? 0);
+  return Date.parse(units?.is === 'known' ? units.at : '') + (factIfKnown(facts, on, 'machine')?.clockSkewMs ?? 0);
 }
 
 /**
@@ -63,13 +63,13 @@ function now({ facts }: View, on: HostId): number {
  * read its changed configuration yet.
  */
 function runtimesDriver(view: View, on: HostId): CgroupDriver | null | undefined {
-  const major = Number.parseInt(known(view, on, 'tools')?.get('containerd')?.version ?? '', 10);
+  const major = Number.parseInt(factIfKnown(view.facts, on, 'tools')?.get('containerd')?.version ?? '', 10);
   if (!(major >= 2)) return null;
   // With a bundle, an earlier step has written keelson's containerd configuration, which uses the systemd cgroup driver.
   if (view.desired.software.source === 'bundle' && !keepsRuntime(view, on)) return 'systemd';
-  const runtime = known(view, on, 'runtime');
-  const files = known(view, on, 'files');
-  const startedAt = known(view, on, 'units')?.get(CONTAINERD)?.startedAt ?? 0;
+  const runtime = factIfKnown(view.facts, on, 'runtime');
+  const files = factIfKnown(view.facts, on, 'files');
+  const startedAt = factIfKnown(view.facts, on, 'units')?.get(CONTAINERD)?.startedAt ?? 0;
   if (runtime?.is !== 'containerd' || files === undefined) return undefined;
   return newerThan(files, paths.containerdConfig, startedAt) ? undefined : runtime.cgroupDriver;
 }
@@ -96,11 +96,4 @@ export function podsCgroup(kubeletConfig: string, driver: CgroupDriver | null | 
   // The name of a systemd slice contains the names of all its parents, joined with hyphens.
   const escaped = names.map((name) => name.replaceAll('-', '_'));
   return escaped.map((_, n) => `/${escaped.slice(0, n + 1).join('-')}.slice`).join('');
-}
-
-type Known<N extends HostFactName> = Extract<HostFacts[N], { is: 'known' }>['value'];
-
-function known<N extends HostFactName>({ facts }: Pick<View, 'facts'>, on: HostId, name: N): Known<N> | undefined {
-  const fact = facts.hosts.get(on)?.[name];
-  return fact?.is === 'known' ? (fact.value as Known<N>) : undefined;
 }

@@ -8,6 +8,7 @@ import type { RebootRequest } from '../../ports/vault.ts';
 import { clusterOf } from '../cluster-view.ts';
 import { componentProblem } from '../control-plane/component-health.ts';
 import { memberHealth } from '../etcd/member-health.ts';
+import { factIfKnown } from '../fact.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -46,8 +47,7 @@ export function hasRebooted(view: View, host: HostId): boolean {
 }
 
 export function machineFacts({ facts }: View, host: HostId): MachineFacts | null {
-  const fact = facts.hosts.get(host)?.machine;
-  return fact?.is === 'known' ? fact.value : null;
+  return factIfKnown(facts, host, 'machine') ?? null;
 }
 
 /** Returns the machines of the load balancer that run haproxy and keepalived as services. */
@@ -59,10 +59,8 @@ export function balancerServices({ desired: { loadBalancer } }: View): readonly 
 
 /** Returns a message that names the load balancer service that is not running on the machine; null when both haproxy and keepalived run. */
 export function balancerProblem({ facts }: View, host: HostId): string | null {
-  const units = facts.hosts.get(host)?.units;
-  const down = [HAPROXY, KEEPALIVED].find(
-    (name) => units?.is !== 'known' || units.value.get(name)?.active !== 'active',
-  );
+  const units = factIfKnown(facts, host, 'units');
+  const down = [HAPROXY, KEEPALIVED].find((name) => units?.get(name)?.active !== 'active');
   return down === undefined ? null : `${down} does not run`;
 }
 

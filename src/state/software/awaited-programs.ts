@@ -1,6 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions } from '../../model/version.ts';
+import { factIfKnown } from '../fact.ts';
 
 /**
  * Whether the user still has to install the wanted version of this program. This applies only if `spec.software.source` is `preinstalled`. With any other
@@ -8,9 +9,9 @@ import { compareVersions } from '../../model/version.ts';
  */
 export function needsManualInstall(view: View, on: HostId, program: 'kubeadm' | 'kubelet'): boolean {
   if (view.desired.config.spec.software.source !== 'preinstalled') return false;
-  const tools = view.facts.hosts.get(on)?.tools;
-  if (tools?.is !== 'known') return false;
-  const version = tools.value.get(program)?.version;
+  const tools = factIfKnown(view.facts, on, 'tools');
+  if (tools === undefined) return false;
+  const version = tools.get(program)?.version;
   return version === undefined || compareVersions(`v${version}`, view.desired.config.spec.kubernetesVersion) !== 0;
 }
 

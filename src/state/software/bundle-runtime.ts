@@ -4,6 +4,7 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions } from '../../model/version.ts';
 import { keepsRuntime } from '../adoption/adopted-software.ts';
+import { factIfKnown } from '../fact.ts';
 
 /** Returns the version of the bundle's containerd; undefined when the software does not come from a bundle. */
 export function bundledContainerd({ desired: { software } }: View): string | undefined {
@@ -12,8 +13,7 @@ export function bundledContainerd({ desired: { software } }: View): string | und
 
 /** Whether the machine has a containerd that does not run. */
 export function isContainerdDown({ facts }: View, on: HostId): boolean {
-  const units = facts.hosts.get(on)?.units;
-  const unit = units?.is === 'known' ? units.value.get(CONTAINERD) : undefined;
+  const unit = factIfKnown(facts, on, 'units')?.get(CONTAINERD);
   return unit?.loaded === true && unit.active !== 'active';
 }
 

@@ -13,20 +13,16 @@ import {
   withSettings,
 } from '../../render/containerd-merge.ts';
 import { at, parsedFields } from '../../render/fields.ts';
+import { textOn } from '../fact.ts';
 import { isContainerdDefault } from './containerd-defaults.ts';
 import { isKeelsonsToWrite, isSomebodysConfig } from './containerd-owner.ts';
-
-function textOf({ facts }: View, on: HostId, path: string): string | undefined {
-  const files = facts.hosts.get(on)?.files;
-  return files?.is === 'known' ? files.value.text.get(path) : undefined;
-}
 
 /**
  * Returns the original values of the containerd settings that drop-ins have overridden on a machine. An entry has no value if the setting did not exist before
  * the drop-in.
  */
 export function replacedSettings(view: View, on: HostId): readonly TomlSetting[] {
-  const { replaced } = parsedFields(textOf(view, on, paths.containerdReplaced) ?? '') ?? {};
+  const { replaced } = parsedFields(textOn(view, on, paths.containerdReplaced) ?? '') ?? {};
   return Array.isArray(replaced) ? replaced.filter((one) => isMap(one) && Array.isArray(one.path)) : [];
 }
 
@@ -42,7 +38,7 @@ function isOfToolkit({ path: [top, plugin, key, table, runtime] }: TomlSetting):
  * that file already has all these settings, returns its text unchanged. So containerd is not restarted merely because a toolkit has reformatted the file.
  */
 export function withAdditions(view: View, on: HostId, base: string): string {
-  const text = textOf(view, on, paths.containerdConfig) ?? '';
+  const text = textOn(view, on, paths.containerdConfig) ?? '';
   if (text === base || text === '') return base;
   const [present, ours] = [parsedToml(text), parsedToml(base)];
   if (present === null || ours === null) return base;

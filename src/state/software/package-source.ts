@@ -6,6 +6,7 @@ import type { HostId } from '../../model/ids.ts';
 import { DNF_REPOSITORY } from '../../ports/commands/software/dnf.ts';
 import { aptSource } from '../../render/apt.ts';
 import { dnfSource } from '../../render/dnf.ts';
+import { factIfKnown } from '../fact.ts';
 import { packageManagerOf } from './lacking-programs.ts';
 
 interface SourceFile {
@@ -30,9 +31,9 @@ export function sourceFiles(view: View, on: HostId, version?: string): SourceFil
   const { signingKey, url } = repositoryOf(view, version);
   const mode = '644';
   // If the key could not be fetched, the machine keeps the one that it has.
-  const files = view.facts.hosts.get(on)?.files;
+  const files = factIfKnown(view.facts, on, 'files');
   const key = (path: string): SourceFile => {
-    const present = files?.is === 'known' ? files.value.text.get(path) : undefined;
+    const present = files?.text.get(path);
     return { path, content: signingKey || (present ?? ''), mode };
   };
   if (packageManagerOf(view, on) === 'dnf')

@@ -6,6 +6,7 @@ import { type Finding, finding, type Severity } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions } from '../../model/version.ts';
 import { keepsRuntime } from '../adoption/adopted-software.ts';
+import { factIfKnown } from '../fact.ts';
 import { isKnownMachine, isListedNode } from '../nodes/known-machine.ts';
 import { isKeelsonsToWrite, isSomebodysConfig } from './containerd-owner.ts';
 
@@ -41,9 +42,9 @@ function readsFolder(view: View, on: HostId): boolean {
 
 /** Whether keelson is still going to point containerd's configuration at `paths.registryFolder`, the directory with the settings of each registry. */
 function getsFolder(view: View, on: HostId): boolean {
-  const files = view.facts.hosts.get(on)?.files;
-  if (files?.is !== 'known') return true;
-  const text = files.value.text.get(paths.containerdConfig);
+  const files = factIfKnown(view.facts, on, 'files');
+  if (files === undefined) return true;
+  const text = files.text.get(paths.containerdConfig);
   if (readContainerdConfig(text ?? '')?.registryFolders.join() === paths.registryFolder) return false;
   const { source } = view.desired.software;
   if (source !== 'packages') return source === 'bundle' && !keepsRuntime(view, on);

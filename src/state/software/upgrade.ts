@@ -9,6 +9,7 @@ import { manifestImage } from '../../render/manifest.ts';
 import { wasEverComplete } from '../cluster-complete.ts';
 import { clusterOf, nodeFactOf } from '../cluster-view.ts';
 import { isControlPlane } from '../control-plane/control-plane.ts';
+import { factIfKnown, textOn } from '../fact.ts';
 import { needsManualInstall } from './awaited-programs.ts';
 
 /** A change of the Kubernetes version. In an upgrade, `from` is the oldest version among the control planes. In a downgrade, it is the newest. */
@@ -38,8 +39,7 @@ export function versionChangeOf(view: View): VersionChange | null {
 function versionsOfSettings(view: View): readonly string[] {
   const image = clusterOf(view)?.kubeProxy?.image;
   return joinedControlPlanes(view).flatMap(({ host }) => {
-    const files = view.facts.hosts.get(host)?.files;
-    const settled = files?.is === 'known' ? files.value.text.get(paths.upgradeSettled)?.trim() : undefined;
+    const settled = textOn(view, host, paths.upgradeSettled)?.trim();
     return settled !== undefined && image?.endsWith(`:${settled}`) === true ? [settled] : [];
   });
 }
@@ -83,9 +83,9 @@ export function changeFrom(versions: readonly string[], to: string): VersionChan
 
 /** Whether somebody has run `kubeadm reset` on the machine. Such a machine joins again after the upgrade, with the new version. */
 export function hasToJoinAgain({ facts }: View, on: HostId): boolean {
-  const node = facts.hosts.get(on)?.node;
-  if (node?.is !== 'known') return false;
-  return node.value?.kubeletConfigured !== true && node.value?.kubeconfigs.has('kubelet') !== true;
+  const node = factIfKnown(facts, on, 'node');
+  if (node === undefined) return false;
+  return node?.kubeletConfigured !== true && node?.kubeconfigs.has('kubelet') !== true;
 }
 
 /** Returns the control planes that kubeadm has already set up. Machines whose state is unknown are left out. */
@@ -98,10 +98,10 @@ export function joinedControlPlanes(view: View): readonly Node[] {
 
 /** Returns the versions of the control plane's components, from the images in their manifests. Images without a version are skipped. */
 export function versionsOfManifests({ facts }: View, on: HostId): readonly string[] {
-  const files = facts.hosts.get(on)?.files;
-  if (files?.is !== 'known') return [];
+  const files = factIfKnown(facts, on, 'files');
+  if (files === undefined) return [];
   return components.flatMap((name) => {
-    const version = versionOfImage(files.value.text.get(componentManifests[name]));
+    const version = versionOfImage(files.text.get(componentManifests[name]));
     return version === null ? [] : [version];
   });
 }
@@ -119,8 +119,7 @@ export function kubeletVersion(view: View, on: HostId): string | null {
   const node = view.desired.nodes.find(({ host }) => host === on);
   const running = node === undefined ? undefined : nodeFactOf(view, node.name)?.kubeletVersion;
   if (running !== undefined && parseVersion(running) !== null) return running;
-  const tools = view.facts.hosts.get(on)?.tools;
-  const program = tools?.is === 'known' ? tools.value.get('kubelet')?.version : undefined;
+  const program = factIfKnown(view.facts, on, 'tools')?.get('kubelet')?.version;
   return program === undefined ? null : `v${program}`;
 }
 
@@ -134,10 +133,10 @@ export function savedBeforeUpgrade(cluster: string, to: string): string {
  * and appears as just `v`.
  */
 export function packagedVersions(view: View, on: HostId): readonly string[] {
-  const tools = view.facts.hosts.get(on)?.tools;
-  if (tools?.is !== 'known') return [];
+  const tools = factIfKnown(view.facts, on, 'tools');
+  if (tools === undefined) return [];
   return ['kubelet', 'kubeadm'].flatMap((name) => {
-    const packaged = tools.value.get(name)?.packaged;
+    const packaged = tools.get(name)?.packaged;
     return packaged === undefined ? [] : `v${packaged}`;
   });
 }
@@ -172,8 +171,7 @@ export function isControlPlaneAt(view: View, on: HostId, change: VersionChange):
 export function hasBegun(view: View, change: VersionChange): boolean {
   if (versionsOfServers(view).includes(change.to)) return true;
   return view.desired.nodes.some(({ host, role }) => {
-    const files = view.facts.hosts.get(host)?.files;
-    const prepared = files?.is === 'known' ? files.value.text.get(paths.upgradePrepared) : undefined;
+    const prepared = textOn(view, host, paths.upgradePrepared);
     return (
       role === 'control-plane' &&
       (prepared?.split('\n').some((line) => line.startsWith(`${change.to} `)) === true ||

@@ -6,7 +6,7 @@ import { rememberedByIdentity } from '../../model/memoize.ts';
 import { compareVersions, isSameMinor, parseVersion } from '../../model/version.ts';
 import { wasEverComplete } from '../cluster-complete.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../cluster-view.ts';
-import { fileExists } from '../fact.ts';
+import { factIfKnown, fileExists, textOn } from '../fact.ts';
 import { isInMaintenance } from '../nodes/cordoned.ts';
 import { needsManualInstall } from './awaited-programs.ts';
 import {
@@ -52,8 +52,7 @@ export function changeOn(view: View, on: HostId): VersionChange | null {
 
 /** Whether an upgrade has given the worker the configuration of the new version, but has not finished on that worker. */
 export function isUnfinished(view: View, on: HostId): boolean {
-  const files = view.facts.hosts.get(on)?.files;
-  const settled = files?.is === 'known' ? files.value.text.get(paths.upgradeSettled)?.trim() : undefined;
+  const settled = textOn(view, on, paths.upgradeSettled)?.trim();
   return settled === view.desired.config.spec.kubernetesVersion && isPreparedByApply(view, on);
 }
 
@@ -65,16 +64,14 @@ export function isNotBack(view: View, on: HostId): boolean {
 
 /** Whether a worker still awaits its upgrade, and its installed kubelet differs in minor version from cluster.yaml. Such a kubelet may reject new settings. */
 export function hasOldKubelet(view: View, on: HostId): boolean {
-  const tools = view.facts.hosts.get(on)?.tools;
-  const installed = tools?.is === 'known' ? tools.value.get('kubelet')?.version : undefined;
+  const installed = factIfKnown(view.facts, on, 'tools')?.get('kubelet')?.version;
   if (installed === undefined || !workersBehind(view).has(on)) return false;
   return !isSameMinor(`v${installed}`, view.desired.config.spec.kubernetesVersion);
 }
 
 /** Whether `prepare` or `apply` has brought the files of this Kubernetes version to the machine. */
-export function isPreparedFor({ facts }: View, on: HostId, version: string): boolean {
-  const files = facts.hosts.get(on)?.files;
-  return files?.is === 'known' && files.value.text.get(paths.upgradePrepared)?.includes(`${version} `) === true;
+export function isPreparedFor(view: View, on: HostId, version: string): boolean {
+  return textOn(view, on, paths.upgradePrepared)?.includes(`${version} `) === true;
 }
 
 /**
@@ -82,9 +79,9 @@ export function isPreparedFor({ facts }: View, on: HostId, version: string): boo
  * because `keelson prepare` writes them.
  */
 function isPreparedByApply({ facts }: View, on: HostId): boolean {
-  const files = facts.hosts.get(on)?.files;
-  if (files?.is !== 'known' || !fileExists(files.value, paths.upgradePrepared)) return false;
-  return !/^(?:staged .*\n)+$/.test(files.value.text.get(paths.upgradePrepared) ?? '');
+  const files = factIfKnown(facts, on, 'files');
+  if (files === undefined || !fileExists(files, paths.upgradePrepared)) return false;
+  return !/^(?:staged .*\n)+$/.test(files.text.get(paths.upgradePrepared) ?? '');
 }
 
 /**

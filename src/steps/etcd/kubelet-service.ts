@@ -17,9 +17,9 @@ import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { etcdKubeletConfig } from '../../render/kubelet-config.ts';
 import { kubeletDropIn } from '../../render/systemd.ts';
-import { isAdoptedMachine, textOn, unitOn } from '../../state/adoption/adopted.ts';
+import { isAdoptedMachine, unitOn } from '../../state/adoption/adopted.ts';
 import { keepsRuntime } from '../../state/adoption/adopted-software.ts';
-import { factOf, isUp, newerThan } from '../../state/fact.ts';
+import { factOf, isUp, newerThan, textOn } from '../../state/fact.ts';
 import { isOtherMinor } from '../../state/nodes/former-kubelet.ts';
 import { restartReplacesEtcd } from '../../state/nodes/pod-cgroup.ts';
 import { etcdReplaced } from '../kubernetes/kubelet/pods-replaced.ts';
@@ -192,8 +192,7 @@ function configFile(view: View, on: HostId): FileSpec & { content: string } {
     overrides: config.spec.kubelet,
   });
   // If cluster.yaml lists the same fields in another order, the kubelet need not restart.
-  const files = view.facts.hosts.get(on)?.files;
-  const there = files?.is === 'known' ? files.value.text.get(configPath(view)) : undefined;
+  const there = textOn(view, on, configPath(view));
   const content = there !== undefined && isReordered(there, wanted) ? there : wanted;
   return { path: configPath(view), mode: '600', content };
 }

@@ -6,6 +6,7 @@ import type { EtcdEndpoint } from '../../ports/etcd-admin.ts';
 import type { World } from '../../ports/world.ts';
 import { founds, memberHealth } from '../../state/etcd/member-health.ts';
 import { isLeader } from '../../state/etcd/quorum.ts';
+import { factIfKnown } from '../../state/fact.ts';
 
 /**
  * Transfers etcd's leadership before the leader stops. Otherwise no client can write until the other members have elected a leader. A failed transfer only
@@ -30,8 +31,8 @@ export async function letAnotherLead(world: World, view: View, on: HostId): Prom
   if (self === undefined || !isLeader(view, on)) return;
   const able = members.filter((m) => m.host !== on && memberHealth(view, m.host) === null);
   const stays = able.filter(({ host }) => {
-    const process = view.facts.hosts.get(host)?.etcdProcess;
-    return process?.is === 'known' && !founds(process.value);
+    const process = factIfKnown(view.facts, host, 'etcdProcess');
+    return process !== undefined && !founds(process);
   });
   const next = stays[0] ?? able[0];
   if (next !== undefined) await letLead(world, view, self, next);

@@ -8,7 +8,7 @@ import { clearData, endStaticPod } from '../../ports/commands/reset/reset.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { kubeadmConfigOn } from '../../state/etcd/kubeadm-config.ts';
 import { givenUpBy, tokenInstead } from '../../state/etcd/replaced-cluster-id.ts';
-import { factOf, fileExists } from '../../state/fact.ts';
+import { factIfKnown, factOf, fileExists, textOn } from '../../state/fact.ts';
 import { needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { hostsParam, noParams } from '../lib/params.ts';
@@ -148,8 +148,7 @@ export function restartProblem(view: View): Finding | null {
     );
   const need = quorumOf(Math.min(desired.members.length, ...listed.map((names) => names.length)));
   const holders = desired.members.filter(({ host }) => {
-    const data = facts.hosts.get(host)?.etcdData;
-    return data?.is === 'known' && data.value.is === 'data';
+    return factIfKnown(facts, host, 'etcdData')?.is === 'data';
   });
   if (holders.length < need) return null;
   return refused(
@@ -159,8 +158,7 @@ export function restartProblem(view: View): Finding | null {
 
 /** Returns the initial members in kubeadm's configuration on a machine; empty when there is no configuration. */
 function initialMembers(view: View, on: HostId): string[][] {
-  const files = view.facts.hosts.get(on)?.files;
-  const text = files?.is === 'known' ? files.value.text.get(paths.kubeadmConfig) : undefined;
+  const text = textOn(view, on, paths.kubeadmConfig);
   const list = text === undefined ? null : kubeadmConfigOn(text).initialCluster;
   return list === null ? [] : [list.split(',').map((entry) => entry.slice(0, entry.indexOf('=')))];
 }

@@ -8,6 +8,7 @@ import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { haproxyConfig } from '../../render/haproxy.ts';
 import { checkApiserverScript, keepalivedConfig } from '../../render/keepalived.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { formerPorts, servedAddresses } from '../../state/network/former-endpoint.ts';
 import { packageManagerOf } from '../../state/software/lacking-programs.ts';
 import type { Nic } from './balancer-nic.ts';
@@ -44,8 +45,8 @@ const FORMER_SOCKET = '/run/haproxy/keelson.sock';
 
 /** Returns the path of haproxy's admin socket. A machine keeps the former path where that works, because a reload would close its connections. */
 export function socketOf(view: View, on: HostId): string {
-  const files = view.facts.hosts.get(on)?.files;
-  const isFormer = files?.is === 'known' && files.value.text.get(paths.haproxyConfig)?.includes(FORMER_SOCKET) === true;
+  const files = factIfKnown(view.facts, on, 'files');
+  const isFormer = files?.text.get(paths.haproxyConfig)?.includes(FORMER_SOCKET) === true;
   return isFormer && packageManagerOf(view, on) === 'apt' ? FORMER_SOCKET : paths.haproxySocket;
 }
 

@@ -22,7 +22,7 @@ import {
 } from '../../render/containerd-merge.ts';
 import { at, sameValue } from '../../render/fields.ts';
 import { yamlText } from '../../render/yaml.ts';
-import { factOf, fileExists, newerThan } from '../../state/fact.ts';
+import { factIfKnown, factOf, fileExists, newerThan } from '../../state/fact.ts';
 import { isKnownMachine } from '../../state/nodes/known-machine.ts';
 import { isContainerdDown } from '../../state/software/bundle-runtime.ts';
 import { replacedSettings } from '../../state/software/containerd-additions.ts';
@@ -75,10 +75,9 @@ export const containerdSettings = defineStep({
 
 /** Whether cluster.yaml has containerd drop-in files for this node, or the node's containerd configuration still has settings from removed drop-ins. */
 export function concernsDropIns({ desired, facts }: View, on: HostId): boolean {
-  const files = facts.hosts.get(on)?.files;
+  const files = factIfKnown(facts, on, 'files');
   return (
-    dropInsOf(desired.config, on).length > 0 ||
-    (files?.is === 'known' && fileExists(files.value, paths.containerdReplaced))
+    dropInsOf(desired.config, on).length > 0 || (files !== undefined && fileExists(files, paths.containerdReplaced))
   );
 }
 

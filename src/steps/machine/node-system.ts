@@ -10,7 +10,7 @@ import { MARK } from '../../model/mark.ts';
 import { applySysctls } from '../../ports/commands/kubeadm/kubeadm.ts';
 import type { World } from '../../ports/world.ts';
 import { isAdoptedMachine } from '../../state/adoption/adopted.ts';
-import { factOf } from '../../state/fact.ts';
+import { factIfKnown, factOf, textOn } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -81,11 +81,11 @@ export async function restoreSysctls(world: World, sysctls: readonly Sysctl[]): 
 const BEFORE = '# Before keelson: ';
 
 export function systemFiles(view: View, on: HostId): FileSpec[] {
-  const node = view.facts.hosts.get(on)?.node;
+  const node = factIfKnown(view.facts, on, 'node');
   const recorded = new Map(previousSysctls(view, on));
   const previous = ownSysctls(view.desired, on).flatMap(([name]) => {
     const isSet = sysctlText(view, on).includes(`\n-${name} = `);
-    const value = recorded.get(name) ?? (node?.is === 'known' && !isSet ? node.value?.sysctls.get(name) : undefined);
+    const value = recorded.get(name) ?? (node !== undefined && !isSet ? node?.sysctls.get(name) : undefined);
     return value === undefined ? [] : [`${BEFORE}${name} = ${words(value)}`];
   });
   // An older keelson has listed neither nf_conntrack nor the kubelet's sysctls. Its files stay until cluster.yaml changes them, because the node has worked.
@@ -120,9 +120,8 @@ function sysctlText(view: View, on: HostId): string {
   return textOf(view, on, paths.nodeSysctls);
 }
 
-function textOf({ facts }: View, on: HostId, path: string): string {
-  const files = facts.hosts.get(on)?.files;
-  return (files?.is === 'known' ? files.value.text.get(path) : undefined) ?? '';
+function textOf(view: View, on: HostId, path: string): string {
+  return textOn(view, on, path) ?? '';
 }
 
 function removedSysctls(view: View, on: HostId): readonly Sysctl[] {

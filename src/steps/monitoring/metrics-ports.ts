@@ -9,7 +9,7 @@ import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts'
 import { systemctl } from '../../ports/commands/services.ts';
 import type { World } from '../../ports/world.ts';
 import { answerService, forwardService, metricsScript, metricsSocket } from '../../render/monitoring/units.ts';
-import { factOf, fileExists } from '../../state/fact.ts';
+import { factIfKnown, factOf, fileExists } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -65,8 +65,8 @@ export const metricsPorts = defineStep({
 
 /** Returns the machine's systemd socket units for metrics that cluster.yaml no longer asks to expose. */
 export function endedSockets(view: View, on: HostId): readonly MetricsUnits[] {
-  const files = view.facts.hosts.get(on)?.files;
-  const present = metricsUnits.filter(({ socketPath }) => files?.is === 'known' && fileExists(files.value, socketPath));
+  const files = factIfKnown(view.facts, on, 'files');
+  const present = metricsUnits.filter(({ socketPath }) => files !== undefined && fileExists(files, socketPath));
   if (present.length === 0) return [];
   const wanted = metricsOn(view.desired, on).map(({ source }) => source);
   return present.filter(({ source }) => !wanted.includes(source));

@@ -4,7 +4,7 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { pinImages } from '../../ports/commands/software/software.ts';
 import { removeUpgrade } from '../../ports/commands/upgrade/other-version.ts';
-import { fileExists } from '../../state/fact.ts';
+import { factIfKnown, fileExists } from '../../state/fact.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
@@ -40,6 +40,6 @@ export const upgradeRemoved = defineStep({
 
 /** Whether the machine still has staged files of an upgrade that has finished or was abandoned. */
 export function isUpgradeLeft({ facts }: View, on: HostId): boolean {
-  const files = facts.hosts.get(on)?.files;
-  return files?.is === 'known' && fileExists(files.value, paths.upgradePrepared);
+  const files = factIfKnown(facts, on, 'files');
+  return files !== undefined && fileExists(files, paths.upgradePrepared);
 }

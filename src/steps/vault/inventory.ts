@@ -11,6 +11,7 @@ import { withoutSecretFields } from '../../model/redact.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import type { AppliedSettings, Inventory, InventoryHost, InventorySettings } from '../../ports/vault.ts';
 import { securityFlags, unrecordedFlags } from '../../state/adoption/security-flags.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { appliedSince, lastApplied } from '../../state/last-applied.ts';
 import { hasLeft } from '../../state/nodes/leaving-machine.ts';
 import { workersBehind } from '../../state/software/workers-behind.ts';
@@ -63,9 +64,9 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
     const isHeld = (id: HostId): boolean =>
       view.desired.leaving.some(({ host, replaced }) => replaced && host === id && !forget.includes(id));
     for (const { id } of recorded(view, keep).filter((machine) => !isHeld(machine.id))) {
-      const fact = view.facts.hosts.get(id)?.machine;
+      const fact = factIfKnown(view.facts, id, 'machine');
       const known = old.hosts.find((h) => h.name === id);
-      if (fact?.is === 'known' && known?.machineId !== fact.value.machineId)
+      if (fact !== undefined && known?.machineId !== fact.machineId)
         changes.push({ summary: `record the machine of ${id}` });
     }
     return needed(changes);

@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
 import { makeDirectory } from '../../ports/commands/files/files.ts';
-import { factOf, fileExists } from '../../state/fact.ts';
+import { factIfKnown, factOf, fileExists } from '../../state/fact.ts';
 import { historyOf } from '../../state/history.ts';
 import { backupKeysOf } from '../../state/keys/backup-keys.ts';
 import { needed } from '../lib/compare.ts';
@@ -100,9 +100,9 @@ function keysFile(view: View, on: HostId): readonly Marker[] {
   if (desired.config.spec.backup === undefined || !desired.members.some(({ host }) => host === on)) return [];
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : undefined;
   const machineIds = [...desired.machines, ...desired.away].map(({ id }) => {
-    const machine = facts.hosts.get(id)?.machine;
-    return machine?.is === 'known'
-      ? machine.value.machineId
+    const machine = factIfKnown(facts, id, 'machine');
+    return machine !== undefined
+      ? machine.machineId
       : (vault?.inventory?.hosts.find(({ name }) => name === id)?.machineId ?? '');
   });
   const access = Object.fromEntries(vault?.backupAccess ?? []);

@@ -7,6 +7,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { isStaticPod } from '../../../state/etcd/member-health.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { isOnlyVaultBehind } from '../../../state/network/relocation.ts';
 import type { PlanRefusal } from '../types.ts';
 import { versionPath } from '../upgrade/version-path.ts';
@@ -32,17 +33,12 @@ export const changes: PlanRefusal = (view) => {
   const { spec } = desired.config;
   const found: Finding[] = [];
   for (const { id: host } of desired.machines) {
-    const record = facts.hosts.get(host)?.record;
-    if (
-      record?.is !== 'known' ||
-      record.value.is !== 'record' ||
-      record.value.record.clusterName === desired.cluster.name
-    )
-      continue;
+    const record = factIfKnown(facts, host, 'record');
+    if (record?.is !== 'record' || record.record.clusterName === desired.cluster.name) continue;
     found.push(
       refusal(
         'change.name',
-        `${host} belongs to cluster ${record.value.record.clusterName}; cluster.yaml calls it ${desired.cluster.name}`,
+        `${host} belongs to cluster ${record.record.clusterName}; cluster.yaml calls it ${desired.cluster.name}`,
         host,
       ),
     );

@@ -4,6 +4,7 @@ import type { FilesFact, View } from '../../../facts/types.ts';
 import { type Finding, finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { encryptionFilesIn, hasEncryptionFile, namedFiles } from '../../../state/keys/encrypting-servers.ts';
 import { hasOwnKeys, noteIn } from '../../../state/keys/encryption.ts';
 import { versionChangeOf } from '../../../state/software/upgrade.ts';
@@ -14,9 +15,9 @@ import type { PlanRefusal } from '../types.ts';
 /** Returns the files of the cluster's control planes, as far as they are known. */
 function filesOfServers(view: View): readonly { host: HostId; files: FilesFact }[] {
   return (inventoryIn(view)?.hosts ?? []).flatMap(({ name: host, roles, replaced }) => {
-    const files = view.facts.hosts.get(host)?.files;
+    const files = factIfKnown(view.facts, host, 'files');
     const counts = roles.includes('control-plane') && replaced !== true;
-    return counts && files?.is === 'known' ? [{ host, files: files.value }] : [];
+    return counts && files !== undefined ? [{ host, files }] : [];
   });
 }
 

@@ -7,6 +7,7 @@ import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { list } from '../../../model/text.ts';
 import { nodeFactOf } from '../../../state/cluster-view.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { droppedName, endpointChange, isOnMachines, runningEndpoint } from '../../../state/network/endpoint-change.ts';
 import { formerAddresses, retiredPlaces, unmanagedNodes } from '../../../state/network/former-endpoint.ts';
 import { hasAddress, isSameAddress } from '../../../state/network/virtual-ip.ts';
@@ -125,8 +126,7 @@ export function proxied(
 ): readonly Finding[] {
   const host = endpoint?.host ?? '';
   const lacking = nodes.flatMap(({ host: on }) => {
-    const node = facts.hosts.get(on)?.node;
-    return [...((node?.is === 'known' && node.value?.noProxy) || [])]
+    return [...(factIfKnown(facts, on, 'node')?.noProxy ?? [])]
       .filter(
         ([name]) => (name === 'kube-proxy' && withKubeProxy) || (name === 'kubelet' && config.spec.proxy === undefined),
       )

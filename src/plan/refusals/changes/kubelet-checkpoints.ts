@@ -3,6 +3,7 @@ import type { View } from '../../../facts/types.ts';
 import { finding } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { parsedFields, sameValue } from '../../../render/fields.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { isListedNode } from '../../../state/nodes/known-machine.ts';
 import { contradictedCheckpoints } from '../../../state/nodes/kubelet-checkpoints.ts';
 import type { PlanRefusal } from '../types.ts';
@@ -21,12 +22,12 @@ export const kubeletCheckpoints: PlanRefusal = (view) => {
 };
 
 function conflictOn(view: View, on: HostId): { on: HostId; fields: string; action: string } | null {
-  const files = view.facts.hosts.get(on)?.files;
-  if (files?.is !== 'known' || isListedNode(view, on)) return null;
+  const files = factIfKnown(view.facts, on, 'files');
+  if (files === undefined || isListedNode(view, on)) return null;
   const [path, wanted] = [paths.kubeletConfig, view.desired.config.spec.kubelet];
-  const found = contradictedCheckpoints(files.value, path, wanted);
+  const found = contradictedCheckpoints(files, path, wanted);
   if (found.length === 0) return null;
-  const present = parsedFields(files.value.text.get(path) ?? '') ?? {};
+  const present = parsedFields(files.text.get(path) ?? '') ?? {};
   // The kubelet validates these fields together, so the user has to change all of them.
   const names = TOGETHER.filter((name) => !sameValue(present[name], wanted[name]));
   const edits = names.map((name) =>

@@ -6,6 +6,7 @@ import { type Finding, finding } from '../../../model/finding.ts';
 import { list, sanitizedLine } from '../../../model/text.ts';
 import { hasOtherRuntime } from '../../../state/adoption/adopted.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { downMinority } from '../../../state/minority.ts';
 import { endpointChange } from '../../../state/network/endpoint-change.ts';
 import { CNI_FOLDER } from '../../../state/network/foreign-networks.ts';
@@ -83,10 +84,10 @@ function unknownFiles(view: View, change: NetworkChange): readonly Finding[] {
     ...(change.release !== null || wantsCilium(view) ? [CILIUM_FILE] : []),
   ];
   return presentNodes(view).flatMap(({ host }) => {
-    const node = view.facts.hosts.get(host)?.node;
+    const node = factIfKnown(view.facts, host, 'node');
     if (!hasOldNetwork(view, host)) return [];
-    if (node?.is !== 'known') return [refused(change, `the CNI files of ${host} are unknown`, 'Run keelson status.')];
-    const other = [...(node.value?.cniFiles ?? [])].find((name) => !known.includes(name));
+    if (node === undefined) return [refused(change, `the CNI files of ${host} are unknown`, 'Run keelson status.')];
+    const other = [...(node?.cniFiles ?? [])].find((name) => !known.includes(name));
     if (other === undefined) return [];
     const why = `${host} has ${CNI_FOLDER}/${sanitizedLine(other)}, and keelson can remove only its own flannel and Cilium’s chart`;
     const action =

@@ -4,6 +4,7 @@ import { type Finding, refusal } from '../../../model/finding.ts';
 import { quorumOf } from '../../../model/quorum.ts';
 import { lossOf } from '../../../state/etcd/lost-member.ts';
 import { voters } from '../../../state/etcd/new-member.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { adminPlaces, endpointUrl, runningEndpoint } from '../../../state/network/endpoint-change.ts';
 import {
   haveAllMoved,
@@ -44,8 +45,7 @@ export const relocationPending: PlanRefusal = (view) =>
 function unusable(view: View): readonly Finding[] {
   return movesIn(view).flatMap(({ host, address, from }) => {
     const refused = (message: string, action: string) => [{ ...refusal('change.address', message, host), action }];
-    const node = view.facts.hosts.get(host)?.node;
-    const own = [...((node?.is === 'known' && node.value?.addresses) || [])];
+    const own = [...(factIfKnown(view.facts, host, 'node')?.addresses ?? [])];
     if (own.length > 0 && !own.some((one) => isSameAddress(one, address)))
       return refused(
         `${host} does not have the address ${address}`,

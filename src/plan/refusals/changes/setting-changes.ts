@@ -13,6 +13,7 @@ import { type FieldPath, sameValue } from '../../../render/fields.ts';
 import { manifestCommand } from '../../../render/manifest.ts';
 import { hasOtherRuntime, isAdopted } from '../../../state/adoption/adopted.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { lastApplied, possiblyApplied } from '../../../state/last-applied.ts';
 import { networkChange } from '../../../state/network/network-change.ts';
 import { isMarked } from '../../../state/owner.ts';
@@ -73,8 +74,7 @@ function ofKubelets({ desired, facts }: View): Finding[] {
 function apiServerPort({ desired, facts }: View): Finding[] {
   const wanted = desired.config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
   for (const host of desired.controlPlanes.keys()) {
-    const files = facts.hosts.get(host)?.files;
-    const text = files?.is === 'known' ? files.value.text.get(componentManifests['kube-apiserver']) : undefined;
+    const text = factIfKnown(facts, host, 'files')?.text.get(componentManifests['kube-apiserver']);
     const flag = manifestCommand(text ?? '').findLast((argument) => argument.startsWith('--secure-port='));
     const told = Number(flag?.slice('--secure-port='.length) ?? wanted);
     if (told !== wanted) return [changed('controlPlane.apiServerPort', told, wanted)];
@@ -92,9 +92,9 @@ const balancers = [
 function balancerKind({ desired, facts }: View): Finding[] {
   const wanted = desired.loadBalancer?.kind ?? 'external';
   for (const host of desired.controlPlanes.keys()) {
-    const files = facts.hosts.get(host)?.files;
-    if (files?.is !== 'known') continue;
-    const other = balancers.find(({ kind, path }) => kind !== wanted && isMarked(files.value, path));
+    const files = factIfKnown(facts, host, 'files');
+    if (files === undefined) continue;
+    const other = balancers.find(({ kind, path }) => kind !== wanted && isMarked(files, path));
     if (other === undefined) continue;
     const action =
       'Restore the old value. Or first remove the old load balancer by hand: the guide load-balancers.md shows how.';

@@ -7,6 +7,7 @@ import { refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { parsedFields } from '../../../render/fields.ts';
 import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
+import { factIfKnown, textOn } from '../../../state/fact.ts';
 import { hasMoved } from '../../../state/nodes/kubelet-flags.ts';
 import type { PlanRefusal } from '../types.ts';
 
@@ -39,8 +40,7 @@ const OWN_CERTIFICATE = /--tls-cert-file|--cert-dir(?![= ]\/var\/lib\/kubelet\/p
 function obstacleOn(view: View, { host, name, address }: Node): string | null {
   if (parsedFields(textOf(view, host, paths.nodeKubeletConfig))?.tlsCertFile !== undefined)
     return `${name} has its own tlsCertFile`;
-  const units = view.facts.hosts.get(host)?.units;
-  const argv = (units?.is === 'known' ? units.value.get(KUBELET)?.argv : undefined) ?? [];
+  const argv = factIfKnown(view.facts, host, 'units')?.get(KUBELET)?.argv ?? [];
   const [flag] = OWN_CERTIFICATE.exec(argv.join(' ')) ?? [];
   if (flag !== undefined) return `${name} has its own ${flag}`;
   const called = nodeFactOf(view, name)?.address ?? address;
@@ -48,7 +48,6 @@ function obstacleOn(view: View, { host, name, address }: Node): string | null {
   return `${name} is called at ${called}, which is not its address in cluster.yaml`;
 }
 
-function textOf({ facts }: View, on: HostId, path: string): string {
-  const files = facts.hosts.get(on)?.files;
-  return (files?.is === 'known' ? files.value.text.get(path) : undefined) ?? '';
+function textOf(view: View, on: HostId, path: string): string {
+  return textOn(view, on, path) ?? '';
 }

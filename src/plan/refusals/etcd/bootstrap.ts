@@ -6,6 +6,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { holdsData } from '../../../state/etcd/new-member.ts';
 import { givenUpBy } from '../../../state/etcd/replaced-cluster-id.ts';
+import { factIfKnown, textOn } from '../../../state/fact.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
@@ -57,20 +58,19 @@ function unknownCluster(view: View, host: HostId, id: string): Finding {
 }
 
 function dataFindings(view: View, host: HostId, recorded: boolean): Finding[] {
-  const data = view.facts.hosts.get(host)?.etcdData;
-  if (data?.is !== 'known') return [];
+  const data = factIfKnown(view.facts, host, 'etcdData');
+  if (data === undefined) return [];
   const { dataDir } = view.desired.config.spec.etcd;
-  if (data.value.is === 'foreign')
+  if (data.is === 'foreign')
     return [
       refusal(
         'safety.foreign-data',
-        `${dataDir} on ${host} contains files that are not from etcd: ${data.value.entries.slice(0, 3).join(', ')}`,
+        `${dataDir} on ${host} contains files that are not from etcd: ${data.entries.slice(0, 3).join(', ')}`,
         host,
       ),
     ];
-  if (data.value.is !== 'data' && data.value.is !== 'remains') return [];
-  const files = view.facts.hosts.get(host)?.files;
-  const config = files?.is === 'known' ? files.value.text.get(paths.kubeadmConfig) : undefined;
+  if (data.is !== 'data' && data.is !== 'remains') return [];
+  const config = textOn(view, host, paths.kubeadmConfig);
   const { token, phase } = view.desired.cluster;
   // The data is ours if the machine's kubeadm configuration has the vault's `initial-cluster-token`. A stacked etcd skips this test, because the configuration
   // no longer has the token once kubeadm manages the member.
@@ -87,10 +87,10 @@ function dataFindings(view: View, host: HostId, recorded: boolean): Finding[] {
 
 /** Finds static pod manifests and CA keys on the machine that belong to another cluster's control plane. */
 function foreignControlPlaneFiles(view: View, host: HostId): Finding[] {
-  const files = view.facts.hosts.get(host)?.files;
-  if (files?.is !== 'known') return [];
-  const managed = new Set(files.value.at.keys());
-  const strange = files.value.entries.filter(
+  const files = factIfKnown(view.facts, host, 'files');
+  if (files === undefined) return [];
+  const managed = new Set(files.at.keys());
+  const strange = files.entries.filter(
     (e) =>
       e.type !== 'directory' &&
       !managed.has(e.path) &&

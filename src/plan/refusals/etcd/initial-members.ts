@@ -10,6 +10,7 @@ import { list } from '../../../model/text.ts';
 import { isBootstrapped, recordedHosts } from '../../../ports/vault.ts';
 import { kubeadmConfigOn } from '../../../state/etcd/kubeadm-config.ts';
 import { holdsData } from '../../../state/etcd/new-member.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
 
@@ -60,8 +61,7 @@ export function isBeginning(view: View): boolean {
 function beganWith({ facts, desired }: View, host: HostId): readonly Initial[] | null {
   const told = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(host)?.members : undefined;
   if (told?.is === 'ok') return told.value.members;
-  const files = facts.hosts.get(host)?.files;
-  const text = files?.is === 'known' ? files.value.text.get(paths.kubeadmConfig) : undefined;
+  const text = factIfKnown(facts, host, 'files')?.text.get(paths.kubeadmConfig);
   if (text === undefined || !holdsData({ facts, desired }, host)) return null;
   const { initialCluster, initialClusterState } = kubeadmConfigOn(text);
   // kubeadm's configuration tells the initial members only if it sets `initial-cluster`, and `initial-cluster-state` is `new`. Otherwise they are unknown: for

@@ -12,6 +12,7 @@ import { memberLists } from '../../../state/etcd/member-lists.ts';
 import { holdsData, isMember, presentMembers, voters } from '../../../state/etcd/new-member.ts';
 import { restoredOn } from '../../../state/etcd/restored-on.ts';
 import { isBetween, isHalfRestored } from '../../../state/etcd/set-aside-data.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
 import type { IntentOf } from '../../types.ts';
@@ -99,8 +100,8 @@ function listAgain(view: View, { members, gone, former }: Losses): { action?: st
 }
 
 function isEmpty({ facts }: View, host: HostId): boolean {
-  const data = facts.hosts.get(host)?.etcdData;
-  return data?.is === 'known' && data.value.is !== 'data';
+  const data = factIfKnown(facts, host, 'etcdData');
+  return data !== undefined && data.is !== 'data';
 }
 
 /** Refuses to continue etcd's bootstrap if a member has already started once, and has lost its data since. etcd does not let such a member start again. */
@@ -111,8 +112,7 @@ function lostFounders(view: View): Finding[] {
   // run before.
   const started = memberLists(view).flatMap((list) => list.filter(({ clientUrls }) => clientUrls.length > 0));
   const lost = view.desired.members.filter((member) => {
-    const etcdProcess = view.facts.hosts.get(member.host)?.etcdProcess;
-    const isDown = etcdProcess?.is === 'known' && etcdProcess.value.is === 'absent';
+    const isDown = factIfKnown(view.facts, member.host, 'etcdProcess')?.is === 'absent';
     return isDown && isEmpty(view, member.host) && started.some((entry) => isMember(entry, member));
   });
   return lost.map(lostTooEarly);

@@ -8,6 +8,7 @@ import { isDropped, keyIds } from '../../../ports/history.ts';
 import { kubeadmBegan } from '../../../state/cluster-complete.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { clustersAside } from '../../../state/etcd/set-aside-data.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { historyOf } from '../../../state/history.ts';
 import { isKnownMachine } from '../../../state/nodes/known-machine.ts';
 import { trustsAnother, trustsOurs } from '../../../state/nodes/node-remains.ts';
@@ -99,10 +100,10 @@ function joinedByHand(view: View, { host, name, role }: Node): Finding[] {
 
 /** Returns the name of the machine's Node, found by its machine-id; null when the cluster has no such Node. */
 function registeredAs(view: View, host: Node['host']): string | null {
-  const machine = view.facts.hosts.get(host)?.machine;
-  if (machine?.is !== 'known') return null;
+  const machine = factIfKnown(view.facts, host, 'machine');
+  if (machine === undefined) return null;
   const nodes = [...(clusterOf(view)?.nodes ?? [])];
-  return nodes.find(([, { machineId }]) => machineId === machine.value.machineId)?.[0] ?? null;
+  return nodes.find(([, { machineId }]) => machineId === machine.machineId)?.[0] ?? null;
 }
 
 function traces({ kubeconfigs, manifests, kubeletConfigured }: NodeFact): string[] {

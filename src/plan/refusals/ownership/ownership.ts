@@ -3,6 +3,7 @@ import type { View } from '../../../facts/types.ts';
 import type { Finding } from '../../../model/finding.ts';
 import { refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { trustsAnother } from '../../../state/nodes/node-remains.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
@@ -69,9 +70,9 @@ export const formerOwnership: PlanRefusal<IntentOf<'restore'>> = (view, { destro
  */
 function another(view: View, host: HostId): Finding[] {
   const before = inventoryIn(view)?.hosts.find(({ name }) => name === host);
-  const machine = view.facts.hosts.get(host)?.machine;
-  if (before === undefined || machine?.is !== 'known' || before.replaced === true) return [];
-  const { machineId } = machine.value;
+  const machine = factIfKnown(view.facts, host, 'machine');
+  if (before === undefined || machine === undefined || before.replaced === true) return [];
+  const { machineId } = machine;
   if (machineId === before.machineId) return [];
   const found = refusal(
     'safety.machine-id',

@@ -1,6 +1,7 @@
 import { paths } from '../../../desired/paths.ts';
 import { refusal } from '../../../model/finding.ts';
 import { keepalivedPeers } from '../../../render/keepalived.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { movesIn } from '../../../state/network/relocation.ts';
 import type { PlanRefusal } from '../types.ts';
 
@@ -16,8 +17,7 @@ export const unknownPeers: PlanRefusal = (view) => {
   const known = new Set([...machines, ...leaving].map(({ address }) => address));
   for (const old of movesIn(view).flatMap(({ from }) => from)) known.add(old);
   const found = loadBalancer.hosts.flatMap(({ host }) => {
-    const files = facts.hosts.get(host)?.files;
-    const text = files?.is === 'known' ? files.value.text.get(paths.keepalivedConfig) : undefined;
+    const text = factIfKnown(facts, host, 'files')?.text.get(paths.keepalivedConfig);
     return keepalivedPeers(text ?? '')
       .filter((address) => !known.has(address))
       .map((address) => ({ host, address }));

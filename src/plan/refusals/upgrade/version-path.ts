@@ -8,6 +8,7 @@ import { quote } from '../../../model/shell-word.ts';
 import { compareVersions, isSameMinor, minorOf } from '../../../model/version.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { lacksControlPlanes } from '../../../state/control-plane/control-plane.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import {
   intermediateMinors,
@@ -23,8 +24,8 @@ function leavingServers(view: View): readonly string[] {
   // A machine without control plane manifests runs no API server, so it is left out. Example: a machine was added with the new version, and removed again
   // before it ran any component.
   const hasNone = (host: HostId): boolean => {
-    const node = view.facts.hosts.get(host)?.node;
-    return node?.is === 'known' && components.every((name) => node.value?.manifests.has(name) === false);
+    const node = factIfKnown(view.facts, host, 'node');
+    return node !== undefined && components.every((name) => node?.manifests.has(name) === false);
   };
   return view.desired.leaving
     .filter(({ host, role }) => role === 'control-plane' && !isUnreachable(view, host) && !hasNone(host))

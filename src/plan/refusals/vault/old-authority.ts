@@ -5,6 +5,7 @@ import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { certificatesIn } from '../../../model/trusted.ts';
 import { chainsTo, tryParseCertificate } from '../../../model/x509.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 
 /** Matches the common name of a CA that a rotation created. The group captures the creation time. */
 const ROTATED = /^etcd-ca-(\d{8}t\d{6})z$/;
@@ -23,11 +24,10 @@ export function oldAuthority(view: View): Finding[] {
   const applied = stampOf(inventoryIn(view)?.appliedAt ?? '');
   const newest = [applied, ...known.map(madeAt)].toSorted().at(-1) ?? '';
   for (const host of appliedMachines(view)) {
-    const files = view.facts.hosts.get(host)?.files;
-    const present = files?.is === 'known' ? certificatesIn(files.value.text.get(etcdCa.certPath) ?? '') : [];
+    const files = factIfKnown(view.facts, host, 'files');
+    const present = files !== undefined ? certificatesIn(files.text.get(etcdCa.certPath) ?? '') : [];
     const isNewer = present.some((one) => !known.includes(one) && madeAt(one) > newest);
-    const isOfOthers =
-      files?.is === 'known' && present.some((one) => !known.includes(one) && isInUse(files.value, one));
+    const isOfOthers = files !== undefined && present.some((one) => !known.includes(one) && isInUse(files, one));
     const isAhead = isOfOthers || (rotation !== undefined && isOfLaterPass(present, trusted, rotation));
     // An `outright` rotation switches to the new CA without a transition period, and supersedes all older CAs. In that case only a newer CA on the machine
     // shows that the vault is outdated.

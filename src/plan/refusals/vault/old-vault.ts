@@ -10,7 +10,7 @@ import { isBootstrapped } from '../../../ports/vault.ts';
 import { unfinishedAdoption } from '../../../state/adoption/adoption.ts';
 import { restoredOn } from '../../../state/etcd/restored-on.ts';
 import { clustersAside, hasUnused, isBetween } from '../../../state/etcd/set-aside-data.ts';
-import { factOf } from '../../../state/fact.ts';
+import { factIfKnown, factOf } from '../../../state/fact.ts';
 import { historyOf, historyOn } from '../../../state/history.ts';
 import { hasLostRecord, isKnownMachine } from '../../../state/nodes/known-machine.ts';
 import { hasOurRecord } from '../../../state/owner.ts';
@@ -47,8 +47,8 @@ export const oldVault: PlanRefusal = (view) => {
   // missed an earlier restore.
   const hosts = all.some(isEnded) ? all : listed;
   const recorded = hosts.flatMap((host) => {
-    const fact = view.facts.hosts.get(host)?.record;
-    const record = fact?.is === 'known' && fact.value.is === 'record' ? fact.value.record : undefined;
+    const fact = factIfKnown(view.facts, host, 'record');
+    const record = fact?.is === 'record' ? fact.record : undefined;
     return record?.etcdClusterId === undefined ? [] : [{ host, id: record.etcdClusterId }];
   });
   // The ids of the clusters that restores have replaced. A restore moves the old data to a directory that is named after the old cluster's id.
@@ -96,8 +96,8 @@ function servedInstead(
   );
   if (served.some(({ id }) => id === present)) return [];
   return served.filter(({ host, id }) => {
-    const data = facts.hosts.get(host)?.etcdData;
-    return !ended.has(id) && data?.is === 'known' && data.value.insteadOf !== present;
+    const data = factIfKnown(facts, host, 'etcdData');
+    return !ended.has(id) && data !== undefined && data.insteadOf !== present;
   });
 }
 
@@ -126,10 +126,8 @@ function oldHistory(view: View): Finding[] {
 function beforeRelease(view: View): Finding[] {
   const { machines, members, caCertificate, cluster } = view.desired;
   const isLeft = (on: HostId): boolean => {
-    const record = view.facts.hosts.get(on)?.record;
-    return (
-      record?.is === 'known' && record.value.is === 'absent' && isKnownMachine(view, on) && !hasLostRecord(view, on)
-    );
+    const record = factIfKnown(view.facts, on, 'record');
+    return record?.is === 'absent' && isKnownMachine(view, on) && !hasLostRecord(view, on);
   };
   // An unfinished adoption looks like a release, because the machines get their first records only when the adoption is finished.
   if (unfinishedAdoption(view) !== undefined || !machines.every(({ id }) => isLeft(id))) return [];

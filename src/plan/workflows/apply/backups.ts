@@ -2,6 +2,7 @@ import { BACKUP_SSH_KEY, backupTargets } from '../../../desired/backup.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { backupKey } from '../../../steps/backup/backup-key.ts';
 import { backupSchedule } from '../../../steps/backup/backup-schedule.ts';
 import { packages } from '../../../steps/machine/packages.ts';
@@ -25,6 +26,5 @@ export function makeBackupKey({ desired }: View, after: readonly string[], add: 
 }
 
 function hasTimer({ facts }: View, host: HostId): boolean {
-  const files = facts.hosts.get(host)?.files;
-  return files?.is === 'known' && files.value.at.has(paths.backupTimer);
+  return factIfKnown(facts, host, 'files')?.at.has(paths.backupTimer) === true;
 }

@@ -3,6 +3,7 @@ import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { nodeFactOf } from '../../../state/cluster-view.ts';
 import { lacksControlPlanes, wasCleared } from '../../../state/control-plane/control-plane.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { possibleServers } from '../../../state/keys/encrypting-servers.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { endpointChange } from '../../../state/network/endpoint-change.ts';
@@ -76,8 +77,7 @@ function initHosts({ desired, facts }: View, first: Node): readonly HostId[] {
   // The caller removes super-admin.conf from these machines, but an adopted cluster keeps that file.
   if (desired.cluster.adoptedAt !== undefined) return [];
   const [listed = first.host] = desired.controlPlanes.keys();
-  const node = facts.hosts.get(listed)?.node;
-  const hasFile = node?.is === 'known' && node.value?.kubeconfigs.has('super-admin') === true;
+  const hasFile = factIfKnown(facts, listed, 'node')?.kubeconfigs.has('super-admin') === true;
   return hasFile && listed !== first.host ? [first.host, listed] : [first.host];
 }
 

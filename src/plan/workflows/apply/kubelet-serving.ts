@@ -5,6 +5,7 @@ import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { chainsTo } from '../../../model/x509.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { kubeletServing, reloadsCertificate } from '../../../steps/kubernetes/kubelet/kubelet-serving.ts';
 import type { Add } from '../../candidate.ts';
 
@@ -34,10 +35,10 @@ export function signKubelets(view: View, turn: Turn, after: readonly string[], a
 }
 
 function turnOf({ desired, facts }: View, on: HostId): Turn {
-  const files = facts.hosts.get(on)?.files;
+  const files = factIfKnown(facts, on, 'files');
   // During a key rotation, kubelets get their serving certificates last, because the API servers must trust the new CA first.
-  if (!verifiesKubelets(desired.config) || desired.keyRotation !== undefined || files?.is !== 'known') return 'last';
-  const { text } = files.value;
+  if (!verifiesKubelets(desired.config) || desired.keyRotation !== undefined || files === undefined) return 'last';
+  const { text } = files;
   if (!text.has(paths.nodeKubeletConfig)) return 'joined';
   return chainsTo(text.get(KUBELET_SERVING.certPath) ?? '', signerOf(desired, 'kubernetes-ca')) ? 'last' : 'first';
 }

@@ -5,7 +5,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { keepsRuntime } from '../../../state/adoption/adopted-software.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
-import { fileExists } from '../../../state/fact.ts';
+import { factIfKnown, fileExists } from '../../../state/fact.ts';
 import { hasRepairableCertificates } from '../../../state/keys/certificates.ts';
 import { flagsWithNodeName, hasMoved, wrongNodeName } from '../../../state/nodes/kubelet-flags.ts';
 import { machineFacts } from '../../../state/nodes/reboot.ts';
@@ -126,8 +126,8 @@ function bringRuntime(on: HostId, after: readonly string[], why: string, add: Ad
 /** Lists the steps that give the machine access to packages and images. */
 function reachSources(view: View, on: HostId, begin: readonly string[], add: Add): readonly string[] {
   const { proxy, registries } = view.desired.config.spec;
-  const files = view.facts.hosts.get(on)?.files;
-  const has = (path: string): boolean => files?.is === 'known' && fileExists(files.value, path);
+  const files = factIfKnown(view.facts, on, 'files');
+  const has = (path: string): boolean => files !== undefined && fileExists(files, path);
   const way =
     proxy !== undefined || has(paths.proxyDropIn)
       ? [

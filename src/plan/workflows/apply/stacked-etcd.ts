@@ -6,6 +6,7 @@ import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { lossOf } from '../../../state/etcd/lost-member.ts';
 import { memberHealth } from '../../../state/etcd/member-health.ts';
 import { formerPeerUrl } from '../../../state/etcd/moved-member.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { bootstrapBegins } from '../../../steps/etcd/cluster-identity.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
 import { etcdBootstrapped } from '../../../steps/etcd/etcd-cluster.ts';
@@ -34,8 +35,7 @@ export function bootstrapMembers({ view, add, stacked, ready }: Site, own: reado
 
 /** Whether the kubelet runs etcd on the machine already. */
 function runsEtcd(view: View, on: HostId): boolean {
-  const node = view.facts.hosts.get(on)?.node;
-  return node?.is === 'known' && node.value?.manifests.has('etcd') === true;
+  return factIfKnown(view.facts, on, 'node')?.manifests.has('etcd') === true;
 }
 
 /**
@@ -75,6 +75,6 @@ export function hardenMembers(
 
 /** Whether kubeadm has not created anything on the machine yet. */
 function isNew(view: View, host: HostId): boolean {
-  const node = view.facts.hosts.get(host)?.node;
-  return node?.is === 'known' && !kubeadmBegan(node.value) && !isControlPlane(view, host);
+  const node = factIfKnown(view.facts, host, 'node');
+  return node !== undefined && !kubeadmBegan(node) && !isControlPlane(view, host);
 }

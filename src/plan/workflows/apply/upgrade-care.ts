@@ -4,6 +4,7 @@ import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import { lossOf } from '../../../state/etcd/lost-member.ts';
 import { isToJoin } from '../../../state/etcd/new-member.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { readAt } from '../../../state/keys/certificates.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-servers-back.ts';
@@ -69,10 +70,10 @@ export function careFirst(view: View, add: Add): Care | null {
 
 /** Whether a certificate of the API server on this control plane has expired. */
 function hasExpired(view: View, on: HostId): boolean {
-  const files = view.facts.hosts.get(on)?.files;
-  if (files?.is !== 'known') return false;
+  const files = factIfKnown(view.facts, on, 'files');
+  if (files === undefined) return false;
   return controlPlaneCertificateFiles.some(({ certPath }) => {
-    const certificate = tryParseCertificate(files.value.text.get(certPath) ?? '');
+    const certificate = tryParseCertificate(files.text.get(certPath) ?? '');
     return certificate !== null && Date.parse(certificate.notAfter) <= readAt(view, on);
   });
 }

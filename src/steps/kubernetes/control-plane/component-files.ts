@@ -8,7 +8,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { makeDirectory, removePaths } from '../../../ports/commands/files/files.ts';
 import type { World } from '../../../ports/world.ts';
 import { manifestImage } from '../../../render/manifest.ts';
-import { factOf } from '../../../state/fact.ts';
+import { factIfKnown, factOf } from '../../../state/fact.ts';
 import { attributeChanges, folderChanges, needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
@@ -77,8 +77,7 @@ export function setsOf({ desired }: View, on: HostId): readonly FileSet[] {
 
 /** Returns the machine's directories with component files that cluster.yaml no longer needs. */
 export function formerSets(view: View, on: HostId): readonly string[] {
-  const files = view.facts.hosts.get(on)?.files;
-  const there = files?.is === 'known' ? (files.value.fileSets ?? []) : [];
+  const there = factIfKnown(view.facts, on, 'files')?.fileSets ?? [];
   return there.filter((path) => !setsOf(view, on).some(({ folder }) => folder === path));
 }
 
@@ -104,8 +103,8 @@ function isMounted({ text }: FilesFact, folder: string): boolean {
 
 async function tryFiles(world: World, view: View, on: HostId, { folder }: FileSet): Promise<void> {
   const files = factOf(view, on, 'files');
-  const made = view.facts.hosts.get(on)?.components;
-  const manifest = made?.is === 'known' && made.value?.is === 'made' ? made.value.texts['kube-apiserver'] : null;
+  const made = factIfKnown(view.facts, on, 'components');
+  const manifest = made?.is === 'made' ? made.texts['kube-apiserver'] : null;
   const runs = (factOf(view, on, 'node')?.componentArguments.get('kube-apiserver') ?? []).length > 0;
   if (manifest === null || !runs || isMounted(files, folder)) return;
   // If the new manifest has a different image from the current one, an upgrade is pending. The upgrade tests the files itself, with the new version.

@@ -6,6 +6,7 @@ import { list } from '../../../model/text.ts';
 import { ask, ifAnswered } from '../../../ports/answer.ts';
 import { resolveName } from '../../../ports/commands/load-balancer/load-balancer.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { endpointUrl, placeOf } from '../../../state/network/endpoint-change.ts';
 import {
   balancerShrinks,
@@ -98,8 +99,7 @@ function stillNamed(users: readonly string[]): string | null {
 /** Finds kubeconfigs that somebody has pointed at an old address, and that no step has moved. */
 function componentsAt(view: View, places: readonly string[]): readonly string[] {
   return view.desired.nodes.flatMap(({ host: on }) => {
-    const node = view.facts.hosts.get(on)?.node;
-    const servers = node?.is === 'known' ? node.value?.kubeconfigServers : undefined;
+    const servers = factIfKnown(view.facts, on, 'node')?.kubeconfigServers;
     return ['kubelet', 'controller-manager', 'scheduler']
       .filter((name) => places.includes(placeOf(view, servers?.get(name) ?? '') ?? ''))
       .map((name) => `/etc/kubernetes/${name}.conf on ${on}`);

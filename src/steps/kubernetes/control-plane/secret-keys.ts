@@ -14,7 +14,7 @@ import { makeDirectory, readSecretFiles } from '../../../ports/commands/files/fi
 import type { World } from '../../../ports/world.ts';
 import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { memberHealth } from '../../../state/etcd/member-health.ts';
-import { factOf, fileExists } from '../../../state/fact.ts';
+import { factIfKnown, factOf, fileExists } from '../../../state/fact.ts';
 import { replyOrThrow } from '../../etcd/member-reply.ts';
 import { needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
@@ -98,8 +98,7 @@ function lacks(on: HostId, path: string): string {
 export function keeperOfKeys({ desired, facts }: View): HostId | null {
   const path = secretKeysFile(desired.config);
   const has = (on: HostId): boolean => {
-    const files = facts.hosts.get(on)?.files;
-    return path !== null && files?.is === 'known' && files.value.at.get(path)?.is === 'file';
+    return path !== null && factIfKnown(facts, on, 'files')?.at.get(path)?.is === 'file';
   };
   return desired.nodes.find(({ host, role }) => role === 'control-plane' && has(host))?.host ?? null;
 }

@@ -3,7 +3,7 @@ import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { makeDirectory, removePaths } from '../../../ports/commands/files/files.ts';
-import { factOf } from '../../../state/fact.ts';
+import { factIfKnown, factOf } from '../../../state/fact.ts';
 import { fileChanges, folderChanges, needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
@@ -48,8 +48,8 @@ export function patchFiles({ desired }: View, on: HostId): FileSpec[] {
 
 /** Whether the machine needs patches, or still has old ones. */
 export function concernPatches(view: View, on: HostId): boolean {
-  const files = view.facts.hosts.get(on)?.files;
-  return patchFiles(view, on).length > 0 || (files?.is === 'known' && stale(view, on).length > 0);
+  const files = factIfKnown(view.facts, on, 'files');
+  return patchFiles(view, on).length > 0 || (files !== undefined && stale(view, on).length > 0);
 }
 
 /** Returns the files in the patches folder that are not configured patches. They must be removed, because kubeadm would apply them too. */

@@ -12,7 +12,7 @@ import { chainsTo, tryParseCertificate } from '../../../model/x509.ts';
 import type { LeafSpec } from '../../../ports/issuer.ts';
 import type { World } from '../../../ports/world.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
-import { factOf, isUp, newerThan } from '../../../state/fact.ts';
+import { factIfKnown, factOf, isUp, newerThan } from '../../../state/fact.ts';
 import { readAt } from '../../../state/keys/certificates.ts';
 import { expiryIfRenewalDue } from '../../../state/keys/renewal.ts';
 import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
@@ -67,8 +67,7 @@ export const kubeletServing = defineStep({
  * https://github.com/kubernetes/kubernetes/pull/133654
  */
 export function reloadsCertificate({ desired, facts }: View, on: HostId): boolean {
-  const tools = facts.hosts.get(on)?.tools;
-  const installed = tools?.is === 'known' ? tools.value.get('kubelet')?.version : undefined;
+  const installed = factIfKnown(facts, on, 'tools')?.get('kubelet')?.version;
   return minorOf(installed ? `v${installed}` : desired.config.spec.kubernetesVersion) >= 36;
 }
 
