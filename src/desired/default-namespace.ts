@@ -1,5 +1,6 @@
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import type { DefinitionShape } from '../model/kube-shapes.ts';
 
 /** Lists the built-in API groups that have namespaced kinds. Each value lists the group's exceptions: the kinds that are cluster-scoped. */
 const MIXED_GROUPS: Readonly<Record<string, readonly string[]>> = {
@@ -16,17 +17,13 @@ const MIXED_GROUPS: Readonly<Record<string, readonly string[]>> = {
 const CLUSTER_GROUPS =
   /^(?:admissionregistration|apiextensions|apiregistration|flowcontrol\.apiserver|node|scheduling|storage)\.k8s\.io$/;
 
-interface Definition {
-  spec?: { group?: unknown; scope?: unknown; names?: { kind?: unknown } };
-}
-
 /** Whether the object's kind is namespaced; undefined for a custom resource that `file` does not define. */
 function isNamespaced({ apiVersion, kind }: KubeObject, file: readonly KubeManifest[]): boolean | undefined {
   const group = apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')));
   if (Object.hasOwn(MIXED_GROUPS, group)) return MIXED_GROUPS[group]?.includes(kind) === false;
   if (CLUSTER_GROUPS.test(group)) return false;
   const specs = file.flatMap(({ object }) =>
-    object.kind === 'CustomResourceDefinition' ? [(object as Definition).spec] : [],
+    object.kind === 'CustomResourceDefinition' ? [(object as DefinitionShape).spec] : [],
   );
   const scope = specs.find((spec) => spec?.group === group && spec.names?.kind === kind)?.scope;
   return scope === undefined ? undefined : scope === 'Namespaced';

@@ -2,6 +2,7 @@ import type { Desired } from '../desired/types.ts';
 import { newestEvent } from '../facts/kube-events.ts';
 import type { HostId } from '../model/ids.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import type { ContainerStatus, PodShape } from '../model/kube-shapes.ts';
 import { plainText } from '../model/text.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
@@ -24,30 +25,6 @@ export interface PodTrouble {
   certain: boolean;
   /** Set if the pod only waits for the pod network, or runs without being ready. It is then not the reason why its node is not Ready. */
   waits?: true;
-}
-
-interface ContainerStatus {
-  name: string;
-  image?: string;
-  ready?: boolean;
-  restartCount?: number;
-  state?: State;
-  lastState?: State;
-}
-
-interface State {
-  running?: object;
-  waiting?: { reason?: string; message?: string };
-  terminated?: { exitCode: number; reason?: string; message?: string };
-}
-
-interface PodShape {
-  spec?: { nodeName?: string };
-  status?: {
-    phase?: string;
-    initContainerStatuses?: readonly ContainerStatus[];
-    containerStatuses?: readonly ContainerStatus[];
-  };
 }
 
 const IMAGE = /^(?:ErrImage\w*|ImagePullBackOff|ImageInspectError|InvalidImageName|RegistryUnavailable)$/;

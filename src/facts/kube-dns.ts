@@ -1,4 +1,5 @@
 import type { KubeObject } from '../model/kube-object.ts';
+import type { PodShape, WorkloadShape } from '../model/kube-shapes.ts';
 import { type LabelSelector, selects } from '../model/label-selector.ts';
 import type { KubeApi, KubeCall, KubePage, KubeRef } from '../ports/kube-api.ts';
 import { DNS_LABELS, DNS_SCALED, isDnsBudget } from '../render/dns.ts';
@@ -14,15 +15,6 @@ export const DNS: KubeRef = { apiVersion: 'apps/v1', kind: 'Deployment', namespa
 export const DNS_PLACED = 'keelson.dev/placed-together';
 /** One page of 500 is enough for all CoreDNS pods. At one pod for every 16 nodes, Kubernetes' maximum of 5,000 nodes needs 313 pods. */
 const PAGE = { namespace: 'kube-system', limit: 500 };
-
-interface PodShape {
-  spec?: { nodeName?: string };
-  status?: { conditions?: readonly { type: string; status: string }[] };
-}
-
-interface DeploymentShape {
-  spec?: { replicas?: number; template?: { metadata?: { labels?: Readonly<Record<string, string>> } } };
-}
 
 interface DnsLists {
   pods: KubePage;
@@ -48,7 +40,7 @@ export function dnsFact(deployment: KubeObject | null, { pods: listed, budgets }
   if (deployment === null || listed.is !== 'ok' || budgets.is !== 'ok') return null;
   // A pod that was stopped by a node shutdown stays in the API, although none of its containers runs. Ended and deleted pods are left out.
   const pods = listed.objects.filter((pod) => !podFact(pod).ended && podFact(pod).endsBy === null);
-  const { replicas = 1, template } = (deployment as DeploymentShape).spec ?? {};
+  const { replicas = 1, template } = (deployment as WorkloadShape).spec ?? {};
   const { annotations = {}, resourceVersion = '' } = deployment.metadata;
   const [, before, scaled] = /^(\d+) to (\d+)$/.exec(annotations[DNS_SCALED] ?? '') ?? [];
   const labels = [template?.metadata?.labels ?? DNS_LABELS, ...pods.map(({ metadata }) => metadata.labels ?? {})];

@@ -1,4 +1,5 @@
 import type { KubeObject } from '../model/kube-object.ts';
+import type { ServiceShape } from '../model/kube-shapes.ts';
 import type { KubeApi, KubeCall, KubeGot, KubePage, KubeRef } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { isDnsBudget } from '../render/dns.ts';
@@ -56,10 +57,6 @@ const MANAGED = ['app.kubernetes.io/managed-by', 'addonmanager.kubernetes.io/mod
 
 /** Matches the names of the pods of the Deployment coredns. The hash of a ReplicaSet has no vowels. */
 const OWN_POD = /^coredns-[b-df-hj-np-tv-z\d]+-\w{5}$/;
-
-interface ServiceShape {
-  spec?: { clusterIP?: string; selector?: Readonly<Record<string, string>>; ports?: readonly { port?: number }[] };
-}
 
 interface SliceShape {
   endpoints?: readonly { conditions?: { ready?: boolean }; targetRef?: { name?: string } }[] | null;

@@ -1,15 +1,11 @@
 import type { KubeObject } from '../model/kube-object.ts';
+import type { PodShape } from '../model/kube-shapes.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import type { KubePodFact } from './types.ts';
 
 const MIRROR = 'kubernetes.io/config.mirror';
 const CORDON = 'node.kubernetes.io/unschedulable';
-
-interface PodShape {
-  spec?: { tolerations?: readonly { key?: string; operator?: string; effect?: string }[] };
-  status?: { phase?: string };
-}
 
 /** Lists every pod on a node, including pods that were not placed by the scheduler; null when the API server does not answer. */
 export async function podsOn(kube: KubeApi, call: KubeCall, node: string): Promise<readonly KubePodFact[] | null> {

@@ -1,4 +1,5 @@
 import type { KubeObject } from '../model/kube-object.ts';
+import type { PodShape, Requester } from '../model/kube-shapes.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listFacts } from '../ports/kube-list.ts';
@@ -6,16 +7,6 @@ import { DEFAULT_REQUESTS } from '../render/rights.ts';
 
 /** The amount of each resource in use. The keys are those of a ResourceQuota, such as `requests.cpu`. */
 export type QuotaUse = Readonly<Record<string, number>>;
-
-interface Requester {
-  resources?: { requests?: Readonly<Record<string, string>> };
-  restartPolicy?: string;
-}
-
-interface PodShape {
-  spec?: { containers?: readonly Requester[]; initContainers?: readonly Requester[] };
-  status?: { phase?: string };
-}
 
 /** Computes the quota that the namespace's pods and claims would need if the pods were recreated. Returns null when they cannot be listed. */
 export async function readQuotaUse(kube: KubeApi, call: KubeCall, namespace = 'default'): Promise<QuotaUse | null> {

@@ -1,6 +1,7 @@
 import { rotates, signerOf } from '../desired/key-rotation.ts';
 import type { Desired } from '../desired/types.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import type { PodShape, WorkloadShape } from '../model/kube-shapes.ts';
 import { signerOfToken, tokenKeyId } from '../model/token-key.ts';
 import type { KubeApi, KubeCall, KubeRef } from '../ports/kube-api.ts';
 import { listAll, listFacts } from '../ports/kube-list.ts';
@@ -122,26 +123,13 @@ export async function readTrust(
   };
 }
 
-interface DaemonSetShape {
-  spec?: { template?: { spec?: { volumes?: readonly { hostPath?: { path?: string } }[] } } };
-}
-
 /** Returns the DaemonSets that mount the directory of CNI configurations, as those of pod networks do; null when the API server does not list them. */
 async function readNetworkDaemonSets(kube: KubeApi, call: KubeCall): Promise<readonly KubeObject[] | null> {
   const listed = await listFacts(kube, call, { apiVersion: 'apps/v1', kind: 'DaemonSet' }, {}, (one) => {
-    const { volumes = [] } = (one as KubeObject & DaemonSetShape).spec?.template?.spec ?? {};
+    const { volumes = [] } = (one as KubeObject & WorkloadShape).spec?.template?.spec ?? {};
     return volumes.some(({ hostPath }) => /^\/etc\/cni\/net\.d\/?$/.test(hostPath?.path ?? '')) ? [one] : [];
   });
   return listed.is === 'ok' ? listed.objects : null;
-}
-
-interface PodShape {
-  spec?: {
-    volumes?: readonly {
-      projected?: { sources?: readonly { configMap?: { name?: string }; serviceAccountToken?: object }[] };
-    }[];
-  };
-  status?: { containerStatuses?: readonly { state?: { running?: { startedAt?: string } } }[] };
 }
 
 export interface RunningPod {

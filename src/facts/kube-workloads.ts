@@ -1,18 +1,6 @@
 import type { KubeObject } from '../model/kube-object.ts';
+import type { WorkloadShape } from '../model/kube-shapes.ts';
 import type { KubeWorkloadFact } from './types.ts';
-
-interface WorkloadShape {
-  spec?: { replicas?: number };
-  status?: {
-    observedGeneration?: number;
-    /** DaemonSet only: the number of nodes that should run the pod. */
-    desiredNumberScheduled?: number;
-    /** DaemonSet only: the number of nodes on which the pod is ready. */
-    numberReady?: number;
-    /** Deployment only: the number of ready pods. Absent when no pod is ready. */
-    readyReplicas?: number;
-  };
-}
 
 /** Returns the pod counts of a DaemonSet or Deployment, as a list with one fact. The list is empty for other kinds, and until the controller has seen the object. */
 export function workloadFact(object: KubeObject): readonly KubeWorkloadFact[] {

@@ -4,6 +4,7 @@ import type { Desired } from '../desired/types.ts';
 import { asKeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import type { NodeShape, WorkloadShape } from '../model/kube-shapes.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall, KubeRef } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
@@ -265,20 +266,11 @@ function dataOf(object: KubeObject, key: string): string | null {
   return typeof value === 'string' ? value : null;
 }
 
-interface DaemonSetShape {
-  spec?: {
-    template?: {
-      metadata?: { annotations?: Readonly<Record<string, string>> };
-      spec?: { containers?: readonly { name?: string; image?: string }[] };
-    };
-  };
-}
-
 /** Returns the state of kube-proxy; null when there is no kube-proxy, or when kubeadm has not created it. */
 export function kubeProxyFact(map: KubeObject, daemonSet: KubeObject | null): KubeProxyFact | null {
   const config = dataOf(map, 'config.conf');
   if (config === null || daemonSet === null) return null;
-  const { metadata, spec } = daemonSet as KubeObject & DaemonSetShape;
+  const { metadata, spec } = daemonSet as KubeObject & WorkloadShape;
   const image = spec?.template?.spec?.containers?.find(({ name }) => name === 'kube-proxy')?.image;
   const server = /^ *server: *["']?([^"'\s]+)/m.exec(dataOf(map, 'kubeconfig.conf') ?? '')?.[1];
   return {
@@ -288,27 +280,6 @@ export function kubeProxyFact(map: KubeObject, daemonSet: KubeObject | null): Ku
     rolled: spec?.template?.metadata?.annotations?.[PROXY_CONFIG] ?? '',
     runs: metadata.annotations?.[PROXY_CONFIG] ?? '',
     ...(image === undefined ? {} : { image }),
-  };
-}
-
-interface NodeShape {
-  spec?: {
-    podCIDR?: string;
-    unschedulable?: boolean;
-    taints?: readonly { key: string; value?: string; effect: string }[];
-  };
-  status?: {
-    conditions?: readonly {
-      type: string;
-      status: string;
-      reason?: string;
-      message?: string;
-      lastTransitionTime?: string;
-    }[];
-    addresses?: readonly { type: string; address: string }[];
-    capacity?: Readonly<Record<string, string>>;
-    allocatable?: Readonly<Record<string, string>>;
-    nodeInfo?: { kubeletVersion?: string; machineID?: string; bootID?: string };
   };
 }
 

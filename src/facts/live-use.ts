@@ -1,5 +1,6 @@
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import type { NodeShape, PodShape } from '../model/kube-shapes.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listAll, listFacts } from '../ports/kube-list.ts';
@@ -87,20 +88,6 @@ interface Requests {
   memory?: string;
 }
 
-interface Requesting {
-  resources?: { requests?: Requests };
-}
-
-interface PodShape {
-  spec?: Requesting & {
-    nodeName?: string;
-    containers?: readonly Requesting[];
-    initContainers?: readonly Requesting[];
-    overhead?: Requests;
-  };
-  status?: { phase?: string };
-}
-
 function podUse(object: KubeObject) {
   const { metadata } = object;
   const { spec, status } = object as PodShape;
@@ -117,11 +104,6 @@ function podUse(object: KubeObject) {
     asked: total(containers.map(({ resources }) => resourcesOf(resources?.requests))),
     charged: total([...all, ofPod?.requests, overhead].map(resourcesOf)),
   };
-}
-
-interface NodeShape {
-  spec?: { unschedulable?: boolean; taints?: readonly { effect: string }[] };
-  status?: { allocatable?: Requests };
 }
 
 function nodeUse(object: KubeObject, own: readonly ReturnType<typeof podUse>[]): NodeUse {

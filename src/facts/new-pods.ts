@@ -1,4 +1,5 @@
 import type { KubeObject } from '../model/kube-object.ts';
+import type { PodShape } from '../model/kube-shapes.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { TEST_NAMESPACE, testPod } from '../render/test-pod.ts';
 import { newestEvent } from './kube-events.ts';
@@ -92,11 +93,6 @@ const OF_POD =
   /sethostname|FQDN|memory limit|OOM-killed|memory\.(?:max|limit)|cpu\.(?:max|cfs)|hostport|reserve sandbox name/i;
 /** The CNI plug-in host-local says this. It does not pass by itself. */
 export const NO_ADDRESS_LEFT = 'no IP addresses available in range set';
-
-interface PodShape {
-  spec?: { nodeName?: string; runtimeClassName?: string; securityContext?: { sysctls?: unknown } };
-  status?: { conditions?: readonly { type: string; status: string; message?: string; lastTransitionTime?: string }[] };
-}
 
 /** Returns the pods whose condition is false, the one that has waited longest first. */
 function waitingFor(type: string, pods: readonly KubeObject[], now: number) {

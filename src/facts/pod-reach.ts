@@ -5,6 +5,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { parseIp } from '../model/ip.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import type { PodShape } from '../model/kube-shapes.ts';
 import { memoize } from '../model/memoize.ts';
 import { ask } from '../ports/answer.ts';
 import { dnsProblem, podReach } from '../ports/commands/node/service-reach.ts';
@@ -95,11 +96,6 @@ const UNREACHED = 'error trying to reach service: ';
 function untested(error: unknown): null {
   if (error instanceof KeelsonError || error instanceof YAMLParseError) return null;
   throw error;
-}
-
-interface PodShape {
-  spec?: { nodeName?: string };
-  status?: { podIP?: string; conditions?: readonly { type: string; status: string }[] };
 }
 
 /** Returns the address of one ready CoreDNS pod for each Ready node that has one. */

@@ -1,6 +1,6 @@
 import pLimit from 'p-limit';
 import type { KubeObject } from '../model/kube-object.ts';
-import type { LabelSelector } from '../model/label-selector.ts';
+import type { NodeSelectorTerm, PodSpec, Requester, Toleration } from '../model/kube-shapes.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { AT_A_TIME } from './kube-applied.ts';
@@ -9,7 +9,6 @@ import type { KubePodFact, View } from './types.ts';
 import { mustList } from './upgrade/node-pods.ts';
 
 type Texts = Readonly<Record<string, string>>;
-type Expressions = NonNullable<LabelSelector['matchExpressions']>;
 
 /** The resources whose allocatable amount depends on the kubelet's settings. */
 export const RESOURCES = ['cpu', 'memory', 'ephemeral-storage', 'pods'] as const;
@@ -19,31 +18,10 @@ export type Resource = (typeof RESOURCES)[number];
 export interface RunningPod extends KubePodFact {
   nodeSelector: Texts;
   /** The terms of its required node affinity, of which one must match. */
-  terms: readonly { matchExpressions?: Expressions; matchFields?: Expressions }[] | undefined;
-  tolerations: readonly {
-    key?: string;
-    operator?: string;
-    value?: string;
-    effect?: string;
-    tolerationSeconds?: number;
-  }[];
+  terms: readonly NodeSelectorTerm[] | undefined;
+  tolerations: readonly Toleration[];
   requests: ReadonlyMap<Resource, number>;
   sysctls: readonly string[];
-}
-
-interface Requester {
-  resources?: { requests?: Texts };
-  restartPolicy?: string;
-}
-
-interface PodSpec extends Requester, Partial<Pick<RunningPod, 'nodeSelector' | 'tolerations'>> {
-  containers?: readonly Requester[];
-  initContainers?: readonly Requester[];
-  overhead?: Texts;
-  affinity?: {
-    nodeAffinity?: { requiredDuringSchedulingIgnoredDuringExecution?: { nodeSelectorTerms: RunningPod['terms'] } };
-  };
-  securityContext?: { sysctls?: readonly { name: string }[] };
 }
 
 /** Adds the pods of these nodes to the view. Returns the same view if they have none. Rejects only when the signal is aborted. */

@@ -1,6 +1,7 @@
 import type { Node } from '../desired/nodes.ts';
 import type { HostId } from '../model/ids.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import type { PodShape } from '../model/kube-shapes.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { podFact } from './kube-pods.ts';
@@ -16,13 +17,6 @@ export interface StaticPodFact {
 
 /** The static pods of a control plane. The key is the pod's name: `kube-scheduler-cp-0`. */
 export type StaticPods = ReadonlyMap<string, StaticPodFact>;
-
-interface PodShape {
-  status?: {
-    conditions?: readonly { type: string; status: string; lastTransitionTime?: string }[];
-    containerStatuses?: readonly { started?: boolean; state?: { running?: object } }[];
-  };
-}
 
 /** Reads the static pods of the control planes. Plans do not use them. A control plane is left out if the API request for its pods fails. */
 export async function gatherStaticPods(

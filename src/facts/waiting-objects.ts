@@ -1,4 +1,5 @@
 import type { KubeKind, KubeObject } from '../model/kube-object.ts';
+import type { ClaimShape, Conditions } from '../model/kube-shapes.ts';
 import type { KubeApi, KubeCall, KubeSelection } from '../ports/kube-api.ts';
 
 /** A user's object that is pending: a Service, a PersistentVolumeClaim or a terminating namespace. */
@@ -103,11 +104,6 @@ function lacksAddress(service: KubeObject): boolean {
   return service.metadata.deletionTimestamp === undefined && (status?.loadBalancer?.ingress ?? []).length === 0;
 }
 
-interface ClaimShape {
-  spec?: { storageClassName?: string; volumeName?: string };
-  status?: { phase?: string };
-}
-
 const DEFAULT_CLASS = /^storageclass\.(?:beta\.)?kubernetes\.io\/is-default-class$/;
 
 async function claimsWithoutClass(list: List): Promise<readonly WaitingClaim[] | null> {
@@ -133,12 +129,11 @@ async function claimsWithoutClass(list: List): Promise<readonly WaitingClaim[] |
   });
 }
 
-interface Conditions {
-  status?: { conditions?: readonly { type: string; status: string; message?: string }[] };
-}
-
 function waitingNamespace(namespace: KubeObject): WaitingNamespace {
-  const { metadata, spec, status } = namespace as KubeObject & Conditions & { spec?: { finalizers?: string[] } };
+  const { metadata, spec, status } = namespace as KubeObject & {
+    status?: Conditions;
+    spec?: { finalizers?: string[] };
+  };
   const messageOf = (type: string): string | null =>
     status?.conditions?.find((one) => one.type === type && one.status === 'True')?.message ?? null;
   const finalizers = [...((metadata.finalizers as readonly string[] | undefined) ?? []), ...(spec?.finalizers ?? [])];
@@ -153,7 +148,7 @@ function waitingNamespace(namespace: KubeObject): WaitingNamespace {
 }
 
 function deadApiService(object: KubeObject): DeadApiService[] {
-  const { spec, status } = object as Conditions & { spec?: { service?: { namespace: string; name: string } } };
+  const { spec, status } = object as { status?: Conditions; spec?: { service?: { namespace: string; name: string } } };
   const isAvailable = status?.conditions?.some((one) => one.type === 'Available' && one.status === 'True') === true;
   // An API service without a Service is a part of the API server itself.
   if (isAvailable || !spec?.service) return [];

@@ -1,23 +1,19 @@
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { Conditions, WorkloadStatus } from '../../model/kube-shapes.ts';
 
 /** Whether the member's pod is Ready and is not being deleted. Such a member serves requests, because the readiness probe makes a linearizable read. */
 export function isReady(pod: KubeObject | undefined): boolean {
   return pod !== undefined && pod.metadata.deletionTimestamp === undefined && isTrue(pod, 'Ready');
 }
 
-interface SetStatus {
-  observedGeneration?: number;
-  updateRevision?: string;
-}
-
 /** Whether the controller has processed the latest settings of a StatefulSet. */
 export function isObserved({ metadata, status }: KubeObject): boolean {
-  return (status as SetStatus | undefined)?.observedGeneration === metadata.generation;
+  return (status as WorkloadStatus | undefined)?.observedGeneration === metadata.generation;
 }
 
 /** Whether a pod runs the latest revision of its StatefulSet. */
 export function hasLatest(set: KubeObject, pod: KubeObject | undefined): boolean {
-  const { updateRevision } = (set.status ?? {}) as SetStatus;
+  const { updateRevision } = (set.status ?? {}) as WorkloadStatus;
   if (!isObserved(set)) return false;
   return revisionOf(pod) === updateRevision;
 }
@@ -25,10 +21,6 @@ export function hasLatest(set: KubeObject, pod: KubeObject | undefined): boolean
 /** Returns the StatefulSet revision from which the controller has created a pod. */
 export function revisionOf(pod: KubeObject | undefined): string | undefined {
   return pod?.metadata.labels?.['controller-revision-hash'];
-}
-
-interface Conditions {
-  conditions?: readonly { type?: string; status?: string; observedGeneration?: number }[];
 }
 
 /** Whether a status condition of an object is `True`. A condition that was observed for an older generation does not count. */

@@ -1,21 +1,10 @@
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { ContainerStatus, PodStatus } from '../../model/kube-shapes.ts';
 import { ETCD } from '../render/tls-form.ts';
-
-interface ContainerState {
-  running?: object;
-  terminated?: { message?: string };
-  waiting?: { reason?: string; message?: string };
-}
-
-interface ContainerStatus {
-  name: string;
-  state?: ContainerState;
-  lastState?: ContainerState;
-}
 
 /** Finds the etcd container by its name, because a pod can also have other containers. */
 export function etcdIn(pod: KubeObject | undefined): ContainerStatus | undefined {
-  const { containerStatuses = [] } = (pod?.status ?? {}) as { containerStatuses?: readonly ContainerStatus[] };
+  const { containerStatuses = [] } = (pod?.status ?? {}) as PodStatus;
   return containerStatuses.find(({ name }) => name === ETCD);
 }
 

@@ -1,6 +1,7 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import { parseQuantity } from '../../config/fields/quantity.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { ClaimStatus } from '../../model/kube-shapes.ts';
 import { quantityText } from '../../model/quantity.ts';
 import { plainText } from '../../model/text.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
@@ -22,12 +23,6 @@ export interface StorageGap {
 interface ClaimSpec {
   storageClassName?: string;
   resources?: { requests?: { storage?: string } };
-}
-
-interface ClaimStatus {
-  capacity?: { storage?: string };
-  allocatedResourceStatuses?: { storage?: string };
-  conditions?: readonly { type: string; status: string; message?: string }[];
 }
 
 /**

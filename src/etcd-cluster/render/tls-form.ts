@@ -1,5 +1,6 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { PodShape } from '../../model/kube-shapes.ts';
 import { namesOf } from './names.ts';
 
 /**
@@ -31,11 +32,6 @@ export const KEELSON = 'keelson';
 /** The name of the members' container. */
 export const ETCD = 'etcd';
 
-interface Pod {
-  metadata?: { annotations?: Readonly<Record<string, string>> };
-  spec?: { containers?: readonly { name?: string; args?: readonly string[] }[] };
-}
-
 /** Whether the issuer's CA is being replaced. `issuers` then lists that issuer twice, and members trust both the old and the new CA. */
 export function isSameIssuerTwice({ issuers: [issuer, other] }: TlsForm): boolean {
   return issuer !== undefined && issuer === other;
@@ -63,14 +59,14 @@ function speech(isOn: boolean): TlsMode {
 
 /** Returns the TLS settings of a pod, from its arguments. */
 export function formOfPod(pod: KubeObject): TlsForm {
-  return formOf(pod as Pod);
+  return formOf(pod as PodShape);
 }
 
 export function formOfSet({ spec }: KubeObject): TlsForm {
-  return formOf((spec as { template: Pod }).template);
+  return formOf((spec as { template: PodShape }).template);
 }
 
-function formOf({ metadata, spec }: Pod): TlsForm {
+function formOf({ metadata, spec }: PodShape): TlsForm {
   // A service mesh may add its container before etcd's, so the container is found by name.
   const args = spec?.containers?.find(({ name }) => name === ETCD)?.args ?? [];
   const issuers = metadata?.annotations?.[ISSUERS]?.split(AND) ?? [];

@@ -1,4 +1,5 @@
 import { type KubeObject, withoutServerFields } from '../../model/kube-object.ts';
+import type { PodStatus } from '../../model/kube-shapes.ts';
 import { plainText } from '../../model/text.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import { etcdIn, exitedWithoutData, isRunning } from '../facts/container.ts';
@@ -6,10 +7,6 @@ import { keyOf, type ObjectFact } from '../facts/objects.ts';
 import { type EtcdClusterView, hasLatest, isReady, isTrue, type SetFacts } from '../facts/view.ts';
 import { isReachedBy, peerUrl, podNames } from '../render/names.ts';
 import { formOfPod } from '../render/tls-form.ts';
-
-interface PodStatus {
-  conditions?: readonly { type?: string; status?: string; reason?: string; message?: string }[];
-}
 
 export interface SetObject extends KubeObject {
   spec: {

@@ -3,6 +3,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { Conditions } from '../../model/kube-shapes.ts';
 import { Secret } from '../../model/secret.ts';
 import { listAll } from '../../ports/kube-list.ts';
 import type { VaultState } from '../../ports/vault.ts';
@@ -183,10 +184,6 @@ function base64(text: string): Secret {
   return new Secret(text).base64();
 }
 
-interface JobStatus {
-  conditions?: readonly { type?: string; status?: string }[];
-}
-
 /** Starts a backup now. First deletes backups that are still running with the old settings, because they may wait for an image that can never be pulled. */
 async function begin(
   world: World,
@@ -209,7 +206,7 @@ async function begin(
         'Check that the API server is ready and that your kubeconfig may list Jobs. Then run the same command again.',
     });
   for (const job of jobs.objects) {
-    const { conditions = [] } = (job.status ?? {}) as JobStatus;
+    const { conditions = [] } = (job.status ?? {}) as Conditions;
     const hasEnded = conditions.some(
       ({ type, status }) => /^(?:Complete|Failed)$/.test(type ?? '') && status === 'True',
     );

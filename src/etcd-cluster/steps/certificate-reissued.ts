@@ -1,18 +1,10 @@
 import { KeelsonError } from '../../model/errors.ts';
+import type { Condition } from '../../model/kube-shapes.ts';
 import { nameParam } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { outdatedLeaves } from '../state/certificates.ts';
 import { objectFact } from '../state/set.ts';
-
-interface Condition {
-  type: string;
-  status: string;
-  reason: string;
-  message: string;
-  lastTransitionTime: string;
-  observedGeneration?: number;
-}
 
 /** Makes cert-manager issue a certificate again, with the issuer's current CA. Members already trust both CAs, and load the certificate without a restart. */
 export const setCertificateReissued = defineStep<{ certificate: string }, { certificate: string }, EtcdClusterView>({

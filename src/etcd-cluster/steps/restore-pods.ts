@@ -1,6 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { ContainerStatus, PodStatus } from '../../model/kube-shapes.ts';
 import { plainText } from '../../model/text.ts';
 import type { World } from '../../ports/world.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
@@ -14,22 +15,6 @@ import { removeObject } from './writes.ts';
 const TRIAL_MS = 300_000;
 const GONE_MS = 180_000;
 const POLL_MS = 500;
-
-interface ContainerStatus {
-  name: string;
-  state?: {
-    running?: object;
-    terminated?: { exitCode?: number; message?: string };
-    waiting?: { reason?: string; message?: string };
-  };
-}
-
-interface PodStatus {
-  phase?: string;
-  message?: string;
-  initContainerStatuses?: readonly ContainerStatus[];
-  containerStatuses?: readonly ContainerStatus[];
-}
 
 function containersOf(pod: KubeObject | null): readonly ContainerStatus[] {
   const { initContainerStatuses = [], containerStatuses = [] } = (pod?.status ?? {}) as PodStatus;

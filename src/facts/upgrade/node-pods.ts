@@ -1,5 +1,6 @@
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeKind, KubeObject } from '../../model/kube-object.ts';
+import type { PodShape, WorkloadStatus } from '../../model/kube-shapes.ts';
 import type { KubeApi, KubeCall, KubeRef, KubeSelection } from '../../ports/kube-api.ts';
 import { listFacts } from '../../ports/kube-list.ts';
 import type { PlacedPod, PodBudget, PodOwner, PodWebhook } from './types.ts';
@@ -67,11 +68,7 @@ interface ControllerShape {
     pods?: { length?: unknown };
     selector?: { matchLabels?: Readonly<Record<string, string>> };
   };
-  status?: {
-    desiredNumberScheduled?: number;
-    currentNumberScheduled?: number;
-    conditions?: readonly { type: string; message?: string }[];
-  };
+  status?: WorkloadStatus;
 }
 
 /** Returns the pods of a controller. For a DaemonSet, only the pod on `node` counts. */
@@ -102,23 +99,9 @@ export async function readReplicas(kube: KubeApi, call: KubeCall, owner: PodOwne
   };
 }
 
-interface ReplicaShape {
-  spec?: { nodeName?: string };
-  status?: {
-    phase?: string;
-    conditions?: readonly { type: string; status: string; message?: string }[];
-    initContainerStatuses?: readonly ContainerShape[];
-    containerStatuses?: readonly ContainerShape[];
-  };
-}
-
-interface ContainerShape {
-  state?: { waiting?: { reason?: string } };
-}
-
 function replica(pod: KubeObject): Replica[] {
   const { name, deletionTimestamp } = pod.metadata;
-  const { spec = {}, status = {} } = pod as ReplicaShape;
+  const { spec = {}, status = {} } = pod as PodShape;
   const { phase = 'Pending', conditions = [], initContainerStatuses = [], containerStatuses = [] } = status;
   if (deletionTimestamp !== undefined || phase === 'Succeeded' || phase === 'Failed') return [];
   if (conditions.some(({ type, status: is }) => type === 'Ready' && is === 'True')) return [{ name, problem: null }];

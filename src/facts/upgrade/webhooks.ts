@@ -1,4 +1,5 @@
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { ServiceShape } from '../../model/kube-shapes.ts';
 import type { LabelSelector } from '../../model/label-selector.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';
@@ -42,7 +43,6 @@ export async function readWebhooks(
   return found;
 }
 
-type ServiceShape = KubeObject & { spec?: { selector?: Readonly<Record<string, string>> } };
 type HooksShape = KubeObject & { webhooks?: readonly Hook[] };
 
 export interface Hook {

@@ -1,4 +1,5 @@
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { PodShape, PodSpec } from '../../model/kube-shapes.ts';
 import type { LabelSelector } from '../../model/label-selector.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listFacts } from '../../ports/kube-list.ts';
@@ -24,18 +25,6 @@ export async function readWorkloads(kube: KubeApi, call: KubeCall): Promise<Work
   return { pods: pods.objects, budgets: budgets.objects, webhooks, namespaces: new Map(namespaces.objects) };
 }
 
-type PodShape = KubeObject & {
-  spec?: {
-    nodeName?: string;
-    restartPolicy?: string;
-    volumes?: readonly { emptyDir?: unknown; persistentVolumeClaim?: unknown }[];
-    containers?: readonly { ports?: readonly { hostPort?: number }[] }[];
-    affinity?: { podAntiAffinity?: { requiredDuringSchedulingIgnoredDuringExecution?: readonly unknown[] } };
-    topologySpreadConstraints?: readonly { topologyKey: string; whenUnsatisfiable: string }[];
-  };
-  status?: { phase?: string; conditions?: readonly { type: string; status: string }[] };
-};
-
 /** Returns the pod's facts as a list with one entry. The list is empty if the pod has ended, or is not scheduled yet. */
 export function placedPod(object: KubeObject): PlacedPod[] {
   const { spec = {}, status = {} } = object as PodShape;
@@ -57,7 +46,7 @@ export function placedPod(object: KubeObject): PlacedPod[] {
 }
 
 /** Whether the pod may be tied to its node. A PVC's volume may exist only there. Host ports, anti-affinity and spread constraints may rule out other nodes. */
-function mayBePinned(spec: NonNullable<PodShape['spec']>): boolean {
+function mayBePinned(spec: PodSpec): boolean {
   const { volumes = [], containers = [], affinity, topologySpreadConstraints: spreads = [] } = spec;
   return (
     volumes.some(({ persistentVolumeClaim }) => persistentVolumeClaim !== undefined) ||

@@ -5,6 +5,7 @@ import type { EtcdClusterView } from '../../etcd-cluster/facts/view.ts';
 import { claimsOf } from '../../etcd-cluster/render/names.ts';
 import { isCurrent, isReady, podIn, setFacts, unmet } from '../../etcd-cluster/state/set.ts';
 import { KUBERNETES } from '../../model/ids.ts';
+import type { ClaimShape } from '../../model/kube-shapes.ts';
 import type { EtcdClusterContext } from './open.ts';
 
 export interface SetMemberReport {
@@ -89,14 +90,9 @@ async function zoneOf({ kube }: EtcdClusterContext, name: string, signal: AbortS
   return got.is === 'ok' ? (got.object.metadata.labels?.['topology.kubernetes.io/zone'] ?? null) : null;
 }
 
-interface Claim {
-  spec?: { storageClassName?: string; resources?: { requests?: { storage?: string } } };
-  status?: { capacity?: { storage?: string } };
-}
-
 function volumesOf(view: EtcdClusterView, pod: string): SetVolumeReport[] {
   return claimsOf(setFacts(view).claims, pod).map((claim) => {
-    const { spec, status } = claim as Claim;
+    const { spec, status } = claim as ClaimShape;
     const size = status?.capacity?.storage ?? null;
     const wanted = spec?.resources?.requests?.storage ?? null;
     return {

@@ -8,6 +8,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { ContainerStatus, PodShape } from '../../model/kube-shapes.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';
 import { waitFor } from '../../ports/wait.ts';
@@ -70,15 +71,6 @@ async function create(
   return 'message' in made ? untested(`the API server refuses the test pod: ${sanitizedLine(made.message)}`) : [];
 }
 
-interface PodShape {
-  spec?: { nodeName?: string };
-  status?: { phase?: string; podIP?: string; message?: string; containerStatuses?: readonly ContainerShape[] };
-}
-
-interface ContainerShape {
-  state?: { running?: object; waiting?: { reason?: string } };
-}
-
 async function awaitPods(
   nodes: readonly Node[],
   test: string,
@@ -113,7 +105,7 @@ function resultOf(pod: KubeObject): TestPod | null {
     return { is: 'untested', why: `the kubelet has rejected the test pod: ${sanitizedLine(message)}` };
   // A pod with a sandbox counts as started, even if its container still waits for an image or an init container. Such a wait need not be the node's fault: an
   // admission policy may add an init container, or require an unreachable registry.
-  const isUp = ({ state }: ContainerShape): boolean =>
+  const isUp = ({ state }: ContainerStatus): boolean =>
     state?.running !== undefined || /Image|PodInitializing/.test(state?.waiting?.reason ?? '');
   return podIP !== undefined && containerStatuses.some(isUp) ? { is: 'started', uid: pod.metadata.uid ?? '' } : null;
 }

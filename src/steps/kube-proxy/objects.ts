@@ -3,6 +3,7 @@ import { refOf } from '../../facts/kube-refs.ts';
 import { mustGet, mustList } from '../../facts/upgrade/node-pods.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { PodShape, PodSpec, WorkloadShape } from '../../model/kube-shapes.ts';
 import type { KubeApi, KubeCall, KubePatched, KubeRef, KubeRemoved } from '../../ports/kube-api.ts';
 import type { AnyServer } from '../drain/any-server.ts';
 
@@ -13,25 +14,7 @@ export interface Api {
   ask: AnyServer;
 }
 
-interface PodSpec {
-  containers?: readonly { name?: string; image?: string }[];
-}
-
-type ProxyDaemonSet = KubeObject & {
-  metadata: { generation?: number };
-  spec?: { minReadySeconds?: number; updateStrategy?: { type?: string }; template?: { spec?: PodSpec } };
-  status?: {
-    observedGeneration?: number;
-    desiredNumberScheduled?: number;
-    updatedNumberScheduled?: number;
-    numberAvailable?: number;
-  };
-};
-
-interface PodShape {
-  spec?: PodSpec;
-  status?: { conditions?: readonly { type: string; status: string }[] };
-}
+type ProxyDaemonSet = KubeObject & WorkloadShape;
 
 export interface ProxyPod {
   object: KubeObject;

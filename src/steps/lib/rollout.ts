@@ -1,16 +1,11 @@
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { WorkloadShape } from '../../model/kube-shapes.ts';
 import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 
 /** How long a rollout may go without progress. The timer restarts whenever fewer pods remain to be rolled out. */
 export const ROLLED_MS = 300_000;
 const POLL_MS = 1_000;
-
-interface Workload {
-  metadata: { generation?: number };
-  spec?: { updateStrategy?: { type?: string } };
-  status?: Readonly<Record<string, number | undefined>>;
-}
 
 /** Waits until all pods of a workload are up to date and run. Returns false when the rollout no longer makes progress. */
 export async function rollsOut(world: World, call: KubeCall, ref: KubeRef): Promise<boolean> {
@@ -29,26 +24,21 @@ export async function rollsOut(world: World, call: KubeCall, ref: KubeRef): Prom
 
 /** Returns how many pods a rollout still waits for: those that are not updated yet, plus those that are unavailable. */
 function pendingIn(object: KubeObject): number {
-  const { kind, metadata, spec, status = {} } = object as KubeObject & Workload;
+  const { kind, metadata, spec, status = {} } = object as KubeObject & WorkloadShape;
   // The strategy `OnDelete` starts no rollout, so there is nothing to wait for. The user has to delete these pods.
   if (spec?.updateStrategy?.type === 'OnDelete') return 0;
   if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return Number.POSITIVE_INFINITY;
-  if (kind === 'StatefulSet') return pendingInSet(object as KubeObject & StatefulSet);
+  if (kind === 'StatefulSet') return pendingInSet(object as KubeObject & WorkloadShape);
   const all = status.desiredNumberScheduled ?? status.replicas ?? 0;
   const updated = status.updatedNumberScheduled ?? status.updatedReplicas ?? 0;
   return all - updated + (status.numberUnavailable ?? status.unavailableReplicas ?? 0);
-}
-
-interface StatefulSet {
-  spec?: { replicas?: number; updateStrategy?: { rollingUpdate?: { partition?: number } } };
-  status?: { updatedReplicas?: number; readyReplicas?: number };
 }
 
 /**
  * Returns the number of pods that still need the update, plus the number that are not ready. Both counts start from `spec.replicas`, because a StatefulSet
  * creates its pods one by one and some may not exist yet. Pods with an ordinal below `partition` need no update.
  */
-function pendingInSet({ spec: { replicas = 1, updateStrategy } = {}, status = {} }: StatefulSet): number {
+function pendingInSet({ spec: { replicas = 1, updateStrategy } = {}, status = {} }: WorkloadShape): number {
   const toUpdate = replicas - (updateStrategy?.rollingUpdate?.partition ?? 0) - (status.updatedReplicas ?? 0);
   return Math.max(0, toUpdate) + Math.max(0, replicas - (status.readyReplicas ?? 0));
 }

@@ -1,5 +1,6 @@
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { DefinitionShape } from '../../model/kube-shapes.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { KubeApi, KubeApplied, KubeCall } from '../../ports/kube-api.ts';
 
@@ -90,18 +91,13 @@ function inApplyOrder(manifests: readonly KubeManifest[]): KubeManifest[] {
   return manifests.toSorted((a, b) => rankOf(a.object) - rankOf(b.object));
 }
 
-interface Definition {
-  spec?: { group?: unknown; names?: { kind?: unknown } };
-  status?: { conditions?: readonly { type?: unknown; status?: unknown; message?: unknown }[] };
-}
-
 function defines(definition: KubeObject, { apiVersion, kind }: KubeObject): boolean {
-  const { spec } = definition as Definition;
+  const { spec } = definition as DefinitionShape;
   return spec?.names?.kind === kind && typeof spec.group === 'string' && apiVersion.startsWith(`${spec.group}/`);
 }
 
 function notEstablished(definition: KubeObject): string | null {
-  const conditions = (definition as Definition).status?.conditions ?? [];
+  const conditions = (definition as DefinitionShape).status?.conditions ?? [];
   if (conditions.some(({ type, status }) => type === 'Established' && status === 'True')) return null;
   // `NamesAccepted` is false when two definitions use the same name. This conflict does not resolve itself, so the server's message, which contains the name,
   // is returned.

@@ -3,15 +3,12 @@ import { refOf } from '../../facts/kube-refs.ts';
 import { RESTARTED_FOR } from '../../facts/kube-trust.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { WorkloadShape } from '../../model/kube-shapes.ts';
 import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
 import { listFacts } from '../../ports/kube-list.ts';
 import type { World } from '../../ports/world.ts';
 import { ROLLED_MS, rollsOut } from '../lib/rollout.ts';
 import { waitUntil } from '../lib/wait.ts';
-
-interface Workload {
-  spec?: { template?: { metadata?: object; spec?: object } };
-}
 
 /** Restarts the pods of a DaemonSet or a Deployment as `kubectl rollout restart` does, waits for them, and records `mark` in the workload. */
 export async function restartPods(world: World, call: KubeCall, ref: KubeRef, mark: string): Promise<void> {
@@ -55,7 +52,7 @@ export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Pr
 /** Creates a pod of the workload in a dry run. Returns the webhook that does not answer; null if all webhooks answer. */
 async function silentWebhook({ kube }: World, call: KubeCall, ref: KubeRef): Promise<string | null> {
   const got = await kube.get(call, ref);
-  const template = got.is === 'ok' ? (got.object as KubeObject & Workload).spec?.template : undefined;
+  const template = got.is === 'ok' ? (got.object as KubeObject & WorkloadShape).spec?.template : undefined;
   if (template === undefined) return null;
   const { namespace = '', name } = ref;
   const metadata = { ...template.metadata, namespace, name: `${name}-trial` };

@@ -3,6 +3,7 @@ import { DNS } from '../../facts/kube-dns.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { WorkloadShape } from '../../model/kube-shapes.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 import { waitUntil } from '../lib/wait.ts';
@@ -14,12 +15,6 @@ const ROLLED_MS = 180_000;
  * for 5 s after it was told to stop.
  */
 const LEARNED_MS = 2_000;
-
-interface Rollout {
-  metadata: { generation?: number };
-  spec?: { replicas?: number };
-  status?: { observedGeneration?: number; replicas?: number; updatedReplicas?: number; availableReplicas?: number };
-}
 
 /**
  * Waits until all CoreDNS pods have been replaced, so that kube-proxy is not replaced at the same time. kube-proxy must be running to remove stopped pods from
@@ -50,7 +45,7 @@ export async function dnsRolledOut(world: World, view: View, call: KubeCall, bef
 }
 
 function missingIn(deployment: KubeObject): string | null {
-  const { metadata, status = {} } = deployment as KubeObject & Rollout;
+  const { metadata, status = {} } = deployment as KubeObject & WorkloadShape;
   if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return 'its pods are not replaced yet';
   const { wanted, ready, old } = countsOf(deployment);
   return ready >= wanted && old === 0 ? null : `${ready} of ${wanted} new pods are ready`;
@@ -58,7 +53,7 @@ function missingIn(deployment: KubeObject): string | null {
 
 /** Counts the pods of a Deployment. `ready` counts only new pods, and `available` also the old ones. */
 function countsOf(deployment: KubeObject): Record<'wanted' | 'available' | 'ready' | 'old', number> {
-  const { spec = {}, status = {} } = deployment as KubeObject & Rollout;
+  const { spec = {}, status = {} } = deployment as KubeObject & WorkloadShape;
   const { replicas: all = 0, updatedReplicas: updated = 0, availableReplicas: available = 0 } = status;
   const old = all - updated;
   return { wanted: spec.replicas ?? 1, available, old, ready: Math.max(0, Math.min(updated, available - old)) };

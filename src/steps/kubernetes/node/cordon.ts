@@ -1,13 +1,8 @@
 import { KeelsonError } from '../../../model/errors.ts';
+import type { NodeShape, NodeTaint } from '../../../model/kube-shapes.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
 import type { World } from '../../../ports/world.ts';
 import { LEAVING, type LeavingMark, leavingMarks } from '../../../state/nodes/cordoned.ts';
-
-export interface NodeTaint {
-  key: string;
-  value?: string;
-  effect: string;
-}
 
 /** The taint that Kubernetes defines for a machine whose pods will never report again. */
 export const OUT_OF_SERVICE: NodeTaint = {
@@ -15,10 +10,6 @@ export const OUT_OF_SERVICE: NodeTaint = {
   value: 'nodeshutdown',
   effect: 'NoExecute',
 };
-
-interface NodeShape {
-  spec?: { unschedulable?: boolean; taints?: readonly NodeTaint[] };
-}
 
 const ATTEMPTS = 5;
 

@@ -4,6 +4,7 @@ import { readAttachments } from '../../../facts/upgrade/node-pods.ts';
 import { errorCodes } from '../../../model/codes.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import { hostId } from '../../../model/ids.ts';
+import type { NodeTaint } from '../../../model/kube-shapes.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
@@ -16,7 +17,7 @@ import { type Change, type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 import { kubeletReports } from '../kubelet/kubelet-reports.ts';
-import { cordon, type NodeTaint, OUT_OF_SERVICE, taintText } from './cordon.ts';
+import { cordon, OUT_OF_SERVICE, taintText } from './cordon.ts';
 import type { StoredNode } from './node-params.ts';
 import { isOtherMachine, type NodeParams, nodeParams } from './node-params.ts';
 
