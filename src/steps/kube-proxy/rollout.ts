@@ -6,6 +6,7 @@ import type { World } from '../../ports/world.ts';
 import { nodeOf } from '../../state/cluster-view.ts';
 import { anyServer } from '../drain/any-server.ts';
 import { unreachedServices } from '../kubernetes/node/node-network.ts';
+import { rolloutOf } from '../lib/rollout.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { type Api, type ProxyPod, readProxy, readProxyPods, readUnready, replacePods } from './objects.ts';
 
@@ -180,10 +181,9 @@ async function morePodsStay(site: Site, rollout: Rollout, before: number): Promi
   const late = await waitUntil(world, { withinMs: STARTS_MS, everyMs: 500, mayStop: true }, async () => {
     const daemonSet = await readProxy(api);
     if (daemonSet === null) return 'its DaemonSet no longer exists';
-    const { metadata, status = {} } = daemonSet;
-    const { desiredNumberScheduled: all = 0, updatedNumberScheduled: updated = 0, numberAvailable: up = 0 } = status;
-    if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return 'its rollout has not begun';
-    const stayed = updated - (all - up);
+    const progress = rolloutOf(daemonSet);
+    if (!progress.begun) return 'its rollout has not begun';
+    const { all, available: up, ready: stayed } = progress;
     if (stayed >= all) return null;
     if (stayed > before) {
       running = stayed;

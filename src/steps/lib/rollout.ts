@@ -22,16 +22,30 @@ export async function rollsOut(world: World, call: KubeCall, ref: KubeRef): Prom
   }
 }
 
-/** Returns how many pods a rollout still waits for: those that are not updated yet, plus those that are unavailable. */
-function pendingIn(object: KubeObject): number {
-  const { kind, metadata, spec, status = {} } = object as KubeObject & WorkloadShape;
-  // The strategy `OnDelete` starts no rollout, so there is nothing to wait for. The user has to delete these pods.
-  if (spec?.updateStrategy?.type === 'OnDelete') return 0;
-  if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return Number.POSITIVE_INFINITY;
-  if (kind === 'StatefulSet') return pendingInSet(object as KubeObject & WorkloadShape);
+/**
+ * Returns the progress of a rollout. `begun` says whether the controller has seen the latest spec. `ready` counts only the new pods that are certainly
+ * available: the status does not say which pods are unavailable, so all of these are taken to be new.
+ */
+export function rolloutOf(workload: KubeObject) {
+  const { metadata, spec, status = {} } = workload as WorkloadShape;
   const all = status.desiredNumberScheduled ?? status.replicas ?? 0;
   const updated = status.updatedNumberScheduled ?? status.updatedReplicas ?? 0;
-  return all - updated + (status.numberUnavailable ?? status.unavailableReplicas ?? 0);
+  const available = status.numberAvailable ?? status.availableReplicas ?? 0;
+  const old = all - updated;
+  const wanted = status.desiredNumberScheduled ?? spec?.replicas ?? 1;
+  const begun = (status.observedGeneration ?? 0) >= (metadata.generation ?? 0);
+  return { begun, all, wanted, available, old, ready: Math.max(0, Math.min(updated, available - old)) };
+}
+
+/** Returns how many pods a rollout still waits for: those that are not updated yet, plus those that are unavailable. */
+function pendingIn(object: KubeObject): number {
+  const { kind, spec, status = {} } = object as KubeObject & WorkloadShape;
+  // The strategy `OnDelete` starts no rollout, so there is nothing to wait for. The user has to delete these pods.
+  if (spec?.updateStrategy?.type === 'OnDelete') return 0;
+  const { begun, old } = rolloutOf(object);
+  if (!begun) return Number.POSITIVE_INFINITY;
+  if (kind === 'StatefulSet') return pendingInSet(object as WorkloadShape);
+  return old + (status.numberUnavailable ?? status.unavailableReplicas ?? 0);
 }
 
 /**

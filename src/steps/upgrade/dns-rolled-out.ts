@@ -3,9 +3,9 @@ import { DNS } from '../../facts/kube-dns.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import type { WorkloadShape } from '../../model/kube-shapes.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
+import { rolloutOf } from '../lib/rollout.ts';
 import { waitUntil } from '../lib/wait.ts';
 
 /** How long to wait for the rollout of CoreDNS. A slow machine may have to pull a new image. */
@@ -34,10 +34,10 @@ export async function dnsRolledOut(world: World, view: View, call: KubeCall, bef
     return missingIn(last);
   });
   if (late !== null) {
-    const { wanted, available, ready } = countsOf(last);
+    const { wanted, available, ready } = rolloutOf(last);
     // The test `ready === 0` (no new pod is ready) is needed when the user repeats a failed upgrade. The rollout had already stalled when this run read the
     // Deployment (`before`), so comparing the numbers of available pods would show no drop.
-    if (available < wanted && (ready === 0 || available < countsOf(before).available))
+    if (available < wanted && (ready === 0 || available < rolloutOf(before).available))
       throw await stalled(world, view, call, late);
     world.note(`CoreDNS is not complete yet: ${late}`, 'important');
   }
@@ -45,18 +45,9 @@ export async function dnsRolledOut(world: World, view: View, call: KubeCall, bef
 }
 
 function missingIn(deployment: KubeObject): string | null {
-  const { metadata, status = {} } = deployment as KubeObject & WorkloadShape;
-  if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return 'its pods are not replaced yet';
-  const { wanted, ready, old } = countsOf(deployment);
+  const { begun, wanted, ready, old } = rolloutOf(deployment);
+  if (!begun) return 'its pods are not replaced yet';
   return ready >= wanted && old === 0 ? null : `${ready} of ${wanted} new pods are ready`;
-}
-
-/** Counts the pods of a Deployment. `ready` counts only new pods, and `available` also the old ones. */
-function countsOf(deployment: KubeObject): Record<'wanted' | 'available' | 'ready' | 'old', number> {
-  const { spec = {}, status = {} } = deployment as KubeObject & WorkloadShape;
-  const { replicas: all = 0, updatedReplicas: updated = 0, availableReplicas: available = 0 } = status;
-  const old = all - updated;
-  return { wanted: spec.replicas ?? 1, available, old, ready: Math.max(0, Math.min(updated, available - old)) };
 }
 
 async function stalled(world: World, view: View, call: KubeCall, late: string): Promise<KeelsonError> {
