@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { paths } from '../desired/paths.ts';
 import type { StaticPod } from '../facts/survey/cluster.ts';
 import { type Fields, isMap } from '../model/fields.ts';
+import { urlHost } from '../model/ip.ts';
 import { at } from '../render/fields.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
 
@@ -56,7 +57,7 @@ type Flags = Readonly<Record<string, string | typeof ANY | undefined>>;
 /** Returns the flags that kubeadm gives a static pod without any `extraArgs`. `address` is the machine's advertise address. */
 export function ownFlags(config: Fields, pod: StaticPod, address: string): Flags {
   const { pki, data } = directoriesOf(config);
-  const [host, local] = address.includes(':') ? [`[${address}]`, '[::1]'] : [address, '127.0.0.1'];
+  const [host, local] = [urlHost(address), address.includes(':') ? '[::1]' : '127.0.0.1'];
   if (pod === 'kube-apiserver') return serverFlags(config, pki, local);
   if (pod === 'etcd')
     return {

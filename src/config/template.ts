@@ -1,6 +1,7 @@
 import { newFlannel } from '../model/components.ts';
+import { urlHost } from '../model/ip.ts';
 import { CILIUM } from './cilium.ts';
-import { addressFamily, urlHost } from './fields/address.ts';
+import { addressFamily } from './fields/address.ts';
 import { ipv6Networks } from './fields/network.ts';
 import { clusterJsonSchema, type JsonSchema } from './json-schema.ts';
 import { ofControlPlanes } from './rules/topology.ts';

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { urlHost } from '../model/ip.ts';
 import { nearest } from '../model/nearest.ts';
-import { addressFamily, normalizeAddress, parseEndpoint, unusableAddress, urlHost } from './fields/address.ts';
+import { addressFamily, normalizeAddress, parseEndpoint, unusableAddress } from './fields/address.ts';
 import { goDurationSeconds, parseGoDuration } from './fields/duration.ts';
 import { parseQuantity } from './fields/quantity.ts';
 import { formatPath, quote } from './yaml/path.ts';

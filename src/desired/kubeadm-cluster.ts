@@ -6,6 +6,7 @@ import type { ControlPlaneComponentName } from '../config/fields/reserved-argume
 import { ownKubeletFields } from '../config/node-layers.ts';
 import { patienceOf } from '../config/patience.ts';
 import type { ClusterConfig } from '../config/schema.ts';
+import { urlHost } from '../model/ip.ts';
 import type { KubeadmCluster, KubeadmEtcd, KubeadmNode } from '../render/kubeadm-cluster.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
 import { etcdCa } from './certificates.ts';
@@ -47,7 +48,7 @@ export const KUBEADM_IMAGES = 'registry.k8s.io';
 export const API_SERVER_PORT = 6443;
 
 function joined(host: string, port: number): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+  return `${urlHost(host)}:${port}`;
 }
 
 /**

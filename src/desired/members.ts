@@ -1,7 +1,4 @@
-/** Returns an address in the notation for URLs: IPv6 in brackets. */
-export function urlHost(address: string): string {
-  return address.includes(':') ? `[${address}]` : address;
-}
+import { urlHost } from '../model/ip.ts';
 
 export function memberUrls(
   address: string,

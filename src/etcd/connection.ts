@@ -1,7 +1,7 @@
-import { isIPv6 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, checkServerIdentity, type TLSSocket } from 'node:tls';
 import { orAborted } from '../model/abort.ts';
+import { urlHost } from '../model/ip.ts';
 import { reveal } from '../model/reveal.ts';
 import type { Secret } from '../model/secret.ts';
 import * as tls from '../net/tls.ts';
@@ -34,7 +34,7 @@ export type Trust = 'our-ca' | 'any';
 export type Opened = { is: 'open'; socket: TLSSocket } | Failed;
 
 export function placeOf(endpoint: EtcdEndpoint): string {
-  return isIPv6(endpoint.address) ? `[${endpoint.address}]:${endpoint.port}` : `${endpoint.address}:${endpoint.port}`;
+  return `${urlHost(endpoint.address)}:${endpoint.port}`;
 }
 
 type Way = { dial: Dial; credentials: CredentialsSource };

@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { orAborted } from '../model/abort.ts';
 import { KeelsonError } from '../model/errors.ts';
+import { urlHost } from '../model/ip.ts';
 import { plainText } from '../model/text.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { CommandResult } from '../ports/host.ts';
@@ -295,7 +296,7 @@ function checkExpected(target: SshTarget, recorded: string): void {
 
 export function placeOf(target: SshTarget): string {
   const user = target.user === undefined ? '' : `${target.user}@`;
-  const address = target.address.includes(':') ? `[${target.address}]` : target.address;
+  const address = urlHost(target.address);
   return `${user}${address}${target.port === undefined || target.port === 22 ? '' : `:${target.port}`}`;
 }
 

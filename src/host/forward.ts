@@ -1,7 +1,8 @@
-import { connect, isIPv6, type Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { Duplex } from 'node:stream';
 import type { KeelsonError } from '../model/errors.ts';
+import { urlHost } from '../model/ip.ts';
 import { withNativeSocket } from '../net/native-socket.ts';
 import type { Master } from './master.ts';
 
@@ -20,7 +21,7 @@ export function createForwards(
 
   async function forward(address: string, port: number): Promise<string> {
     const path = join(folder, nextName());
-    const host = isIPv6(address) ? `[${address}]` : address;
+    const host = urlHost(address);
     // All callers that dial this address and port share one forward. So it gets its own abort signal, and no single caller can cancel it.
     const result = await master.control('forward', `${path}:${host}:${port}`, new AbortController().signal);
     if (!result.ok) throw await failed();

@@ -5,6 +5,7 @@ import { userInfo } from 'node:os';
 import { makePrivateFolder, writePrivately } from '../files/private-folder.ts';
 import type { KeelsonError } from '../model/errors.ts';
 import { type HostId, hostId } from '../model/ids.ts';
+import { urlHost } from '../model/ip.ts';
 import { createConnectGate } from './connect-gate.ts';
 import { placeOf } from './connection.ts';
 import { type HostKey, knownHostsForSsh, parseKnownHosts, readKnownHosts } from './known-hosts.ts';
@@ -118,7 +119,7 @@ function jumpTargets(hosts: readonly SshTarget[]): ScanTarget[] {
       };
       if (user !== undefined) target.user = user;
       found.set(`${address} ${port}`, { target, host: null });
-      before.push(`${user === undefined ? '' : `${user}@`}${address.includes(':') ? `[${address}]` : address}:${port}`);
+      before.push(`${user === undefined ? '' : `${user}@`}${urlHost(address)}:${port}`);
     }
   }
   return [...found.values()];

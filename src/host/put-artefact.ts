@@ -3,6 +3,7 @@ import { open } from 'node:fs/promises';
 import { KeelsonError } from '../model/errors.ts';
 import { cannotRead } from '../model/file-error.ts';
 import type { HostId } from '../model/ids.ts';
+import { urlHost } from '../model/ip.ts';
 import { shellFile } from '../model/shell-file.ts';
 import { plainText } from '../model/text.ts';
 import type { Clock } from '../ports/clock.ts';
@@ -131,7 +132,7 @@ function transferOf(
     // The sender tries to connect for only 10 s. So it starts when this machine is ready, and the shell that will listen is open and free.
     const [offset] = await Promise.all([begin(), calls.look('bulk', request(':', []))]);
     if (!(await startSender(offset))) return false;
-    const at = `${peerAddress.includes(':') ? `[${peerAddress}]` : peerAddress}:${PEER_PORT}`;
+    const at = `${urlHost(peerAddress)}:${PEER_PORT}`;
     const timeoutMs = 5 * MINUTE + peerSeconds(artefact) * 1000;
     const args = [path, temporary, size, String(offset), String(sizeBytes - offset), 'peer', at];
     const progress = progressOf(artefact, offset, calls.clock);

@@ -6,6 +6,11 @@ export function parseIp(text: string): Uint8Array | null {
   return text.includes(':') ? parseIpv6(text) : parseIpv4(text);
 }
 
+/** Returns an address in the notation for URLs: IPv6 in brackets. */
+export function urlHost(address: string): string {
+  return address.includes(':') ? `[${address}]` : address;
+}
+
 /** Returns an address as Go prints it: IPv6 in lower case with the longest run of zeros as `::`, IPv4-mapped as IPv4. */
 export function formatIp(bytes: Uint8Array): string {
   const short = unmapIpv4(bytes);

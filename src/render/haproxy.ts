@@ -1,4 +1,4 @@
-import { urlHost } from '../config/fields/address.ts';
+import { urlHost } from '../model/ip.ts';
 import { MARK } from '../model/mark.ts';
 import { staticPod } from './static-pod.ts';
 

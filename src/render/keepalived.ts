@@ -1,4 +1,5 @@
-import { addressFamily, urlHost } from '../config/fields/address.ts';
+import { addressFamily } from '../config/fields/address.ts';
+import { urlHost } from '../model/ip.ts';
 import { hasMark, MARK } from '../model/mark.ts';
 import { wholeShellFile } from '../model/shell-file.ts';
 import { staticPod } from './static-pod.ts';

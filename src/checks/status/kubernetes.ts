@@ -1,9 +1,9 @@
 import { API_SERVER_PORT, controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
-import { urlHost } from '../../desired/members.ts';
 import type { Node } from '../../desired/nodes.ts';
 import { LEADERS } from '../../facts/kube.ts';
 import type { KubeClusterFact, KubeLeaseFact, KubeNodeFact, NodeFact, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
+import { urlHost } from '../../model/ip.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { isNodeGone } from '../../state/nodes/known-machine.ts';
 import { readinessOf } from '../common/api-servers.ts';

@@ -12,11 +12,6 @@ export function addressFamily(address: string): AddressFamily {
   return address.includes(':') ? 'IPv6' : 'IPv4';
 }
 
-/** Returns an address in the notation for URLs: IPv6 in brackets. */
-export function urlHost(address: string): string {
-  return address.includes(':') ? `[${address}]` : address;
-}
-
 /** Returns why other machines cannot reach a machine at this address; null when they can. The caller puts the word "is" before the text. */
 export function unusableAddress(text: string): string | null {
   const bytes = parseIp(text);

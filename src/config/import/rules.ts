@@ -1,7 +1,7 @@
 import { isMap } from '../../model/fields.ts';
+import { urlHost } from '../../model/ip.ts';
 import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
 import { CILIUM } from '../cilium.ts';
-import { urlHost } from '../fields/address.ts';
 import type { Path } from '../yaml/path.ts';
 import { CILIUM_VALUES, type Draft, effectOf, NEXT, TEMPLATE } from './draft.ts';
 import {

@@ -3,6 +3,7 @@ import { type Component, componentManifests } from '../../desired/components.ts'
 import { paths } from '../../desired/paths.ts';
 import { asKeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { urlHost } from '../../model/ip.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { EtcdAdmin, EtcdAlarm, EtcdEndpoint } from '../../ports/etcd-admin.ts';
 import type { KubeApi } from '../../ports/kube-api.ts';
@@ -117,7 +118,7 @@ export async function surveyMember(
 ): Promise<SurveyedMember> {
   const { host, address, port } = endpoint;
   const status = await etcd.status(endpoint, signal);
-  const member = { host, clientUrl: `https://${address.includes(':') ? `[${address}]` : address}:${port}`, status };
+  const member = { host, clientUrl: `https://${urlHost(address)}:${port}`, status };
   if (status.is === 'failed') return { ...member, members: [], alarms: [] };
   const listed = await etcd.members(endpoint, signal, { linearizable: false });
   // The alarms are taken from the status, because a request for them needs the quorum and adds an entry to etcd's log.

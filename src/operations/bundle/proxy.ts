@@ -4,6 +4,7 @@ import { BlockList, isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect } from 'node:tls';
 import { KeelsonError } from '../../model/errors.ts';
+import { urlHost } from '../../model/ip.ts';
 import { Refused, Transient } from './retry.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -70,7 +71,7 @@ export class TunnelAgent extends HttpsAgent {
   ): Duplex | undefined {
     const { host, port, servername, timeout } = options as RequestOptions & { host: string; servername?: string };
     const done = callback as ((error: Error | null, stream?: Duplex) => void) | undefined;
-    this.#tunnel(`${isIP(host) === 6 ? `[${host}]` : host}:${port}`, timeout).then(
+    this.#tunnel(`${urlHost(host)}:${port}`, timeout).then(
       // A server that is addressed by IP has no `servername` (SNI). Without `host`, Node would then check the server's certificate against the proxy's name.
       (socket) => done?.(null, connect({ socket, host, ...(servername === undefined ? {} : { servername }) })),
       (error: Error) => done?.(error),

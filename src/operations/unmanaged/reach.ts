@@ -12,6 +12,7 @@ import { loginFinder, type SshLogin, usualLogin } from '../../host/usual-logins.
 import { createKubeApi } from '../../kube/api.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { urlHost } from '../../model/ip.ts';
 import type { Secret } from '../../model/secret.ts';
 import { dialMember } from '../open/dial-member.ts';
 import { operatorName, systemClock } from '../open/local.ts';
@@ -72,7 +73,7 @@ async function namedLogins(hosts: readonly string[]): Promise<{ logins: Map<stri
   for (const { login } of all) {
     const { address, port } = login;
     const isShared = all.some((other) => other.login.address === address && other.login.port !== port);
-    const name = isShared ? `${address.includes(':') ? `[${address}]` : address}:${port}` : address;
+    const name = isShared ? `${urlHost(address)}:${port}` : address;
     if (!logins.has(name)) logins.set(name, login);
   }
   // There is no `spec.timeouts` yet, so the user's ssh_config raises the limits for slow machines.

@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
-import { urlHost } from '../../desired/members.ts';
 import { paths } from '../../desired/paths.ts';
 import { flagsOn, manifestPaths, type Seen } from '../../facts/survey/cluster.ts';
 import type { SurveyedMember } from '../../facts/survey/types.ts';
+import { urlHost } from '../../model/ip.ts';
 import { quote } from '../../model/shell-word.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import { at, parsedFields, textAt } from '../../render/fields.ts';

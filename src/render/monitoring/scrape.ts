@@ -1,4 +1,4 @@
-import { urlHost } from '../../config/fields/address.ts';
+import { urlHost } from '../../model/ip.ts';
 
 export interface ScrapeTarget {
   name: string;

@@ -1,4 +1,4 @@
-import { urlHost } from '../../config/fields/address.ts';
+import { urlHost } from '../../model/ip.ts';
 import { MARK } from '../../model/mark.ts';
 import { wholeShellFile } from '../../model/shell-file.ts';
 

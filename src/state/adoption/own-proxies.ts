@@ -1,8 +1,8 @@
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
-import { urlHost } from '../../desired/members.ts';
 import { isLoopback, parseHostPorts } from '../../facts/survey/cluster.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
+import { urlHost } from '../../model/ip.ts';
 import { clusterOf } from '../cluster-view.ts';
 import { factIfKnown } from '../fact.ts';
 import { traitsOn } from './adopted.ts';

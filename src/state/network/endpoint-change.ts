@@ -1,9 +1,9 @@
 import { parseEndpoint } from '../../config/fields/address.ts';
 import { API_SERVER_PORT, controlPlaneEndpoint, kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
-import { urlHost } from '../../desired/members.ts';
 import { API_SERVER_CERTIFICATE } from '../../desired/node-certificates.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
+import { urlHost } from '../../model/ip.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { kubeadmNetworking } from '../../render/cluster-configuration.ts';
 import { isLocalhost, usesOwnProxies } from '../adoption/own-proxies.ts';

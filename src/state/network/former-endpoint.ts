@@ -1,11 +1,10 @@
 import { parseEndpoint } from '../../config/fields/address.ts';
 import { kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
 import { holdersOf } from '../../desired/load-balancer.ts';
-import { urlHost } from '../../desired/members.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { parseIp } from '../../model/ip.ts';
+import { parseIp, urlHost } from '../../model/ip.ts';
 import { haproxyPorts } from '../../render/haproxy.ts';
 import { keepalivedAddresses } from '../../render/keepalived.ts';
 import { kubeVipAddresses } from '../../render/kube-vip.ts';

@@ -1,10 +1,10 @@
-import { urlHost } from '../../config/fields/address.ts';
 import { type MetricsPort, type MetricsUnits, metricsOn, metricsUnits } from '../../desired/metrics.ts';
 import { paths } from '../../desired/paths.ts';
 import type { Desired } from '../../desired/types.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
+import { urlHost } from '../../model/ip.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import type { World } from '../../ports/world.ts';

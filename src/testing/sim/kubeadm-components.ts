@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { urlHost } from '../../desired/members.ts';
+import { urlHost } from '../../model/ip.ts';
 import type { HostPathMount } from '../../render/kubeadm-cluster.ts';
 import type { ClusterDocument } from './kubeadm-config.ts';
 

@@ -1,7 +1,7 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { components } from '../../desired/components.ts';
-import { urlHost } from '../../desired/members.ts';
 import { isReady } from '../../etcd-cluster/facts/conditions.ts';
+import { urlHost } from '../../model/ip.ts';
 import { publicKeySha256 } from '../../model/x509.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import { args, type Command, type HandlerWorld, ok, type Pause, said, stdin, type Work } from './handler.ts';

@@ -1,4 +1,5 @@
 import { parse, parseAllDocuments, stringify } from 'yaml';
+import { urlHost } from '../../model/ip.ts';
 import { memoize } from '../../model/memoize.ts';
 import { flagsOf } from './bootstrap.ts';
 import type { KubeadmDocument } from './kubeadm-config.ts';
@@ -23,7 +24,7 @@ const makeManifest = memoize((text): string => {
   const local = cluster?.etcd?.local;
   const { extraArgs: extra = [], dataDir = '/var/lib/etcd' } = local ?? {};
   const ipv6 = address.includes(':');
-  const host = ipv6 ? `[${address}]` : address;
+  const host = urlHost(address);
   const loopback = ipv6 ? '[::1]' : '127.0.0.1';
   const defaults: [string, string][] = [
     ['advertise-client-urls', `https://${host}:2379`],

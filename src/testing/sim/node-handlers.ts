@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { urlHost } from '../../desired/members.ts';
 import { paths } from '../../desired/paths.ts';
 import { SURVIVOR_COPY } from '../../desired/survivor.ts';
+import { urlHost } from '../../model/ip.ts';
 import type { BuilderName } from '../../ports/command.ts';
 import { args, base64, fail, type Handler, ok, seconds, stdin, text } from './handler.ts';
 import { readKubeadmConfig } from './kubeadm-config.ts';

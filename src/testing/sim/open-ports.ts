@@ -1,3 +1,4 @@
+import { urlHost } from '../../model/ip.ts';
 import type { HandlerWorld } from './handler.ts';
 import { KUBECONFIG } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
@@ -13,7 +14,7 @@ export interface OpenPort {
 
 /** Returns the ports on which programs of the machine listen. */
 export function openPorts(m: SimMachine, world: HandlerWorld): OpenPort[] {
-  const own = m.address.includes(':') ? `[${m.address}]` : m.address;
+  const own = urlHost(m.address);
   const open = (at: string, port: number, program: string, pid: number): OpenPort => ({ at, port, program, pid });
   const found = [open('0.0.0.0', 22, 'sshd', 50)];
   const kubelet = unitOf(m, 'kubelet.service');

@@ -1,3 +1,4 @@
+import { urlHost } from '../../../model/ip.ts';
 import type { Secret } from '../../../model/secret.ts';
 import { shellFile } from '../../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
@@ -62,7 +63,7 @@ export function kubeadmEndJoin(
   skipped: readonly string[] = [],
 ): WriteCommand {
   const text = shellFile(import.meta.url, './kubeadm-end-join.sh');
-  const at = `${apiServer.address.includes(':') ? `[${apiServer.address}]` : apiServer.address}:${apiServer.port}`;
+  const at = `${urlHost(apiServer.address)}:${apiServer.port}`;
   return joinCommand(config, text, ['join', '--skip-phases', [...EARLY, 'etcd-join', ...skipped].join(','), at]);
 }
 

@@ -1,3 +1,4 @@
+import { urlHost } from '../../../model/ip.ts';
 import { shellFile } from '../../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
 
@@ -38,7 +39,7 @@ function listener(address: string, seconds: number): readonly [string, ...string
  * - `answers|denied`: the API server refuses anonymous requests.
  */
 export function probeEndpoint(host: string, port: number, caFile: string): ReadCommand {
-  const at = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+  const at = `${urlHost(host)}:${port}`;
   const text = shellFile(import.meta.url, './probe-endpoint.sh');
   return readCommand('probe-endpoint', script(text, [host, String(port), at, caFile]));
 }

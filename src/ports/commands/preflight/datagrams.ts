@@ -1,3 +1,4 @@
+import { urlHost } from '../../../model/ip.ts';
 import { shellFile } from '../../../model/shell-file.ts';
 import { type ReadCommand, readCommand } from '../../command.ts';
 
@@ -14,7 +15,7 @@ const SECONDS = 6;
  * Prints `heard|ADDRESS` or `silent|ADDRESS` for each machine. If the machine's own address is `silent`, the machine could not listen on the port.
  */
 export function exchangeDatagrams(own: string, port: number, others: readonly string[], patience = 1): ReadCommand {
-  const listenOn = own.includes(':') ? `[${own}]` : own;
+  const listenOn = urlHost(own);
   const text = shellFile(import.meta.url, './exchange-datagrams.sh');
   const seconds = String(Math.ceil(SECONDS * patience));
   const argv: [string, ...string[]] = ['bash', '-c', text, 'bash', own, listenOn, String(port), seconds];

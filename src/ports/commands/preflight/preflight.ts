@@ -1,3 +1,4 @@
+import { urlHost } from '../../../model/ip.ts';
 import { shellFile } from '../../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script } from '../../command.ts';
 
@@ -73,7 +74,7 @@ export function reachPorts(address: string, searches: readonly Search[], patienc
 }
 
 function searchArgs(address: string, { port, listen, self, callers, others }: Search, patience: number): string[] {
-  const listenOn = address.includes(':') ? `[${address}]` : address;
+  const listenOn = urlHost(address);
   const targets = self ? [address, ...others] : others;
   const seconds = String(Math.ceil(REACH_SECONDS * patience));
   return [address, listenOn, String(port), seconds, listen ? 'yes' : 'no', String(callers), ...targets];

@@ -1,7 +1,7 @@
-import { urlHost } from '../../../desired/members.ts';
 import { readApiPods, readApiUsers } from '../../../facts/kube-localhost.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
+import { urlHost } from '../../../model/ip.ts';
 import { list } from '../../../model/text.ts';
 import { ask, ifAnswered } from '../../../ports/answer.ts';
 import { resolveName } from '../../../ports/commands/load-balancer/load-balancer.ts';

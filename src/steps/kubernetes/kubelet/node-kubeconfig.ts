@@ -1,9 +1,9 @@
 import { API_SERVER_PORT, controlPlaneEndpoint } from '../../../desired/kubeadm-cluster.ts';
-import { urlHost } from '../../../desired/members.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { urlHost } from '../../../model/ip.ts';
 import { kubeletKubeconfig } from '../../../render/kubelet-kubeconfig.ts';
 import { kubeletServerOn } from '../../../state/adoption/holds.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
