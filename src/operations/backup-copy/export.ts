@@ -7,7 +7,7 @@ import { applicable, hasFinished, inOrder, isCustom, isMadeAgain } from './objec
 import { controlPlanesOf } from './place.ts';
 import { type NamespaceContent, readNamespace } from './read-namespace.ts';
 import { type CopyRequest, withCopy } from './serve.ts';
-import { at, itemsOf, type Stored, typeOf } from './stored.ts';
+import { itemsOf, mapAt, type Stored, typeOf } from './stored.ts';
 import { type LiveVolumes, withVolume } from './volumes.ts';
 
 /** `kubectl apply` copies an object into an annotation, and all annotations together may have 256 KiB. */
@@ -62,7 +62,7 @@ export function exportOf(
   const objects: Stored[] = [];
   const ofVolumes: string[] = [];
   for (const one of kept) {
-    const { volumeName } = at(one, 'spec');
+    const { volumeName } = mapAt(one, 'spec');
     if (typeOf(one) !== 'PersistentVolumeClaim' || typeof volumeName !== 'string') {
       objects.push(applicable(one));
       continue;
@@ -95,7 +95,7 @@ const REMARKS: readonly (readonly [string, (object: Stored) => boolean])[] = [
   ['These had not finished, and start again', (one) => typeOf(one) === 'Job.batch'],
   [
     'These keep their node ports, which must still be free',
-    (one) => typeOf(one) === 'Service' && itemsOf(at(one, 'spec').ports).some((port) => 'nodePort' in port),
+    (one) => typeOf(one) === 'Service' && itemsOf(mapAt(one, 'spec').ports).some((port) => 'nodePort' in port),
   ],
   [
     'These are large, so use kubectl apply --server-side --force-conflicts',

@@ -1,4 +1,4 @@
-import { at, bare, drop, itemsOf, type Stored, typeOf } from './stored.ts';
+import { bare, drop, itemsOf, mapAt, type Stored, typeOf } from './stored.ts';
 
 /** Whether the object's API group is not one of the Kubernetes project's. */
 export function isCustom({ apiVersion }: Stored): boolean {
@@ -7,7 +7,7 @@ export function isCustom({ apiVersion }: Stored): boolean {
 
 /** Whether a Job, a pod or a custom resource has run to its end. It would run again if it were applied. */
 export function hasFinished(object: Stored): boolean {
-  const { phase, state, conditions } = at(object, 'status');
+  const { phase, state, conditions } = mapAt(object, 'status');
   if (isCustom(object))
     return [phase, state].some((one) => typeof one === 'string' && /^(succeeded|completed)$/i.test(one));
   if (typeOf(object) === 'Pod') return phase === 'Succeeded' || phase === 'Failed';
@@ -38,7 +38,7 @@ export function isMadeAgain(object: Stored, all: readonly Stored[]): boolean {
     case 'Endpoints':
       return (
         isOfApiServer(object) ||
-        all.some((one) => one.metadata.name === name && typeOf(one) === 'Service' && 'selector' in at(one, 'spec'))
+        all.some((one) => one.metadata.name === name && typeOf(one) === 'Service' && 'selector' in mapAt(one, 'spec'))
       );
     case 'Service':
     case 'EndpointSlice.discovery.k8s.io':
@@ -57,7 +57,7 @@ const JOB_LABELS = ['controller-uid', 'job-name'].flatMap((name) => [name, `batc
 /** Returns the object without what the cluster has assigned to it. */
 export function applicable(stored: Stored): Stored {
   const object = bare(stored);
-  const spec = at(object, 'spec');
+  const spec = mapAt(object, 'spec');
   switch (typeOf(object)) {
     case 'Namespace':
       drop(object, 'spec');
@@ -72,12 +72,12 @@ export function applicable(stored: Stored): Stored {
     case 'Job.batch':
       if (spec.manualSelector === true) break;
       drop(spec, 'selector');
-      for (const owner of [object, spec.template]) drop(at(owner, 'metadata', 'labels'), ...JOB_LABELS);
+      for (const owner of [object, spec.template]) drop(mapAt(owner, 'metadata', 'labels'), ...JOB_LABELS);
       break;
     case 'Pod':
       drop(spec, 'ephemeralContainers', 'priority', 'preemptionPolicy', 'overhead');
       // A node that the scheduler has chosen belongs to no field manager.
-      if (!itemsOf(stored.metadata.managedFields).some((one) => 'f:nodeName' in at(one, 'fieldsV1', 'f:spec')))
+      if (!itemsOf(stored.metadata.managedFields).some((one) => 'f:nodeName' in mapAt(one, 'fieldsV1', 'f:spec')))
         drop(spec, 'nodeName');
       break;
   }

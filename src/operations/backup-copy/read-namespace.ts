@@ -2,7 +2,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { isMap, parseJson } from '../../model/fields.ts';
 import { list, plainText, shortened } from '../../model/text.ts';
 import { textAt } from '../../render/fields.ts';
-import { at, type Stored } from './stored.ts';
+import { mapAt, type Stored } from './stored.ts';
 
 export type Get = (path: string) => Promise<{ status: number; body: string }>;
 
@@ -44,7 +44,7 @@ export async function readNamespace(get: Get, namespace: string): Promise<Namesp
       unread.push(`${resource.name} (${resource.apiVersion}): ${error.message}`);
     }
   }
-  const named = new Set(objects.map((one) => at(one, 'spec').volumeName));
+  const named = new Set(objects.map((one) => mapAt(one, 'spec').volumeName));
   const all = await listAll(get, { apiVersion: 'v1', name: 'persistentvolumes', kind: 'PersistentVolume' });
   return { objects, volumes: all.filter(({ metadata }) => named.has(metadata.name)), aggregated, unread };
 }
@@ -52,7 +52,7 @@ export async function readNamespace(get: Get, namespace: string): Promise<Namesp
 /** Returns each namespaced resource once. A custom resource is read in the version in which it is stored, because that needs no conversion webhook. */
 async function discover(get: Get): Promise<{ resources: readonly Resource[]; aggregated: readonly string[] }> {
   const services = await listAll(get, { apiVersion: 'apiregistration.k8s.io/v1', name: 'apiservices', kind: '' });
-  const remote = services.map((one) => at(one, 'spec')).filter(({ service }) => isMap(service));
+  const remote = services.map((one) => mapAt(one, 'spec')).filter(({ service }) => isMap(service));
   const skipped = new Set(remote.map(({ group, version }) => [group, version].join('/')));
   const found = new Map<string, Resource>();
   const definitions = { apiVersion: 'apiextensions.k8s.io/v1', name: 'customresourcedefinitions', kind: '' };

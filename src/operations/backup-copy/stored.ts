@@ -1,4 +1,5 @@
 import { isMap } from '../../model/fields.ts';
+import { at } from '../../render/fields.ts';
 
 type Fields = Record<string, unknown>;
 
@@ -10,13 +11,13 @@ export interface Stored extends Fields {
 }
 
 /** Returns the map at this path, or an empty one that belongs to nothing. */
-export function at(value: unknown, ...path: readonly string[]): Fields {
-  const found = path.reduce((inside, key) => (isMap(inside) ? inside[key] : undefined), value);
+export function mapAt(value: unknown, ...path: readonly string[]): Fields {
+  const found = at(value, path);
   return isMap(found) ? found : {};
 }
 
 export function itemsOf(value: unknown): readonly Fields[] {
-  return Array.isArray(value) ? value.map((item) => at(item)) : [];
+  return Array.isArray(value) ? value.map((item) => mapAt(item)) : [];
 }
 
 export function drop(fields: Fields, ...keys: readonly string[]): void {
@@ -45,8 +46,8 @@ const HISTORY = [
 export function bare(object: Stored): Stored {
   const { apiVersion, kind, metadata, status: _status, ...rest } = structuredClone(object);
   const { name, namespace, labels, annotations } = metadata;
-  drop(at(annotations), ...HISTORY);
-  const maps = Object.entries({ labels, annotations }).filter(([, map]) => Object.keys(at(map)).length > 0);
+  drop(mapAt(annotations), ...HISTORY);
+  const maps = Object.entries({ labels, annotations }).filter(([, map]) => Object.keys(mapAt(map)).length > 0);
   const kept = { name, ...(namespace === undefined ? {} : { namespace }), ...Object.fromEntries(maps) };
   return { apiVersion, kind, metadata: kept, ...rest };
 }

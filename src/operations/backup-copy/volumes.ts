@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { textAt } from '../../render/fields.ts';
-import { at, bare, drop, type Stored } from './stored.ts';
+import { bare, drop, mapAt, type Stored } from './stored.ts';
 
 /** The PersistentVolumes that the live cluster has now. */
 export type LiveVolumes = readonly Stored[] | 'unknown';
@@ -16,19 +16,19 @@ export function withVolume(
 ): { objects: readonly Stored[]; note: string } {
   const claim = bare(stored);
   const { name, namespace } = claim.metadata;
-  const spec = at(claim, 'spec');
+  const spec = mapAt(claim, 'spec');
   const volumeName = textAt(spec, ['volumeName']);
   const live = all === 'unknown' ? all : (all.find(({ metadata }) => metadata.name === volumeName) ?? 'absent');
   const result = (says: string, ...before: readonly Stored[]) => ({
     objects: [...before, claim],
     note: `The volume ${volumeName} of the claim ${name} ${says}`,
   });
-  const holder = at(live, 'spec', 'claimRef');
+  const holder = mapAt(live, 'spec', 'claimRef');
   if (holder.name !== undefined && (holder.name !== name || holder.namespace !== namespace))
     return result(
       `now belongs to ${textAt(holder, ['namespace'])}/${textAt(holder, ['name'])}. It is left out, so the claim will stay pending.`,
     );
-  const { phase } = at(live, 'status');
+  const { phase } = mapAt(live, 'status');
   if (phase === 'Bound')
     return result('is still bound, and is left out. If the claim is deleted before you apply the file, export again.');
 
@@ -43,11 +43,11 @@ export function withVolume(
     return result(`has the reclaim policy ${policy}, and is left out. Export again when it is gone, or is retained.`);
 
   // A claim without a class would get the default one, which the volume may not have.
-  spec.storageClassName ??= at(volume, 'spec').storageClassName ?? '';
+  spec.storageClassName ??= mapAt(volume, 'spec').storageClassName ?? '';
   const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name };
   const reserved = {
     ...bare(volume),
-    spec: { ...at(volume, 'spec'), claimRef, persistentVolumeReclaimPolicy: 'Retain' },
+    spec: { ...mapAt(volume, 'spec'), claimRef, persistentVolumeReclaimPolicy: 'Retain' },
   };
   if (all === 'unknown')
     return result('is left out, because no live API server answers. The claim will stay pending: export again later.');
@@ -72,11 +72,11 @@ export function withVolume(
 
 /** Returns what identifies a volume's storage. A volume with another kind of source equals only itself. */
 function diskOf(volume: Stored): readonly unknown[] {
-  const { csi, nfs, iscsi, fc, local, hostPath, nodeAffinity } = at(volume, 'spec');
-  const pathOf = (source: unknown) => String(at(source).path).replace(/\/+$/, '');
-  if (csi) return ['csi', at(csi).driver, at(csi).volumeHandle];
-  if (nfs) return ['nfs', at(nfs).server, pathOf(nfs)];
-  if (iscsi) return ['iscsi', at(iscsi).iqn, at(iscsi).lun];
-  if (fc) return ['fc', at(fc).targetWWNs, at(fc).lun, at(fc).wwids];
+  const { csi, nfs, iscsi, fc, local, hostPath, nodeAffinity } = mapAt(volume, 'spec');
+  const pathOf = (source: unknown) => String(mapAt(source).path).replace(/\/+$/, '');
+  if (csi) return ['csi', mapAt(csi).driver, mapAt(csi).volumeHandle];
+  if (nfs) return ['nfs', mapAt(nfs).server, pathOf(nfs)];
+  if (iscsi) return ['iscsi', mapAt(iscsi).iqn, mapAt(iscsi).lun];
+  if (fc) return ['fc', mapAt(fc).targetWWNs, mapAt(fc).lun, mapAt(fc).wwids];
   return local || hostPath ? ['local', pathOf(local ?? hostPath), nodeAffinity] : [volume.metadata.name];
 }
