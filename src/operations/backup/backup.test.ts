@@ -163,6 +163,25 @@ describe('a backup', () => {
     expect(made.member).toBe(asked[1]);
   });
 
+  it('opens no snapshot on a member whose read fails', async () => {
+    let failing: string | undefined;
+    const asked: string[] = [];
+    const made = await backUp((etcd) => ({
+      get: async (endpoint, key, ...rest) => {
+        if (key !== 'keelson' || failing !== undefined) return etcd.get(endpoint, key, ...rest);
+        failing = endpoint.host;
+        return { is: 'failed', reason: 'timeout', message: 'no answer' };
+      },
+      snapshot: (endpoint, until) => {
+        asked.push(endpoint.host);
+        return etcd.snapshot(endpoint, until);
+      },
+    }));
+    expect(failing).toBeDefined();
+    expect(made.member).not.toBe(failing);
+    expect(asked).toEqual([made.member]);
+  });
+
   it.each([
     ['the connection ends', (all: Uint8Array) => all.subarray(0, 40)],
     ['a byte arrives wrong', (all: Uint8Array) => flipped(all, 10)],

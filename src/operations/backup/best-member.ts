@@ -9,7 +9,7 @@ export interface Candidate {
   status: MemberStatus;
 }
 
-interface Begun extends Candidate {
+export interface Begun extends Candidate {
   revision: string;
   snapshot: EtcdSnapshot;
   /** Whether the data comes from a member without a quorum. */
@@ -19,23 +19,21 @@ interface Begun extends Candidate {
 /**
  * Starts a snapshot on the first voter that can deliver one. The leader is tried last, because it has the most load. Without a quorum, the member with the
  * most recent Raft log is tried first. `silent` is the error's message if there is no voter.
+ *
+ * A caller that knows whether there is a quorum passes `hasQuorum`. Otherwise all voters are tried with a quorum first, and then without.
  */
 export async function snapshotOfBest(
   etcd: EtcdAdmin,
   members: readonly Candidate[],
   silent: string,
   signal: AbortSignal,
+  hasQuorum?: boolean,
 ): Promise<Begun> {
   let why = silent;
   const voters = members.filter(({ status }) => !status.isLearner);
   const leads = ({ status }: Candidate): number => Number(status.leaderId === status.memberId);
-  const orders = [
-    voters.toSorted((a, b) => leads(a) - leads(b)),
-    voters.toSorted((a, b) => laterLog(a.status, b.status)),
-  ];
-  for (const [n, order] of orders.entries())
-    for (const member of order) {
-      const partial = n > 0;
+  for (const partial of hasQuorum === undefined ? [false, true] : [!hasQuorum])
+    for (const member of voters.toSorted((a, b) => (partial ? laterLog(a.status, b.status) : leads(a) - leads(b)))) {
       const read = await etcd.get(member.endpoint, 'keelson', signal, { linearizable: !partial });
       const snapshot = read.is === 'ok' ? await etcd.snapshot(member.endpoint, signal) : read;
       if (read.is === 'ok' && snapshot.is === 'ok')

@@ -3,7 +3,6 @@ import { open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { Member } from '../../desired/types.ts';
 import { clientEndpoint } from '../../facts/etcd.ts';
 import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
@@ -14,7 +13,6 @@ import { type HostId, hostId } from '../../model/ids.ts';
 import type { EtcdSnapshot } from '../../ports/etcd-admin.ts';
 import type { ClusterIdentity } from '../../ports/vault.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
-import { leaderOf } from '../../state/etcd/quorum.ts';
 import { backupKeysOf } from '../../state/keys/backup-keys.ts';
 import { carriedFiles } from '../../steps/backup/carried-files.ts';
 import {
@@ -33,7 +31,7 @@ import type { Context } from '../open/context.ts';
 import { namedFiles } from '../open/named-files.ts';
 import { fileToReplace } from '../open/paths.ts';
 import { readMembers } from '../run/run.ts';
-import { laterLog } from './compare-raft-log.ts';
+import { type Begun, snapshotOfBest } from './best-member.ts';
 
 export interface BackupRequest {
   /** The path of the backup file. By default `CLUSTER-TIME.backup` in the working directory. */
@@ -87,8 +85,9 @@ export async function createBackup(
       },
     );
   const { identity } = facts.vault.value;
-  const { member, revision, etcdVersion, snapshot, partial } = await begin(context, view, signal);
-  const note = noteOf(subject, view, identity, { createdAt: at, member, etcdVersion, revision });
+  const { endpoint, status, revision, snapshot, partial } = await begin(context, view, signal);
+  const origin = { createdAt: at, member: endpoint.host, etcdVersion: status.version, revision };
+  const note = noteOf(subject, view, identity, origin);
   const { configuration, onProgress } = request;
   const files = await filesFor(context, request.note);
   const parts = { note, snapshot, recipients, configuration, onProgress, ...files };
@@ -166,45 +165,18 @@ export async function writeArchive(
   return { file, ...rest, sizeBytes: (await stat(file)).size, databaseBytes: snapshot.sizeBytes };
 }
 
-interface Begun {
-  member: HostId;
-  revision: string;
-  etcdVersion: string;
-  snapshot: EtcdSnapshot;
-  /** Whether the data comes from a member without a quorum. */
-  partial: boolean;
-}
-
-/**
- * Starts a snapshot on the first healthy member that can deliver one. The leader is tried last, because it has the most load. Without a quorum, the member with
- * the most recent Raft log is tried first.
- */
-async function begin({ ports }: BackupContext, view: View, signal: AbortSignal): Promise<Begun> {
-  const leader = leaderOf(view);
-  const healthy = view.desired.members
-    .filter(({ host }) => memberHealth(view, host) === null)
-    .toSorted((a, b) => Number(a.host === leader) - Number(b.host === leader));
-  const partial = healthy.length === 0;
-  let why = whySilent(view);
-  for (const member of partial ? survivors(view) : healthy) {
-    const endpoint = clientEndpoint(view.desired, member);
-    const [status, read] = await Promise.all([
-      ports.etcd.status(endpoint, signal),
-      ports.etcd.get(endpoint, 'keelson/cluster', signal, { linearizable: !partial }),
-    ]);
-    const snapshot = await ports.etcd.snapshot(endpoint, signal);
-    if (status.is === 'ok' && read.is === 'ok' && snapshot.is === 'ok')
-      return {
-        member: member.host,
-        revision: read.value.revision,
-        etcdVersion: status.value.version,
-        snapshot: snapshot.value,
-        partial,
-      };
-    const failed = [status, read, snapshot].find((reply) => reply.is === 'failed');
-    why = `${member.name}: ${failed?.is === 'failed' ? failed.message : ''}`;
-  }
-  throw new KeelsonError('backup.member', why);
+/** Starts a snapshot on a healthy member. If there is none, any member of this cluster that answers may deliver it. */
+function begin({ ports }: BackupContext, view: View, signal: AbortSignal): Promise<Begun> {
+  const { desired, facts } = view;
+  const { etcdClusterId } = desired.cluster;
+  const healthy = desired.members.filter(({ host }) => memberHealth(view, host) === null);
+  const hasQuorum = healthy.length > 0;
+  const candidates = (hasQuorum ? healthy : desired.members).flatMap((member) => {
+    const status = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(member.host)?.status : undefined;
+    if (status?.is !== 'ok' || (etcdClusterId !== null && status.value.clusterId !== etcdClusterId)) return [];
+    return [{ name: member.name, endpoint: clientEndpoint(desired, member), status: status.value }];
+  });
+  return snapshotOfBest(ports.etcd, candidates, whySilent(view), signal, hasQuorum);
 }
 
 /** Returns why no member of etcd answers: the problem of the first member that was asked. */
@@ -215,20 +187,6 @@ function whySilent({ desired, facts }: View): string {
     return status?.is === 'failed' ? [`${name}: ${status.message}`] : [];
   });
   return silent === undefined ? 'no member of etcd answers' : `no member of etcd answers; ${silent}`;
-}
-
-/** Returns the members that answer, even unhealthy ones. The member with the latest log comes first. */
-function survivors({ desired, facts }: View): readonly Member[] {
-  const { etcdClusterId } = desired.cluster;
-  return desired.members
-    .flatMap((member) => {
-      const status = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(member.host)?.status : undefined;
-      if (status?.is !== 'ok' || status.value.isLearner) return [];
-      const isOurs = etcdClusterId === null || status.value.clusterId === etcdClusterId;
-      return isOurs ? [{ member, status: status.value }] : [];
-    })
-    .toSorted((a, b) => laterLog(a.status, b.status))
-    .map(({ member }) => member);
 }
 
 async function* counted(pieces: AsyncIterable<Uint8Array>, tell: (bytes: number) => void): AsyncGenerator<Uint8Array> {
