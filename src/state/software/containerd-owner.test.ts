@@ -4,7 +4,7 @@ import { containerdConfig as labsOwn } from '../../../lab/kubernetes-units.ts';
 import { packagedContainerdConfig } from '../../render/containerd-config.ts';
 import { isSomebodysConfig } from './containerd-owner.ts';
 
-const folder = new URL('../../test/containerd/', import.meta.url);
+const folder = new URL('../../../test/containerd/', import.meta.url);
 const recorded = (name: string): string => readFileSync(new URL(name, folder), 'utf8');
 const edited = (name: string, from: string, to: string): string => {
   const text = recorded(name);
