@@ -29,13 +29,9 @@ describe('three bare machines', () => {
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
   it('the plan says what will be done on each machine', () => {
-    expect(plan.stdout).toContain('bootstrap etcd on etcd-0');
-    expect(plan.stdout).toContain('place /usr/local/bin/kubelet');
-    for (const [n, name] of names.entries()) {
-      const { address } = cluster.machine(name);
-      // The same work on another machine is told in one line.
-      expect(plan.stdout).toMatch(new RegExp(`${name} ${address}${n === 0 ? '' : ': the same as etcd-0'}`));
-    }
+    expect(plan.stdout).toMatch(/bootstrap etcd on etcd-0 +all 3 new machines/);
+    expect(plan.stdout).toMatch(/place in \/usr\/local\/bin:[^+]* kubelet\b/);
+    for (const name of names) expect(plan.stdout).toContain(`${name} ${cluster.machine(name).address}`);
   });
 
   it('apply says what it did on each machine, and how it ended', () => {

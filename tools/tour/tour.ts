@@ -28,7 +28,6 @@ interface Stage extends Pick<Screen, 'pause'> {
 const shape = shapeOf('stacked-3+1', 'preinstalled');
 const CHAPTER_MS = 2_500;
 const STEP_MS = 120;
-const PLAN_LINES = 16;
 
 /** Plans a simulated cluster, kills its installation, resumes it and shows its status. Throws if the story does not come true. */
 export async function tour(screen: Screen): Promise<void> {
@@ -83,12 +82,8 @@ async function showPlan({ sim, session }: Stage): Promise<void> {
   tellPlan(session, report);
 }
 
-/** Shows the first lines of a plan, and its summary. The whole plan fills several screens. */
 function tellPlan({ out: style, columns, tell }: Session, report: PlanReport): void {
-  const lines = [...planLines(report, { style, columns, diff: false, verbose: false })];
-  const hidden = lines.length - PLAN_LINES - 1;
-  if (hidden > 1) lines.splice(PLAN_LINES, hidden, style.dim(`      (the tour leaves out ${hidden} lines)`), '');
-  tell(lines.join('\n'));
+  tell(planLines(report, { style, columns, diff: false, verbose: false }).join('\n'));
 }
 
 async function showApply({ sim, session, pause }: Stage, expected: Applied['is']): Promise<void> {

@@ -1,8 +1,9 @@
 import type { StepId } from '../../../model/ids.ts';
 import type { PlanReport } from '../../../operations/reports/plan-report.ts';
 import type { Plan, PlannedStep } from '../../../plan/types.ts';
+import { areMany } from '../human/host-names.ts';
 import { nameOf } from '../human/live-frame.ts';
-import { areMany, CREATES, marginText, signOf, sizeOf } from '../human/plan.ts';
+import { CREATES, marginText, signOf, sizeOf } from '../human/plan-step.ts';
 import { type Content, type Html, html } from './html.ts';
 import { nameList } from './machines.ts';
 import { badge } from './parts.ts';

@@ -21,3 +21,11 @@ export function namesOf(hosts: readonly string[]): string {
   const ranges = runs.map(({ first, last }) => (first === last ? first : `${first} to ${last}`));
   return `${ranges.join(', ')} (${count(hosts.length, 'machine')})`;
 }
+
+/**
+ * Whether so many machines have identical disruptive steps that the plan shows them as one entry. The threshold is at least `voters`, so etcd members are never
+ * merged: each of their steps takes a voter down.
+ */
+export function areMany(machines: number, voters: number): boolean {
+  return machines > Math.max(MOST_TWINS + 1, voters);
+}

@@ -60,17 +60,23 @@ const FEW_STEPS = 4;
 /** Returns the steps of a long plan that are not safe. Steps that differ only in their machine share one line. */
 export function riskySteps({ steps }: Plan): readonly Pick<PlannedStep, 'title' | 'risk'>[] {
   if (steps.length <= FEW_STEPS) return [];
-  const around = ({ title, on }: PlannedStep): string[] => title.split(new RegExp(`(?<![\\w-])${on}(?![\\w-])`));
   const groups = Map.groupBy(
     steps.filter(({ risk }) => risk !== 'safe'),
-    (step) => JSON.stringify([step.risk, around(step)]),
+    (step) => JSON.stringify([step.risk, around(step.title, step.on)]),
   );
   return [...groups.values()].flatMap((same) => {
     const hosts: HostId[] = [...new Set(same.map(({ on }) => on))];
-    return same.slice(0, 1).map((first) => ({ title: around(first).join(names(hosts)), risk: first.risk }));
+    return same
+      .slice(0, 1)
+      .map((first) => ({ title: around(first.title, first.on).join(names(hosts)), risk: first.risk }));
   });
 }
 
 export function rightsChanges({ steps }: Plan): PlannedStep['changes'] {
   return steps.flatMap(({ changes }) => changes.filter(({ rights }) => rights === true));
+}
+
+/** Splits a text at each mention of a machine, so that texts about different machines can be compared. */
+export function around(text: string, host: HostId): string[] {
+  return text.split(new RegExp(`(?<![\\w-])${host}(?![\\w-])`));
 }

@@ -4,23 +4,21 @@ import type { PlanReport } from '../../../operations/reports/plan-report.ts';
 import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { LeavingMachine, Plan, PlannedStep } from '../../../plan/types.ts';
 import { findingsBlock } from './finding.ts';
-import { MOST_TWINS, namesOf } from './host-names.ts';
+import { areMany, MOST_TWINS, namesOf } from './host-names.ts';
+import { newMachines, outlineLines } from './plan-outline.ts';
+import {
+  type Change,
+  changeLines,
+  detailLines,
+  hanging,
+  newValues,
+  type PlanViewOptions,
+  sizeOf,
+  titleLines,
+} from './plan-step.ts';
 import { fieldLines, rightsChanges, riskySteps, UNCHANGED } from './plan-summary.ts';
 import type { Style } from './style.ts';
-import { count, escapeControls, harmlessReport, padStart, roughly, width, wrap } from './text.ts';
-
-export interface PlanViewOptions {
-  style: Style;
-  columns: number;
-  /** Whether to show complete diffs instead of the number of changed lines. */
-  diff: boolean;
-  /** Whether to also show the reason and the id of each step. */
-  verbose: boolean;
-  /** Whether to leave out the safe steps that have no effect to warn of. */
-  brief?: boolean;
-}
-
-type Change = PlannedStep['changes'][number];
+import { count, harmlessReport, roughly, wrap } from './text.ts';
 
 const TITLES = {
   apply: 'Plan',
@@ -61,11 +59,8 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
     ];
   }
   const pace = paceLines(plan);
-  const numbers = new Map(plan.steps.map((s, n) => [s.id, n + 1]));
-  const groups = byHost(plan, report.hosts);
-  const machines = groups.filter(({ host }) => host !== OPERATOR && host !== KUBERNETES).length;
-  const shown =
-    options.brief === true ? byHost({ ...plan, steps: plan.steps.filter(isNotable) }, report.hosts) : groups;
+  const isOutline = !(verbose || diff || options.brief === true) && newMachines(plan).size > 0;
+  const machines = byHost(plan, report.hosts).filter(({ host }) => host !== OPERATOR && host !== KUBERNETES).length;
   return [
     `${style.bold(`${what} for cluster ${cluster}`)}: ${count(plan.steps.length, 'step')}${machines > 0 ? ` on ${count(machines, 'machine')}` : ''}`,
     '',
@@ -73,33 +68,44 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
     ...rightsLines(plan, options),
     ...leavingLines(plan, style, columns),
     ...riskLines(plan, options),
-    ...(verbose ? shown.map((first) => [first]) : alike(shown, report, diff)).flatMap(([first, ...twins]) => {
-      if (first === undefined) return [];
-      const head = (group: Group): string =>
-        style.bold(group.host) + (group.address === undefined ? '' : style.dim(` ${group.address}`));
-      return [
-        head(first),
-        ...first.steps.flatMap((step) => stepLines(step, numbers, report.voters, plan, options)),
-        '',
-        ...(twins.length > MOST_TWINS
-          ? [
-              ...wrap(
-                `${style.bold(namesOf(twins.map(({ host }) => host)))}: ${sameAs(first, twins, numbers, style)}`,
-                columns,
-              ),
-              '',
-            ]
-          : twins.flatMap((twin) => [`${head(twin)}: ${sameAs(first, [twin], numbers, style)}`, ''])),
-      ];
-    }),
+    ...(isOutline ? outlineLines(plan, report, options) : machineLines(plan, report, options)),
     ...disturbance(plan, report.voters, style, columns),
     ...(pace.length === 0 ? [] : [...pace.flatMap((line) => wrap(line, columns)), '']),
     ...warned,
     ...findingsBlock(`keelson ${intent.kind} refuses this plan until these are fixed`, report.unfit, style, columns),
     ...(report.savesFirst === true ? [...wrap(SAVES_FIRST, columns), ''] : []),
     ...laterLines(plan, columns),
-    ...totals(plan, options),
+    ...totals(plan, options, isOutline),
   ];
+}
+
+/** Lists the steps machine by machine, with all their changes. */
+function machineLines(plan: Plan, report: PlanReport, options: PlanViewOptions): string[] {
+  const { style, columns, diff, verbose, brief } = options;
+  const numbers = new Map(plan.steps.map((s, n) => [s.id, n + 1]));
+  const shown = byHost(brief === true ? { ...plan, steps: plan.steps.filter(isNotable) } : plan, report.hosts);
+  return (verbose ? shown.map((first) => [first]) : alike(shown, report, diff)).flatMap(([first, ...twins]) => {
+    if (first === undefined) return [];
+    const head = (group: Group): string =>
+      style.bold(group.host) + (group.address === undefined ? '' : style.dim(` ${group.address}`));
+    return [
+      head(first),
+      ...first.steps.flatMap((step) => [
+        ...titleLines(step, numbers, options),
+        ...detailLines(step, numbers, report.voters, plan, options),
+      ]),
+      '',
+      ...(twins.length > MOST_TWINS
+        ? [
+            ...wrap(
+              `${style.bold(namesOf(twins.map(({ host }) => host)))}: ${sameAs(first, twins, numbers, style)}`,
+              columns,
+            ),
+            '',
+          ]
+        : twins.flatMap((twin) => [`${head(twin)}: ${sameAs(first, [twin], numbers, style)}`, ''])),
+    ];
+  });
 }
 
 /** The changes of these safe steps may hold advice: a user's CA expires early, backup targets need a key, pods need a restart. */
@@ -216,14 +222,6 @@ function alike(
     .toSorted(([a], [b]) => (order.get(a as Group) ?? 0) - (order.get(b as Group) ?? 0));
 }
 
-/**
- * Whether so many machines have identical disruptive steps that the plan shows them as one entry. The threshold is at least `voters`, so etcd members are never
- * merged: each of their steps takes a voter down.
- */
-export function areMany(machines: number, voters: number): boolean {
-  return machines > Math.max(MOST_TWINS + 1, voters);
-}
-
 function sameAs(twin: Group, groups: readonly Group[], numbers: ReadonlyMap<StepId, number>, style: Style): string {
   const steps = groups
     .flatMap((group) => group.steps)
@@ -261,107 +259,6 @@ function ranges(numbers: readonly number[]): string {
     else parts.push([n, n]);
   }
   return parts.map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)).join(', ');
-}
-
-function stepLines(
-  step: PlannedStep,
-  numbers: ReadonlyMap<StepId, number>,
-  voters: number,
-  plan: Plan,
-  { style, columns, diff, verbose }: PlanViewOptions,
-): string[] {
-  const number = padStart(String(numbers.get(step.id) ?? '?'), 4);
-  const risk = step.risk === 'safe' ? '' : ` ${style.yellow(`[${step.risk}]`)}`;
-  const beneath = (text: string, paint: (line: string) => string): string[] =>
-    wrap(text, columns, '        ').map(paint);
-  return [
-    ...hanging(`${style.dim(number)}  `, `${escapeControls(step.title)}${risk}`, columns),
-    ...(verbose ? beneath(`why: ${step.why}; ${step.kind}, id ${step.id}`, style.dim) : []),
-    ...step.changes.flatMap((change) => changeLines(change, { style, columns, diff, verbose })),
-    ...(step.effect === undefined ? [] : beneath(escapeControls(step.effect), style.dim)),
-    ...marginText(step, numbers, voters, plan).flatMap((text) => beneath(text, style.yellow)),
-  ];
-}
-
-/** Wraps a text with a hanging indent. `head`, such as a step number or a sign, begins the first line. */
-function hanging(head: string, text: string, columns: number): string[] {
-  const room = width(head);
-  return wrap(text, columns - room).map((line, n) => (n === 0 ? head : ' '.repeat(room)) + line);
-}
-
-/**
- * Returns a line that says how many etcd members stay up during a step, based on the current facts. The engine checks this again right before the step. Returns
- * no line if there is no quorum to protect, as in a reset.
- */
-export function marginText(
-  step: PlannedStep,
-  numbers: ReadonlyMap<StepId, number>,
-  voters: number,
-  plan: Plan,
-): string[] {
-  const margin = marginOf(step, voters, plan);
-  if (margin === null) return [];
-  const { stay, need, after } = margin;
-  if (after.length === 0) return [`etcd: ${stay} of ${voters} members stay up, ${need} needed`];
-  const waits = after.map((s) => numbers.get(s.id)).join(', ');
-  return [`waits for step ${waits}; then ${stay} of ${voters} members of etcd stay up, ${need} needed`];
-}
-
-/** Returns the number of etcd members that stay up during a step, the quorum size, and the disruptive steps on other machines that the step waits for. */
-export function marginOf(
-  step: PlannedStep,
-  voters: number,
-  plan: Plan,
-): { stay: number; need: number; after: readonly PlannedStep[] } | null {
-  if (step.quorum === undefined) return null;
-  const { stay, need } = step.quorum;
-  const after = plan.steps.filter((s) => step.needs.includes(s.id) && s.risk !== 'safe' && s.on !== step.on);
-  // `stay` counts only members that are healthy now. The steps in `after` repair unhealthy members before this step begins, so the repaired members are added
-  // to the count.
-  const back = Math.min(voters - 1, stay + new Set(after.map(({ on }) => on)).size);
-  return { stay: Math.max(stay, back), need, after };
-}
-
-function changeLines(change: Change, { style, diff, columns }: PlanViewOptions, indent = '        '): string[] {
-  const summary = escapeControls(change.summary);
-  const head = (more: string): string[] => hanging(`${indent}${signOf(summary, style)} `, `${summary}${more}`, columns);
-  if (change.diff === undefined || change.diff.length === 0) return head('');
-  if (!diff) {
-    const values = newValues(change).map((line) => `${indent}  ${diffLine(escapeControls(line), style)}`);
-    return values.length > 0 ? [...head(''), ...values] : head(` ${style.dim(sizeOf(change.diff))}`);
-  }
-  return [...head(''), ...change.diff.map((line) => `${indent}  ${diffLine(escapeControls(line), style)}`)];
-}
-
-/** The maximum number of changed lines of a diff that a plan shows without --diff. */
-const FEW = 4;
-
-/** Returns the old and new lines of a small change, so that the user need not repeat the command with --diff for a single value. */
-function newValues({ summary, diff = [] }: Change): readonly string[] {
-  const changed = diff.filter((line) => /^[+-]/.test(line));
-  return CREATES.test(summary) || changed.length > FEW ? [] : changed;
-}
-
-export const CREATES = /^(?:create|place|import|issue|enable|start)\b/;
-
-export function signOf(summary: string, style: Style): string {
-  if (CREATES.test(summary)) return style.green('+');
-  if (/^(?:remove|delete|stop|disable)\b/.test(summary)) return style.red('-');
-  return style.yellow('~');
-}
-
-export function sizeOf(diff: readonly string[]): string {
-  const added = diff.filter((line) => line.startsWith('+')).length;
-  const removed = diff.filter((line) => line.startsWith('-')).length;
-  if (added + removed === 0) return diff.join(' ');
-  if (removed === 0) return `(${count(added, 'line')})`;
-  return `(+${added} -${removed})`;
-}
-
-function diffLine(line: string, style: Style): string {
-  if (line.startsWith('+')) return style.green(line);
-  if (line.startsWith('-')) return style.red(line);
-  return style.dim(line);
 }
 
 /** Lists the machines or pods that the plan disrupts, in order, and the smallest quorum margin. This matters most to a person on call. */
@@ -416,7 +313,7 @@ export function laterLines({ later }: Plan, columns: number): string[] {
   ];
 }
 
-function totals({ steps }: Plan, { style, columns, diff, brief }: PlanViewOptions): string[] {
+function totals({ steps }: Plan, { style, columns, diff, brief }: PlanViewOptions, isOutline: boolean): string[] {
   const by = (risk: PlannedStep['risk']): number => steps.filter((s) => s.risk === risk).length;
   const parts = [
     by('safe') > 0 ? `${by('safe')} safe` : '',
@@ -425,7 +322,8 @@ function totals({ steps }: Plan, { style, columns, diff, brief }: PlanViewOption
   ].filter((part) => part !== '');
   const isHidden = (change: Change): boolean => (change.diff?.length ?? 0) > 0 && newValues(change).length === 0;
   const hidden = !diff && steps.some((s) => s.changes.some(isHidden));
-  const more = brief === true && !steps.every(isNotable) ? ' -v lists them all.' : '';
+  const omitted = brief === true && !steps.every(isNotable) ? ' -v lists them all.' : '';
+  const more = isOutline ? ' -v lists every step and file.' : omitted;
   return wrap(
     `${count(steps.length, 'step')}: ${parts.join(', ')}.${more}${hidden ? ' --diff shows the files’ contents.' : ''}`,
     columns,
