@@ -69,6 +69,17 @@ it('a join is short, and hides no repair or restart of the other machines', asyn
   expect(text.match(/2 of 3 members (?:of etcd )?stay up/g)).toHaveLength(3);
 });
 
+it('a running machine that has lost its host record is not shown as new', async () => {
+  const sim = await runningCluster(shapeOf('stacked-3+1', 'preinstalled'), 1);
+  const grown = shapeOf('stacked-3+3', 'preinstalled');
+  sim.reconfigure(configOf(grown));
+  const lost = ['/etc/keelson/host.json', '/etc/sysctl.d/99-keelson.conf'];
+  for (const path of lost) sim.machines.get(hostId('worker-0'))?.files.delete(path);
+  const text = shown(await planFor(grown, sim));
+  expect(text).toMatch(/New machines\n {2}worker-1 \S+, worker-2 \S+\n/);
+  for (const path of lost) expect(text).toContain(`+ create ${path}`);
+});
+
 it.each<[Partial<PlannedStep>, string, number]>([
   [{ risk: 'disruptive' }, '[disruptive]\n        + enable kubelet.service', 4],
   [{ risk: 'destructive' }, '[destructive]\n        + enable kubelet.service', 4],

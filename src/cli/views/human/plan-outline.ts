@@ -39,18 +39,23 @@ const ALSO_COLUMN = 61;
 export function newMachines({ intent, steps }: Plan): ReadonlySet<HostId> {
   const joins = ({ kind, changes }: PlannedStep): boolean =>
     kind === 'etcd-member-join' || changes.some(({ summary }) => JOINS.test(summary));
-  // A load balancer joins nothing, and is only marked.
+  // A load balancer joins nothing, and is only marked. In a running cluster, so is an old machine that has lost its host record.
+  const isNewCluster = steps.some(bootstraps);
   const marks = ({ kind, params }: PlannedStep): boolean =>
-    kind === 'host-record' && (params as { state?: string }).state === 'claim';
+    isNewCluster && kind === 'host-record' && (params as { state?: string }).state === 'claim';
   if (intent.kind !== 'apply' || !steps.some(joins)) return new Set();
   return new Set(steps.filter((step) => joins(step) || marks(step)).map(({ on }) => on));
+}
+
+function bootstraps({ kind }: PlannedStep): boolean {
+  return kind === 'etcd-member-found';
 }
 
 /** Lists the new machines, and then the steps in the plan's order. */
 export function outlineLines(plan: Plan, { hosts, voters }: PlanReport, options: PlanViewOptions): string[] {
   const { style, columns } = options;
   const fresh = newMachines(plan);
-  const isNewCluster = plan.steps.some(({ kind }) => kind === 'etcd-member-found');
+  const isNewCluster = plan.steps.some(bootstraps);
   const numbers = new Map(plan.steps.map(({ id }, n) => [id, n + 1]));
   const steps = plan.steps.map((step) => shortened(step, step.on === OPERATOR ? isNewCluster : fresh.has(step.on)));
   const twins = twinsOf(steps, voters);
