@@ -9,7 +9,7 @@ import * as make from './objects.ts';
 import type { Servers } from './servers.ts';
 import { serveWebhook } from './webhook.ts';
 
-// A smaller run: NODES=10 PODS=100 npx vitest run --project control-plane-release
+// A smaller run: NODES=10 PODS=100 npx vitest run --project control-plane-matrix
 const NODES = Number(process.env.NODES ?? 200);
 const PODS = Number(process.env.PODS ?? 25_000);
 /** The number of nodes that are drained. A few batches in the whole cluster take a fraction of the time. */

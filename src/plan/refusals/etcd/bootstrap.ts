@@ -35,7 +35,7 @@ export const founding: PlanRefusal = (view) => {
     // delete the record. Such a machine is accepted if it has no etcd data.
     const isGivenUp = !holdsData(view, host) && givenUpBy(view.desired.cluster.token) === record?.etcdClusterId;
     if (record?.etcdClusterId !== undefined && !isGivenUp) return [unknownCluster(view, host, record.etcdClusterId)];
-    // `strangers` looks for the files of another cluster's control plane. It is skipped for a stacked etcd: those machines are also Kubernetes nodes, and
+    // `foreignControlPlaneFiles` is skipped for a stacked etcd: those machines are also Kubernetes nodes, and
     // `foreignNodes` already does this check for nodes.
     const stacked = view.desired.config.spec.etcd.topology === 'stacked';
     return [...dataFindings(view, host, record !== null), ...(stacked ? [] : foreignControlPlaneFiles(view, host))];

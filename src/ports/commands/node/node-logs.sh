@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints recent logs of the control plane's containers and of the kubelet (see node-words.ts for the output).
+# Prints recent logs of the control plane's containers and of the kubelet (see node-logs.ts for the output).
 # Arguments: the number of minutes, then the names of containers.
 minutes=$1
 shift
