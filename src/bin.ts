@@ -89,7 +89,7 @@ process.on('exit', () => {
   if (process.stderr.isTTY) process.stderr.write('\u001b[?25h');
 });
 
-const exitCode = await main(
+const ended = main(
   process.argv.slice(2),
   {
     stdout: output(process.stdout),
@@ -109,4 +109,4 @@ const exitCode = await main(
   terminalPrompter(ending.cancel),
 );
 // Exits without waiting for the event loop. Otherwise a connection that does not close would keep the process alive.
-process.exit(exitCode);
+void ended.then((exitCode) => process.exit(exitCode));

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { build, type Metafile } from 'esbuild';
+import { type BuildOptions, build, type Metafile, type OutputFile } from 'esbuild';
 import { refuseReadingShell, shellFiles } from './shell-files.ts';
 
 /** Defines `require`: bundled CommonJS packages call it for Node's own modules, and an ES module has none. */
@@ -15,26 +15,12 @@ const KEPT_MS = 24 * 60 * 60 * 1000;
  */
 export async function bundle(root: string): Promise<Metafile> {
   const dist = join(root, 'dist');
-  const { outputFiles, metafile } = await build({
-    absWorkingDir: root,
-    entryPoints: {
-      bin: 'src/bin.ts',
-      ...(existsSync(join(root, 'src/index.ts')) ? { 'lib/index': 'src/index.ts' } : {}),
-    },
-    outdir: 'dist',
-    chunkNames: 'chunks/[name]-[hash]',
-    bundle: true,
-    splitting: true,
-    format: 'esm',
-    platform: 'node',
-    target: 'node22.19',
-    banner: { js: banner },
-    legalComments: 'none',
-    logLevel: 'warning',
-    metafile: true,
-    plugins: [shellFiles],
-    write: false,
-  });
+  const [program, library] = await Promise.all([bundleProgram(root), bundleLibrary(root)]);
+  const outputFiles = [...program.outputFiles, ...library.outputFiles];
+  const metafile = {
+    inputs: { ...program.metafile.inputs, ...library.metafile.inputs },
+    outputs: { ...program.metafile.outputs, ...library.metafile.outputs },
+  };
   refuseLostNames(metafile);
   refuseReadingShell(metafile);
   const chunks = outputFiles.filter(({ path }) => isChunk(dist, path));
@@ -42,6 +28,73 @@ export async function bundle(root: string): Promise<Metafile> {
   for (const { path, contents } of [...chunks, ...entries]) place(path, contents);
   removeOld(join(dist, 'chunks'), new Set(chunks.map(({ path }) => path)));
   return metafile;
+}
+
+interface Built {
+  outputFiles: readonly Pick<OutputFile, 'path' | 'contents'>[];
+  metafile: Metafile;
+}
+
+function buildIn(root: string, options: BuildOptions): Promise<Built> {
+  return build({
+    ...options,
+    absWorkingDir: root,
+    bundle: true,
+    platform: 'node',
+    target: 'node22.19',
+    legalComments: 'none',
+    logLevel: 'warning',
+    metafile: true,
+    plugins: [shellFiles],
+    write: false,
+  });
+}
+
+/** Bundles the program as one function, which start.ts calls. A module behind `import()` still runs only when it is needed. */
+async function bundleProgram(root: string): Promise<Built> {
+  const { outputFiles, metafile } = await buildIn(root, {
+    entryPoints: ['src/bin.ts'],
+    outdir: 'dist',
+    entryNames: 'chunks/program-[hash]',
+    format: 'cjs',
+    supported: { 'dynamic-import': false },
+    define: { 'import.meta.url': '$url' },
+    banner: { js: "(function (require, $url) {'use strict';" },
+    footer: { js: '})' },
+  });
+  const [program] = outputFiles;
+  if (program === undefined) throw new Error('esbuild has written no program');
+  const path = JSON.stringify(relative(join(root, 'dist'), program.path));
+  const starter = await buildIn(root, {
+    stdin: { contents: `import { start } from './start.ts'; start(${path});`, resolveDir: import.meta.dirname },
+    outfile: 'dist/bin.js',
+    format: 'esm',
+  });
+  return {
+    outputFiles: [{ path: program.path, contents: asAscii(program.contents) }, ...starter.outputFiles],
+    metafile,
+  };
+}
+
+/** Escapes the characters that esbuild leaves in regular expressions and tagged templates. ASCII needs no decoding, and half of the memory. */
+function asAscii(code: Uint8Array): Uint8Array {
+  const text = Buffer.from(code).toString('utf8');
+  const raw = /String\.raw`[^`]*[\u0080-\uffff]/.exec(text);
+  if (raw !== null) throw new Error(`The built program would have an escape at the end of ${raw[0]}`);
+  return Buffer.from(
+    text.replace(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`),
+  );
+}
+
+function bundleLibrary(root: string): Promise<Built> {
+  return buildIn(root, {
+    entryPoints: existsSync(join(root, 'src/index.ts')) ? { 'lib/index': 'src/index.ts' } : {},
+    outdir: 'dist',
+    chunkNames: 'chunks/[name]-[hash]',
+    splitting: true,
+    format: 'esm',
+    banner: { js: banner },
+  });
 }
 
 /**

@@ -1,4 +1,5 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
@@ -28,7 +29,7 @@ it('builds the program again only after a source has changed', async () => {
   expect(statSync(program).ino).toBe(ino);
   writeFileSync(join(root, 'src/bin.ts'), 'console.log("changed");');
   await build(false);
-  expect(readFileSync(program, 'utf8')).toContain('changed');
+  expect(execFileSync(process.execPath, [program], { encoding: 'utf8', env: {} })).toBe('changed\n');
   expect(writeDeclarations).not.toHaveBeenCalled();
 });
 

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Metafile, Plugin } from 'esbuild';
 import { shellFile, wholeShellFile } from '../../src/model/shell-file.ts';
@@ -10,6 +11,11 @@ const call = /\b(shellFile|wholeShellFile)\(\s*import\.meta\.url,\s*'([^']+)',?\
 export const shellFiles: Plugin = {
   name: 'shell-files',
   setup: (build) => {
+    // An import that is no longer used must leave nothing of the reader in the bundle.
+    build.onResolve({ filter: /\/shell-file\.ts$/ }, ({ path, resolveDir }) => ({
+      path: join(resolveDir, path),
+      sideEffects: false,
+    }));
     build.onLoad({ filter: /\.ts$/ }, ({ path }) => {
       const contents = readFileSync(path, 'utf8').replace(call, (_call, name: string, file: string) => {
         const read = name === 'shellFile' ? shellFile : wholeShellFile;
