@@ -38,14 +38,15 @@ export interface Asking {
 
 /** The total time that one read waits for a busy server. It is short, because another API server may answer at once. */
 const RETRY_SECONDS = 10;
+/** A server with `--goaway-chance` may turn one request away on several connections. */
+const MOST_TRIES = 5;
 
 export function createAsking(options: LinksOptions & CallLimits, userAgent: () => string): Asking {
   const links = createLinks(options);
   const closing = new AbortController();
 
   async function exchange({ on }: KubeCall, request: Request, { signal, reached }: CallDeadline): Promise<Answer> {
-    // The loop terminates, because a failure closes all idle connections, and a request on a new connection is not retried.
-    for (;;) {
+    for (let tries = 1; ; tries += 1) {
       const link = await links.acquire(on, signal, reached);
       const exchanged = await send(
         link,
@@ -62,7 +63,8 @@ export function createAsking(options: LinksOptions & CallLimits, userAgent: () =
       }
       link.close();
       if (exchanged.is === 'too-large') throw answerFault(on, `has more than ${request.maxBytes} bytes`);
-      if (!link.isUsed || !request.repeatable || isTlsRefusal(exchanged.error)) throw lostFault(on, exchanged.error);
+      const mayRepeat = exchanged.isUnprocessed === true || (link.isUsed && request.repeatable);
+      if (!mayRepeat || tries === MOST_TRIES || isTlsRefusal(exchanged.error)) throw lostFault(on, exchanged.error);
     }
   }
 
@@ -126,7 +128,7 @@ async function send(link: HeldLink, request: Request, signal: AbortSignal) {
   try {
     return await link.send(request, signal);
   } catch (error) {
-    // The call was aborted before its answer came. The next call must not use this connection, because the old answer could still arrive on it.
+    // The call was aborted before its answer came. The next call must not use this connection, because it may be dead, or the old answer could still arrive on it.
     link.close();
     throw error;
   }

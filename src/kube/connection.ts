@@ -27,9 +27,10 @@ export async function openTls(
   dial: Dial,
   credentials: KubeCredentials | null,
   signal: AbortSignal,
+  protocols: readonly string[] = ['http/1.1'],
 ): Promise<TLSSocket> {
   const trust = credentials === null ? { rejectUnauthorized: false } : { secureContext: contextFor(host, credentials) };
-  const options = { ...trust, servername: SERVER_NAME, ALPNProtocols: ['http/1.1'] };
+  const options = { ...trust, servername: SERVER_NAME, ALPNProtocols: [...protocols] };
   const opened = await tls.openTls((s) => dial(host, s), options, signal);
   if (opened.is === 'open') return opened.socket;
   throw opened.at === 'dial' ? dialFault(host, opened.error) : handshakeFault(host, opened.error);

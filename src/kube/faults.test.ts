@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type KubeServer, type KubeServerOptions, kubeServer } from '../../test/contract/kube-server.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { hostId } from '../model/ids.ts';
@@ -51,7 +51,7 @@ async function another(options: Partial<KubeServerOptions>): Promise<KubeServer>
 
 function open(changes: Partial<KubeApiOptions> = {}, signer = ca): OpenKubeApi {
   const api = createKubeApi({
-    dial: server.dial,
+    dial: () => server.dial(),
     credentials: async () => {
       const { certificate, key } = await ephemeralClientCertificate(kubernetesClient, signer, clock);
       return { ca: ca.certificate, cert: certificate, key };
@@ -68,15 +68,17 @@ function open(changes: Partial<KubeApiOptions> = {}, signer = ca): OpenKubeApi {
 beforeAll(async () => {
   [ca, otherCa] = [await newCa(), await newCa()];
   serving = await servingCertificate(ca, 'kubernetes');
-  server = await kubeServer({ ca: ca.certificate, serving });
 });
 
-afterAll(() => server.close());
+const protocols = ['h2', 'http/1.1'] as const;
+
+async function serve(protocol: (typeof protocols)[number]): Promise<void> {
+  server = await another({ protocol });
+  server.answer({ body: object });
+}
 
 beforeEach(() => {
   clock = manualClock(minutesFromStart(0));
-  server.seen.length = 0;
-  server.answer({ body: object });
 });
 
 afterEach(async () => {
@@ -84,7 +86,9 @@ afterEach(async () => {
   for (const made of servers.splice(0)) await made.close();
 });
 
-describe('connections', () => {
+describe.each(protocols)('connections, over %s', (protocol) => {
+  beforeEach(() => serve(protocol));
+
   it('are kept from one call to the next', async () => {
     const api = open();
     for (let turn = 0; turn < 3; turn++) await api.get(call, node);
@@ -94,7 +98,7 @@ describe('connections', () => {
   it('are kept from one reading of the cluster to the next', async () => {
     const api = open();
     for (let turn = 0; turn < 3; turn++) await Promise.all(Array.from({ length: 40 }, () => api.get(call, node)));
-    expect(new Set(server.seen.map(({ connection }) => connection)).size).toBe(40);
+    expect(new Set(server.seen.map(({ connection }) => connection)).size).toBe(protocol === 'h2' ? 1 : 40);
     server.cutAll();
     expect(await api.get(call, node)).toMatchObject({ is: 'ok' });
   });
@@ -202,7 +206,9 @@ describe('connections', () => {
   });
 });
 
-describe('a fault', () => {
+describe.each(protocols)('a fault, over %s', (protocol) => {
+  beforeEach(() => serve(protocol));
+
   it.each(['reset', 'cut'] as const)('is reported when the connection is lost: %s', async (fault) => {
     server.answer(fault);
     await expect(open().get(call, node)).rejects.toMatchObject({
@@ -295,7 +301,9 @@ describe('a fault', () => {
   });
 });
 
-describe('time', () => {
+describe.each(protocols)('time, over %s', (protocol) => {
+  beforeEach(() => serve(protocol));
+
   it('bounds a call whose answer does not come, and the connection is not used again', async () => {
     // The connection takes longer to open than `timeoutMs`, which is only for the answer.
     const dial: KubeApiOptions['dial'] = async () => {
@@ -343,6 +351,57 @@ describe('time', () => {
     await closed;
     await expect(api.get(call, node)).rejects.toThrow('closed');
     await expect(open().get({ on, signal: given.signal }, node)).rejects.toThrow('stop');
+  });
+});
+
+describe('a shared connection', () => {
+  beforeEach(() => serve('h2'));
+  const pod = { namespace: 'default', name: 'p' };
+
+  it('goes on for one call when another is given up, and gets no new call', async () => {
+    server.answer('silent', 'silent', { body: object });
+    const api = open();
+    const [first, second] = [new AbortController(), new AbortController()];
+    const [given, kept] = [first, second].map(({ signal }) => api.evict({ on, signal }, pod));
+    await server.arrived(2);
+    first.abort(new Error('first'));
+    await expect(given).rejects.toThrow('first');
+    await api.get(call, node);
+    second.abort(new Error('second'));
+    await expect(kept).rejects.toThrow('second');
+    expect(server.seen.map(({ connection }) => connection)).toEqual([1, 1, 2]);
+  });
+
+  it('is opened by the next call when the first one is given up', async () => {
+    const api = open();
+    const first = new AbortController();
+    const [given, kept] = [api.version({ on, signal: first.signal }), api.evict(call, pod)];
+    first.abort(new Error('first'));
+    await expect(given).rejects.toThrow('first');
+    expect(await kept).toEqual({ is: 'ok' });
+  });
+
+  it('brings long answers to their end while the server shuts down', async () => {
+    const body = { ...object, data: 'x'.repeat(6_000_000) };
+    server.answer({ body }, { headers: { connection: 'close' }, body });
+    const api = open();
+    const answers = await Promise.all([api.get(call, node), api.get(call, node)]);
+    expect(answers.map(({ is }) => is)).toEqual(['ok', 'ok']);
+    expect(server.connections()).toBe(1);
+  });
+
+  it('repeats a write that the server has not processed, a few times', async () => {
+    server.answer('refuse', { status: 201, body: success }, 'refuse');
+    const api = open();
+    expect(await api.evict(call, pod)).toEqual({ is: 'ok' });
+    await expect(api.evict(call, pod)).rejects.toMatchObject({ code: 'kube.unreachable' });
+    expect(server.seen).toHaveLength(7);
+  });
+
+  it.each(['cancel', 'cut'] as const)('does not take half an answer for a whole one: %s', async (fault) => {
+    server.answer(fault);
+    await expect(open().evict(call, pod)).rejects.toMatchObject({ code: 'kube.unreachable' });
+    expect(server.seen).toHaveLength(1);
   });
 });
 

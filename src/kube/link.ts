@@ -1,5 +1,5 @@
-import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
-import type { Duplex } from 'node:stream';
+import { Agent, type IncomingHttpHeaders, type OutgoingHttpHeaders, request } from 'node:http';
+import type { Duplex, Readable } from 'node:stream';
 import { gunzipSync } from 'node:zlib';
 import { userAgentOf } from '../model/user-agent.ts';
 
@@ -19,11 +19,16 @@ export interface Answer {
   text: string;
 }
 
-/** The result of one request. `lost` means that the connection closed, or that the answer is not HTTP. */
-export type Exchanged = { is: 'answer'; answer: Answer } | { is: 'lost'; error: unknown } | { is: 'too-large' };
+/** The result of one request. `lost` means that the connection closed, or that the answer is not HTTP. `isUnprocessed` is the server's promise that it has ignored the request. */
+export type Exchanged =
+  | { is: 'answer'; answer: Answer }
+  | { is: 'lost'; error: unknown; isUnprocessed?: boolean }
+  | { is: 'too-large' };
 
-/** One connection to one API server, for one request at a time. The caller must close it after any result except an answer. */
+/** One connection to one API server. The caller must close it after any result except an answer. */
 export interface Link {
+  /** The number of requests that may be in progress at a time. */
+  readonly capacity: number;
   readonly send: (ask: Ask, signal: AbortSignal) => Promise<Exchanged>;
   /** False as soon as the connection is known to have ended. */
   readonly isOpen: () => boolean;
@@ -49,9 +54,9 @@ class OneConnection extends Agent {
   }
 }
 
-const ended = Object.assign(new Error('the connection has ended'), { code: 'ECONNRESET' });
+export const ended = Object.assign(new Error('the connection has ended'), { code: 'ECONNRESET' });
 
-/** Returns an HTTP link over an open socket. `host` is the value of the Host header. */
+/** Returns an HTTP/1.1 link over an open socket. `host` is the value of the Host header. */
 export function httpLink(socket: Duplex, host: string): Link {
   const agent = new OneConnection(socket);
   let open = !socket.destroyed;
@@ -67,6 +72,7 @@ export function httpLink(socket: Duplex, host: string): Link {
     open = false;
   });
   return {
+    capacity: 1,
     send: async (ask, signal) => {
       const exchanged = await exchange(agent, host, ask, signal);
       if (exchanged.is === 'answer' && exchanged.answer.headers.connection?.toLowerCase() === 'close') close();
@@ -83,35 +89,36 @@ function exchange(agent: Agent, host: string, ask: Ask, signal: AbortSignal): Pr
     if (signal.aborted) reject(signal.reason);
     else resolve({ is: 'lost', error });
   };
-  const { body } = ask;
-  const sent = request({
-    agent,
-    host,
-    method: ask.method,
-    path: ask.path,
-    signal,
-    headers: {
-      accept: 'application/json, */*',
-      'user-agent': userAgentOf({}),
-      ...ask.headers,
-      // Set explicitly, because Node sends the body of a DELETE without its length.
-      ...(body === undefined ? {} : { 'content-type': body.type, 'content-length': Buffer.byteLength(body.text) }),
-    },
-  });
+  const sent = request({ agent, host, method: ask.method, path: ask.path, signal, headers: headersOf(ask) });
   sent.on('error', lost);
   sent.on('response', (response) => {
     response.on('error', lost);
     response.on('close', () => lost(ended));
-    collect(response, ask.maxBytes, (exchanged) => {
+    collect(response, { status: response.statusCode ?? 0, headers: response.headers }, ask.maxBytes, (exchanged) => {
       resolve(exchanged);
       if (exchanged.is === 'too-large') sent.destroy();
     });
   });
-  sent.end(body?.text);
+  sent.end(ask.body?.text);
   return promise;
 }
 
-function collect(response: IncomingMessage, maxBytes: number, done: (exchanged: Exchanged) => void): void {
+export function headersOf({ headers, body }: Ask): OutgoingHttpHeaders {
+  return {
+    accept: 'application/json, */*',
+    'user-agent': userAgentOf({}),
+    ...headers,
+    // Set explicitly, because Node sends the body of a DELETE without its length.
+    ...(body === undefined ? {} : { 'content-type': body.type, 'content-length': Buffer.byteLength(body.text) }),
+  };
+}
+
+export function collect(
+  response: Readable,
+  { status, headers }: Omit<Answer, 'text'>,
+  maxBytes: number,
+  done: (exchanged: Exchanged) => void,
+): void {
   const chunks: Buffer[] = [];
   let size = 0;
   response.on('data', (chunk: Buffer) => {
@@ -120,7 +127,6 @@ function collect(response: IncomingMessage, maxBytes: number, done: (exchanged: 
     chunks.push(chunk);
   });
   response.on('end', () => {
-    const { statusCode: status = 0, headers } = response;
     try {
       const sent = Buffer.concat(chunks);
       const body = headers['content-encoding'] === 'gzip' ? gunzipSync(sent, { maxOutputLength: maxBytes }) : sent;

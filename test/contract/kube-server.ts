@@ -1,7 +1,7 @@
 import { once } from 'node:events';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { createServer } from 'node:https';
-import { type AddressInfo, connect, type Socket } from 'node:net';
+import type { IncomingMessage } from 'node:http';
+import { constants, createSecureServer, type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
+import { type AddressInfo, connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { gzipSync } from 'node:zlib';
@@ -28,8 +28,8 @@ export interface Reply {
   body?: object | string;
 }
 
-/** `reset` cuts the connection at once, and `cut` after the head and half of the body. `silent` gives no answer at all. */
-export type Fault = 'reset' | 'cut' | 'silent';
+/** `reset` cuts the connection at once, and `cut` after the head and half of the body. `silent` gives no answer at all. Only HTTP/2 has the others: `refuse` turns the request away unprocessed, and `cancel` resets its stream after half of the body. */
+export type Fault = 'reset' | 'cut' | 'silent' | 'refuse' | 'cancel';
 
 export interface KubeServer {
   readonly seen: Seen[];
@@ -47,24 +47,28 @@ export interface KubeServer {
 export interface KubeServerOptions {
   ca: string;
   serving: CertificatePair;
+  /** The protocol that the server prefers; `h2` if absent, like an API server. */
+  protocol?: 'h2' | 'http/1.1';
 }
 
 /**
  * Starts an https server with mutual TLS that records its requests and gives the answers that the test has set. As an API server does, it takes any certificate
  * in the handshake, and answers 401 when it does not accept the certificate.
  */
-export async function kubeServer({ ca, serving }: KubeServerOptions): Promise<KubeServer> {
+export async function kubeServer({ ca, serving, protocol = 'h2' }: KubeServerOptions): Promise<KubeServer> {
   const seen: Seen[] = [];
-  const sockets = new Map<Socket, number>();
+  const sockets = new Map<TLSSocket, number>();
   const waiting: { count: number; resolve: () => void }[] = [];
   let replies: readonly (Reply | Fault)[] = [{ body: {} }];
   let count = 0;
 
-  const server = createServer(
+  const server = createSecureServer(
     {
       ca,
       cert: serving.certificate,
       key: reveal(serving.key),
+      allowHTTP1: true,
+      ALPNCallback: ({ protocols }) => (protocols.includes(protocol) ? protocol : 'http/1.1'),
       requestCert: true,
       rejectUnauthorized: false,
     },
@@ -73,7 +77,7 @@ export async function kubeServer({ ca, serving }: KubeServerOptions): Promise<Ku
     },
   );
   // No connection ends by itself, so that no test depends on the clock.
-  server.keepAliveTimeout = 0;
+  Object.assign(server, { keepAliveTimeout: 0 });
   server.on('secureConnection', (socket) => {
     sockets.set(socket, ++count);
     socket.on('error', () => undefined);
@@ -81,14 +85,16 @@ export async function kubeServer({ ca, serving }: KubeServerOptions): Promise<Ku
   });
   server.on('tlsClientError', () => undefined);
 
-  async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const socket = request.socket as TLSSocket;
+  async function handle(request: Http2ServerRequest, response: Http2ServerResponse): Promise<void> {
+    // With HTTP/2, the request's own socket stands only for its stream.
+    const socket = [...sockets.keys()].find(({ remotePort }) => remotePort === request.socket.remotePort);
+    if (socket === undefined) return;
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk as Buffer);
     seen.push({
       method: request.method ?? '',
       path: request.url ?? '',
-      headers: request.headers,
+      headers: { host: request.authority, ...request.headers },
       body: Buffer.concat(chunks).toString('utf8'),
       subject: subjectOf(socket),
       connection: sockets.get(socket) ?? 0,
@@ -99,12 +105,17 @@ export async function kubeServer({ ca, serving }: KubeServerOptions): Promise<Ku
     if (later.length > 0) replies = later;
     if (reply === 'silent') return;
     if (reply === 'reset') return void socket.destroy();
+    if (reply === 'refuse') return request.stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    if (reply === 'cancel') return void response.write('half', () => request.stream.destroy(new Error('cancelled')));
     if (reply === 'cut') {
-      response.writeHead(200, { 'content-type': 'application/json', 'content-length': 100 });
+      response.writeHead(200, { 'content-type': 'application/json' });
       response.write('{"half":', () => socket.destroy());
       return;
     }
-    send(response, reply);
+    const { connection, ...headers } = reply.headers ?? {};
+    if (request.httpVersionMajor === 1) return send(response, reply);
+    if (connection === 'close') request.stream.session?.close();
+    send(response, { ...reply, headers });
   }
 
   server.listen(0, '127.0.0.1');
@@ -132,7 +143,7 @@ export async function kubeServer({ ca, serving }: KubeServerOptions): Promise<Ku
       for (const socket of sockets.keys()) socket.destroy();
     },
     close: async () => {
-      server.closeAllConnections();
+      for (const socket of sockets.keys()) socket.destroy();
       server.close();
       await once(server, 'close');
     },
@@ -144,7 +155,7 @@ function subjectOf(socket: TLSSocket): string {
   return subject === undefined ? '' : `O=${String(subject.O)}, CN=${String(subject.CN)}`;
 }
 
-function send(response: ServerResponse, { status = 200, headers = {}, body = {} }: Reply): void {
+function send(response: Http2ServerResponse, { status = 200, headers = {}, body = {} }: Reply): void {
   const isText = typeof body === 'string';
   response.writeHead(status, { 'content-type': isText ? 'text/plain; charset=utf-8' : 'application/json', ...headers });
   const text = isText ? body : JSON.stringify(body);
