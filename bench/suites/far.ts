@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
+import { installBaseline } from '../contenders/baseline.ts';
 import { configOf, machinesOf } from '../contenders/cluster.ts';
 import { keelsonCommand } from '../contenders/keelson.ts';
 import { cleanEnvironment } from '../contenders/types.ts';
@@ -39,6 +40,7 @@ export const farSuite: Suite = {
     const limits = { name: 'apply', signal: bench.signal, timeoutMs: 900_000 };
     for (const words of ['hosts trust --yes', 'apply --yes'])
       mustSucceed(await measure(keelsonCommand(site, words.split(' ')), limits), `keelson ${words}`);
+    const baseline = await installBaseline(site);
     await settle(site.lab.name);
     const [plan, byHand] = [
       keelsonCommand(site, ['plan', '--detailed-exitcode']),
@@ -48,6 +50,9 @@ export const farSuite: Suite = {
       { name: 'keelson-plan', run: () => measured(plan, site, bench) },
       { name: 'keelson-library', run: () => measured(libraryPlan(site), site, bench, parseLibraryPlan) },
       { name: 'kubectl-and-ssh', run: () => measured(byHand, site, bench) },
+      { name: 'baseline-plan', run: () => measured(baseline(['plan']), site, bench) },
+      { name: 'keelson-status', run: () => measured(keelsonCommand(site, ['status']), site, bench) },
+      { name: 'baseline-status', run: () => measured(baseline(['status']), site, bench) },
     ];
     await runRounds('far', cases, bench);
   },
