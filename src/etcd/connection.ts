@@ -22,6 +22,20 @@ export interface EtcdCredentials {
 
 /** Returns the credentials, or null for members that serve without TLS. Called for each connection, so that short-lived certificates can be renewed in between. */
 export type CredentialsSource = () => Promise<EtcdCredentials | null>;
+
+/** Returns a source that gives the same credentials to connections that are opened at the same moment, as those to all members are. */
+export function sharedAtOnce(source: CredentialsSource): CredentialsSource {
+  let shared: ReturnType<CredentialsSource> | undefined;
+  return () => {
+    if (shared === undefined)
+      process.nextTick(() => {
+        shared = undefined;
+      });
+    shared ??= source();
+    return shared;
+  };
+}
+
 /**
  * A CA rotation has two CAs, and only one signs the members' certificates. Returns client credentials from the other CA, `expired` if that CA has expired, or
  * null if there is no other CA.

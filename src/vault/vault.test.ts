@@ -576,6 +576,23 @@ describe('recipients', () => {
   );
 });
 
+describe('a vault that was read before', () => {
+  it('notices a file that has changed or appeared, and an identity that is gone', async () => {
+    await filled();
+    const kept = vault();
+    const before = await kept.read();
+    writeFileSync(file('rotation.age'), 'damaged');
+    await expect(kept.read()).rejects.toMatchObject({ code: 'vault.unreadable' });
+    rmSync(file('rotation.age'));
+    expect(await kept.read()).toEqual(before);
+    writeFileSync(file('etcd-ca.crt'), otherCa.certificate);
+    await expect(kept.etcdCa()).rejects.toMatchObject({ code: 'vault.ca-mismatch' });
+    writeFileSync(file('etcd-ca.crt'), ca.certificate);
+    rmSync(identityFile);
+    expect(await kept.read()).toMatchObject({ is: 'sealed' });
+  });
+});
+
 describe('retire', () => {
   it('moves the records aside and leaves an absent vault with its journals', async () => {
     const made = await filled();

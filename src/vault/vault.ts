@@ -43,7 +43,8 @@ import { type AgeIdentity, makeIdentity, readIdentity } from './identity.ts';
 import { endKeyRotation, recordKeyRotation } from './key-rotation.ts';
 import { withMovedKeys, withoutHosts } from './known-hosts.ts';
 import { withFileLock } from './lock.ts';
-import { isPair, type KeyFiles, type OpenVault, openVault, type VaultContent, vaultPaths } from './open.ts';
+import { isPair, type KeyFiles, type OpenVault, type VaultContent, vaultPaths } from './open.ts';
+import { vaultReader } from './reader.ts';
 import { vaultReadme } from './readme.ts';
 import { resealOf, wantedRecipients } from './recipients.ts';
 import {
@@ -85,7 +86,7 @@ interface Context {
 export function createVault(options: VaultOptions): Vault {
   const fs = options.fs ?? realFileSystem;
   const paths = vaultPaths(options.folder);
-  const context: Context = { options, fs, paths, open: () => openVault(fs, options.folder, options.identityFile) };
+  const context: Context = { options, fs, paths, open: vaultReader(fs, options.folder, options.identityFile) };
 
   /** Runs `body` on the decrypted vault, under the vault's lock. Rejects when the vault is absent or cannot be decrypted. */
   async function change(body: (vault: OpenVault) => Promise<void>): Promise<void> {

@@ -3,6 +3,7 @@ import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import type { Software } from '../../desired/types.ts';
 import type { Ports } from '../../engine/types.ts';
 import { createEtcdAdmin } from '../../etcd/admin.ts';
+import { sharedAtOnce } from '../../etcd/connection.ts';
 import { localShell } from '../../host/local-shell.ts';
 import type { Machines } from '../../host/machines.ts';
 import { createKubeApi } from '../../kube/api.ts';
@@ -65,13 +66,13 @@ export async function openPorts(
   const issuer = createIssuer({ clock });
   const etcd = createEtcdAdmin({
     dial: dialMember(ids, (host) => machines.get(host)),
-    credentials: async () => {
+    credentials: sharedAtOnce(async () => {
       const lent = await vault.lentClient();
       if (lent?.signs === true) return { ca: lent.trusted, cert: lent.client.certificate, key: lent.client.key };
       const ca = await vault.etcdCa();
       const { certificate, key } = await ephemeralClientCertificate(etcdClient, ca, clock);
       return { ca: ca.certificate, cert: certificate, key };
-    },
+    }),
     otherCredentials: async () => {
       const other = await vault.otherEtcdCa();
       if (other === null) return null;
