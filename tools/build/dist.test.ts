@@ -16,7 +16,7 @@ beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'keelson-dist-'));
   mkdirSync(join(root, 'src'));
   const files = ['src/bin.ts', 'src/index.ts', 'package.json', 'package-lock.json'];
-  for (const file of files) writeFileSync(join(root, file), '{}');
+  for (const file of files) writeFileSync(join(root, file), file === 'package.json' ? '{"type":"module"}' : '{}');
   for (const path of ['src', ...files]) utimesSync(join(root, path), 1, 1);
 });
 afterEach(() => rmSync(root, { recursive: true }));
