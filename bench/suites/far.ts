@@ -50,7 +50,7 @@ export const farSuite: Suite = {
       { name: 'keelson-plan', run: () => measured(plan, site, bench) },
       { name: 'keelson-library', run: () => measured(libraryPlan(site), site, bench, parseLibraryPlan) },
       { name: 'kubectl-and-ssh', run: () => measured(byHand, site, bench) },
-      { name: 'baseline-plan', run: () => measured(baseline(['plan']), site, bench) },
+      { name: 'baseline-plan', run: () => measured(baseline(['plan', '--detailed-exitcode']), site, bench) },
       { name: 'keelson-status', run: () => measured(keelsonCommand(site, ['status']), site, bench) },
       { name: 'baseline-status', run: () => measured(baseline(['status']), site, bench) },
     ];
