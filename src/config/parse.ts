@@ -167,7 +167,8 @@ function parse<C, D extends object>(
       early.map((one) => ({ ...one, offset: placeOf(document.place, one) })),
       position,
     );
-  const parsed = kind.schema.safeParse(withAddresses(document.value, addresses));
+  // For one document, zod's generated code takes longer to compile than it saves.
+  const parsed = kind.schema.safeParse(withAddresses(document.value, addresses), { jitless: true });
   const first = new FirstOfEachPath(found);
   for (const issue of parsed.error?.issues ?? []) {
     for (const problem of fieldProblems(issue, document.value, kind.jsonSchema()))

@@ -2,6 +2,7 @@ import { FILES_VOLUME } from '../config/fields/component-files.ts';
 import { usesLoginFile } from '../config/rules/access.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import { digestOf } from '../model/canonical-json.ts';
+import { memoize } from '../model/memoize.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
 import { yamlText } from '../render/yaml.ts';
 import type { OperatorFiles } from './operator-files.ts';
@@ -29,7 +30,7 @@ export function loginFile({ spec }: LoginConfig, files: OperatorFiles): { name: 
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([claim, requiredValue]) => ({ claim, requiredValue }));
   const trusted = ca === undefined ? {} : { certificateAuthority: files.certificates?.[ca] ?? '' };
-  const text = yamlText({
+  const json = JSON.stringify({
     // Kubernetes 1.33 lacks v1. All supported versions read v1beta1, so an upgrade and its rollback use the same file.
     apiVersion: 'apiserver.config.k8s.io/v1beta1',
     kind: 'AuthenticationConfiguration',
@@ -41,8 +42,14 @@ export function loginFile({ spec }: LoginConfig, files: OperatorFiles): { name: 
       },
     ],
   });
-  return { name: `keelson-login-${digestOf(text).slice(-8)}.yaml`, text };
+  return fileOf(json);
 }
+
+/** One plan asks for the file hundreds of times. */
+const fileOf = memoize((json) => {
+  const text = yamlText(JSON.parse(json));
+  return { name: `keelson-login-${digestOf(text).slice(-8)}.yaml`, text };
+}, 8);
 
 /** Returns the API server's arguments for `access.login`. */
 export function loginArguments(config: LoginConfig, files: OperatorFiles): readonly NameValue[] {

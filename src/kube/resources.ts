@@ -27,6 +27,7 @@ const resources: Readonly<Record<string, Readonly<Record<string, Resource>>>> = 
     ServiceAccount: namespaced('serviceaccounts'),
   },
   'apiextensions.k8s.io/v1': { CustomResourceDefinition: cluster('customresourcedefinitions') },
+  'apiregistration.k8s.io/v1': { APIService: cluster('apiservices') },
   'apps/v1': {
     DaemonSet: namespaced('daemonsets'),
     Deployment: namespaced('deployments'),

@@ -1,5 +1,6 @@
 import { parse } from 'yaml';
 import { isMap } from '../model/fields.ts';
+import { memoize } from '../model/memoize.ts';
 import { at, type FieldPath, parsedFields, sameValue, withFields } from './fields.ts';
 import { clusterConfiguration, type KubeadmCluster } from './kubeadm-cluster.ts';
 import type { NameValue } from './kubeadm-config.ts';
@@ -124,10 +125,10 @@ export function kubeadmNetworking(text: string): KubeadmNetworking | null {
   return Object.fromEntries(Object.entries(all).filter(([, value]) => typeof value === 'string'));
 }
 
-function parsed(text: string): ClusterConfiguration | null {
+const parsed = memoize((text): ClusterConfiguration | null => {
   try {
     return parse(text) as ClusterConfiguration | null;
   } catch {
     return null;
   }
-}
+}, 8);

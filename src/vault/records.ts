@@ -350,7 +350,7 @@ function decode<T>(kind: string, schema: z.ZodType<T>, text: string, where: stri
   const { keelson, version, ...content } = decodeHeader(text, where);
   if (keelson !== kind) throw damaged(where, `it is not a keelson ${kind} file`);
   checkVersion(version, where, kind === 'cluster' ? ADOPTED : VERSION);
-  const result = schema.safeParse(content);
+  const result = schema.safeParse(content, { jitless: true });
   if (result.success) return result.data;
   const issue = result.error.issues[0];
   throw damaged(where, `${issue?.path.join('.') || 'content'}: ${issue?.message ?? 'not as expected'}`);

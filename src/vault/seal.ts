@@ -1,4 +1,5 @@
 import { createCipheriv, createSecretKey, hkdfSync, type KeyObject, randomBytes } from 'node:crypto';
+import { text } from 'node:stream/consumers';
 import { armor, Decrypter, Encrypter } from 'age-encryption';
 import { KeelsonError } from '../model/errors.ts';
 import { reveal } from '../model/reveal.ts';
@@ -29,7 +30,9 @@ export type Unsealed = { is: 'opened'; plaintext: Secret } | { is: 'not-for-us' 
 export async function unseal(armored: string, identity: AgeIdentity): Promise<Unsealed> {
   const { decrypter, reason } = decrypterOf(identity);
   try {
-    return { is: 'opened', plaintext: new Secret(await decrypter.decrypt(armor.decode(armored), 'text')) };
+    // For anything but a stream, the library loads Node's whole `fetch`.
+    const stream = ReadableStream.from([armor.decode(armored)]) as ReadableStream<Uint8Array>;
+    return { is: 'opened', plaintext: new Secret(await text(await decrypter.decrypt(stream))) };
   } catch {
     return { is: reason() };
   }

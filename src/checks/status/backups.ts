@@ -26,7 +26,7 @@ interface Failure {
 /** Returns the newest backup that any machine has recorded; null when there is none. Backups whose time is in the future are ignored. */
 export function lastBackup(view: View, now: number): MadeBackup | null {
   const made = allMade(view).filter((one) => !isAhead(one, now));
-  return made.toSorted((a, b) => a.at.localeCompare(b.at)).at(-1) ?? null;
+  return made.toSorted((a, b) => Number(a.at > b.at) - Number(a.at < b.at)).at(-1) ?? null;
 }
 
 function allMade(view: View): readonly MadeBackup[] {

@@ -40,14 +40,12 @@ export function backupTargets(draft: BackupDraft): readonly FieldProblem[] {
   });
 }
 
-const byName = (a: string, b: string): number => a.localeCompare(b);
-
 /** Backups must be stored in a place that survives the loss of the machines that make them. */
 export const backupPlaces: ConfigRule = ({ spec }) => {
   const targets = spec?.backup?.to ?? [];
   const code = 'config.backup';
   const dataDir = spec?.etcd?.dataDir ?? '/var/lib/etcd';
-  const names = targets.map((target) => JSON.stringify(target, Object.keys(target ?? {}).toSorted(byName)));
+  const names = targets.map((target) => JSON.stringify(target, Object.keys(target ?? {}).toSorted()));
   const found: FieldProblem[] = targets.flatMap((target, n): FieldProblem[] => {
     const path = ['spec', 'backup', 'to', n];
     const folder = target?.path ?? '';
