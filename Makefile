@@ -68,5 +68,5 @@ soak: install ## plays SEEDS= simulated lives of clusters (default 10000)
 soak-lab: install ## kills keelson at every step, each on fresh machines; with TOPOLOGY= as above of a whole cluster
 	@$(node) tools/soak-lab.ts '$(TOPOLOGY)' $(ARGS)
 
-bench: install ## measures keelson against the documented procedure (ARGS='--only install --rounds 3')
-	@$(node) bench/run.ts $(ARGS)
+bench: install ## measures keelson against the documented procedure (ARGS='--only install --rounds 3', SOFTWARE=conda|releases|source)
+	@$(if $(SOFTWARE),KEELSON_SOFTWARE='$(SOFTWARE)') $(node) bench/run.ts $(ARGS)

@@ -1,9 +1,9 @@
 #!/bin/bash
-# "Upgrading kubeadm clusters" as plain shell over kept connections. All machines get programs and images at the same time. Then one node after the other is
-# upgraded, as the page says: control planes first, and each node is drained before its kubelet changes.
-# Arguments: ssh_config, the folder of a bundle with the new version, the version, control planes and workers (with commas).
+# "Upgrading kubeadm clusters" as plain shell over kept connections. `prepare` brings binaries and images to all machines. `upgrade` then takes one node after
+# the other, as the page says: control planes first, and each node is drained before its kubelet changes.
+# Arguments: ssh_config, the folder of a bundle with the new version, the version, control planes and workers (with commas), and `prepare` or `upgrade`.
 set -euo pipefail
-config=$1 bundle=$2 version=$3
+config=$1 bundle=$2 version=$3 part=$6
 IFS=, read -ra control_planes <<<"$4"
 IFS=, read -ra workers <<<"$5"
 first=${control_planes[0]}
@@ -20,16 +20,19 @@ prepare() { # HOST IMAGE...: brings new programs and images to the machine, whic
     for image in /root/new/images/*.tar; do ctr -n k8s.io images import "$image" >/dev/null; done
     install -m 755 /root/new/files/kubeadm "$(command -v kubeadm)"'
 }
-pids=()
-for host in "${control_planes[@]}"; do
-  prepare "$host" kube-{apiserver,controller-manager,scheduler,proxy}.tar etcd.tar coredns.tar pause.tar &
-  pids+=($!)
-done
-for host in "${workers[@]}"; do
-  prepare "$host" kube-proxy.tar coredns.tar pause.tar &
-  pids+=($!)
-done
-for pid in "${pids[@]}"; do wait "$pid"; done
+if [ "$part" = prepare ]; then
+  pids=()
+  for host in "${control_planes[@]}"; do
+    prepare "$host" kube-{apiserver,controller-manager,scheduler,proxy}.tar etcd.tar coredns.tar pause.tar &
+    pids+=($!)
+  done
+  for host in "${workers[@]}"; do
+    prepare "$host" kube-proxy.tar coredns.tar pause.tar &
+    pids+=($!)
+  done
+  for pid in "${pids[@]}"; do wait "$pid"; done
+  exit
+fi
 
 change_kubelet() {
   on "$first" "$kubectl drain $1 --ignore-daemonsets --delete-emptydir-data --timeout=120s"

@@ -21,7 +21,9 @@ export interface UpgradeContender {
   readonly bare: boolean;
   /** Returns the command that makes the cluster. */
   readonly found: (site: Site, from: Release) => MeasuredCommand;
-  /** Returns the command that upgrades it. */
+  /** Returns the command that brings the new binaries and images to the machines. */
+  readonly prepare: (site: Site, to: Release) => MeasuredCommand;
+  /** Returns the command that upgrades the prepared cluster. */
   readonly upgrade: (site: Site, to: Release) => MeasuredCommand;
 }
 
@@ -35,31 +37,35 @@ export function upgradeContenders(keelsonVersion: string): readonly UpgradeConte
         'the page “Upgrading kubeadm clusters” as shell over kept connections, for a cluster that shell-cluster has made (bench/contenders/shell-upgrade.sh)',
       bare: false,
       found: (site, { version }) => shellCluster(version).prepare(site, topology),
-      upgrade: (site, { version, bundle }) => {
-        const { controlPlanes, workers } = parts[topology];
-        const script = join(import.meta.dirname, 'shell-upgrade.sh');
-        return {
-          argv: ['bash', script, site.sshConfig, bundle, version, controlPlanes.join(), workers.join()],
-          cwd: site.folder,
-          env: cleanEnvironment(site),
-        };
-      },
+      prepare: (site, to) => shellUpgrade(site, to, 'prepare'),
+      upgrade: (site, to) => shellUpgrade(site, to, 'upgrade'),
     },
     {
       name: 'keelson-upgrade',
-      description: `keelson ${keelsonVersion}: \`apply --yes\` after a change of \`kubernetesVersion\` and \`software.bundle\`, with a backup before`,
+      description: `keelson ${keelsonVersion}: \`prepare --yes\` and \`apply --yes\` after a change of \`kubernetesVersion\` and \`software.bundle\`, with a backup before`,
       bare: true,
       found: (site, from) => {
         writeConfig(site, from);
         trustHosts(site);
         return keelsonCommand(site, ['apply', '--yes']);
       },
-      upgrade: (site, to) => {
+      prepare: (site, to) => {
         writeConfig(site, to);
-        return keelsonCommand(site, ['apply', '--yes']);
+        return keelsonCommand(site, ['prepare', '--yes']);
       },
+      upgrade: (site) => keelsonCommand(site, ['apply', '--yes']),
     },
   ];
+}
+
+function shellUpgrade(site: Site, { version, bundle }: Release, part: 'prepare' | 'upgrade'): MeasuredCommand {
+  const { controlPlanes, workers } = parts[topology];
+  const script = join(import.meta.dirname, 'shell-upgrade.sh');
+  return {
+    argv: ['bash', script, site.sshConfig, bundle, version, controlPlanes.join(), workers.join(), part],
+    cwd: site.folder,
+    env: cleanEnvironment(site),
+  };
 }
 
 function shellCluster(kubernetesVersion: string): ClusterContender {

@@ -31,14 +31,21 @@ export interface SiteOptions {
   readonly machines?: readonly string[];
   /** Preinstalled by default. */
   readonly bare?: boolean;
+  /** The machines on which etcd's data directory is a file system of its own. */
+  readonly etcdDisks?: readonly string[];
 }
 
 export const memberNames = ['etcd-0', 'etcd-1', 'etcd-2'] as const;
 
+const ETCD_DISK = { sizeMiB: 8192, holds: 'etcd' } as const;
+
 export async function createSite(options: SiteOptions): Promise<Site> {
   const lab = await createLab({
     name: options.name,
-    machines: (options.machines ?? memberNames).map((name) => ({ name })),
+    machines: (options.machines ?? memberNames).map((name) => ({
+      name,
+      ...(options.etcdDisks?.includes(name) && { disk: ETCD_DISK }),
+    })),
     ...(options.bare === true ? { software: 'bare' } : { software: 'preinstalled', bundle: options.bundle }),
   });
   const folder = mkdtempSync(join(tmpdir(), 'keelson-bench-'));

@@ -2,7 +2,7 @@ import { ensureBundle } from '../../lab/bundle/index.ts';
 import { olderKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { accessIn } from '../../test/e2e/api-client.ts';
 import { type ApiLoad, startApiLoad } from '../../test/e2e/api-load.ts';
-import { machinesOf } from '../contenders/cluster.ts';
+import { machinesOf, parts } from '../contenders/cluster.ts';
 import { type Release, type UpgradeContender, upgradeContenders } from '../contenders/upgrade.ts';
 import { measure, mustSucceed } from '../lib/measured.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
@@ -12,7 +12,7 @@ import type { Bench, CaseResult, Suite } from './types.ts';
 
 /**
  * Measures how three control planes and a worker get the next minor version of Kubernetes, each time on new machines, while a reader and a writer use the API's
- * endpoint.
+ * endpoint. Only `ms` and `residentMiB` include the preparation, which brings binaries and images to the machines.
  */
 export const upgradeSuite: Suite = {
   name: 'upgrade',
@@ -43,6 +43,7 @@ async function upgraded(contender: UpgradeContender, from: Release, bench: Bench
     bundle: from.bundle,
     name: 'bench',
     machines: machinesOf('stacked'),
+    etcdDisks: parts.stacked.controlPlanes,
     bare,
   });
   const found = contender.found(site, from);
@@ -50,6 +51,10 @@ async function upgraded(contender: UpgradeContender, from: Release, bench: Bench
     await measure(found, { name: 'found', signal: bench.signal, timeoutMs: TIMEOUT_MS }),
     found.argv.join(' '),
   );
+  const limits = { signal: bench.signal, timeoutMs: TIMEOUT_MS, resident: true };
+  const prepared = await measured(contender.prepare(site, to), site, limits);
+  // Files that were brought in advance have reached the disk by the time of a real upgrade.
+  for (const machine of site.machines) await machine.exec(['sync', '-f', '/var/lib']);
   const load = await startApiLoad(accessIn(await onFirst(site, 'cat', '/etc/kubernetes/admin.conf')), {
     name: 'upgrade',
   });
@@ -57,14 +62,26 @@ async function upgraded(contender: UpgradeContender, from: Release, bench: Bench
     await settle(site.lab.name);
     load.begin();
     const command = contender.upgrade(site, to);
-    const limits = { signal: bench.signal, timeoutMs: TIMEOUT_MS, resident: true };
     const result = await measured(command, site, limits, ({ startedAt }) => gapsOf(load, startedAt * 1000));
     await checkVersions(site, to.version);
-    const { readGapMs = 0, writeGapMs = 0 } = result.metrics;
-    return { ...result, summary: `${result.summary}, gaps: reads ${readGapMs} ms, writes ${writeGapMs} ms` };
+    return bothParts(prepared, result);
   } finally {
     await load.stop();
   }
+}
+
+function bothParts(prepared: CaseResult, rest: CaseResult): CaseResult {
+  const { ms = 0, residentMiB = 0, readGapMs = 0, writeGapMs = 0 } = rest.metrics;
+  return {
+    metrics: {
+      ...rest.metrics,
+      ms: (prepared.metrics.ms ?? 0) + ms,
+      afterPrepareMs: ms,
+      residentMiB: Math.max(prepared.metrics.residentMiB ?? 0, residentMiB),
+    },
+    quiet: prepared.quiet.disturbed ? prepared.quiet : rest.quiet,
+    summary: `prepared in ${prepared.summary}; then ${rest.summary}, gaps: reads ${readGapMs} ms, writes ${writeGapMs} ms`,
+  };
 }
 
 /** Returns the longest gaps, and how long after the start of the upgrade each began. */
