@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { apply, codeOf, planOf } from '../../../test/scenarios/sim/apply.ts';
 import { runningCluster } from '../../../test/scenarios/sim/founded.ts';
-import { newCluster, type Shape } from '../../../test/scenarios/sim/world.ts';
+import { newCluster, type Shape, subjectOf } from '../../../test/scenarios/sim/world.ts';
+import { configDigest } from '../../config/digest.ts';
 import { hostId } from '../../model/ids.ts';
+import type { ApplyRequest } from '../../operations/apply.ts';
 import type { SimCluster } from '../../testing/sim/cluster.ts';
 import { control, unitOf } from '../../testing/sim/systemd.ts';
 
@@ -114,4 +116,24 @@ describe('the kubelet’s command', () => {
     expect(codeOf(ended)).toBe('kubelet.overridden');
     expect(unitOf(machineOf(sim), KUBELET).argv).not.toContain('$KUBELET_EXTRA_ARGS');
   });
+});
+
+it.each([
+  [{ failSwapOn: false, failCgroupV1: false }, false],
+  [{ failCgroupV1: true }, true],
+  [{ failSwapOn: false, maxPods: 20 }, true],
+])('a bootstrap with the settings %j waits to see that the kubelet stays up: %s', async (kubelet, waits) => {
+  const one: Shape = { members: 1, source: 'preinstalled' };
+  const [sim, usual] = [newCluster(one, 1), subjectOf(one)];
+  const config = { ...usual.config, spec: { ...usual.config.spec, kubelet } };
+  const subject = { ...usual, config, configDigest: configDigest(config) };
+  sim.reconfigure(config);
+  const notes: string[] = [];
+  const request: Partial<ApplyRequest> = {
+    event: (event) => {
+      if (event.type === 'step.note') notes.push(event.text);
+    },
+  };
+  expect(await sim.clock.drive(apply(sim.process(), one, { subject, request }))).toEqual({ is: 'done' });
+  expect(notes.includes('waiting for the kubelet')).toBe(waits);
 });

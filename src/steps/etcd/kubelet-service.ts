@@ -96,9 +96,16 @@ function isOwners(view: View, on: HostId): boolean {
   return isUp(unit) || /--(?:config|pod-manifest-path)\b/.test(unit?.execStart ?? '');
 }
 
-/** Whether to wait for the kubelet. A bootstrap without custom kubelet settings skips the wait, because its next step waits for the static pod anyway. */
+/** The kubelet's checks at startup. A kubelet that starts with them also starts without them. */
+const START_CHECKS: ReadonlySet<string> = new Set(['failSwapOn', 'failCgroupV1']);
+
+/** Whether to wait for the kubelet. A bootstrap skips the wait unless a custom setting could make the kubelet exit: its next step waits for the static pod anyway. */
 function needsWait({ desired }: View): boolean {
-  return isBootstrapped(desired.cluster.phase) || Object.keys(desired.config.spec.kubelet).length > 0;
+  const settings = Object.entries(desired.config.spec.kubelet);
+  return (
+    isBootstrapped(desired.cluster.phase) ||
+    settings.some(([name, value]) => !START_CHECKS.has(name) || value !== false)
+  );
 }
 
 /** Whether etcd's container is replaced when the kubelet restarts with the wanted configuration. */
