@@ -92,6 +92,19 @@ export async function readKube(
   return { servers, cluster: null };
 }
 
+/** Returns `known` with the present state of the Nodes; null if the API server from which it was read does not list them. */
+export async function readNodesAgain(known: KubeFacts, kube: KubeApi, signal: AbortSignal): Promise<KubeFacts | null> {
+  const { cluster } = known;
+  if (cluster === null) return null;
+  try {
+    const nodes = await listAll(kube, { on: cluster.through, signal }, { apiVersion: 'v1', kind: 'Node' });
+    return nodes.is === 'ok' ? { ...known, cluster: { ...cluster, nodes: nodeFactsOf(nodes.objects) } } : null;
+  } catch {
+    signal.throwIfAborted();
+    return null;
+  }
+}
+
 export async function readServer(kube: KubeApi, on: HostId, signal: AbortSignal): Promise<KubeServerFact> {
   try {
     const call = { on, signal };

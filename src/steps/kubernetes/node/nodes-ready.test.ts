@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
+import { OPERATOR } from '../../../model/ids.ts';
 import { machineFacts } from '../../../testing/views/facts.ts';
+import { workload } from '../../../testing/views/kube-workload.ts';
 import { kubeFacts, runningCluster } from '../../../testing/views/nodes.ts';
 import { scene } from '../../../testing/views/scene.ts';
-import { waitingNow } from './nodes-ready.ts';
+import { nodesReady, waitingNow } from './nodes-ready.ts';
 
 it('calls no node missing while no API server answers, and says when a machine has too much to do', () => {
   const lost = { is: 'failed', message: 'no answer in time' } as const;
@@ -30,4 +32,21 @@ it('does not count a Ready Node from a backup until the kubelet of the new machi
     'the kubelet of cp-0 has not reported yet: its Node still describes an old machine',
   ]);
   expect([said('new', 'new-1'), said('new', 'new-2')]).toEqual([[], []]);
+});
+
+it('polls only the Nodes, and turns to another API server when the first one fails', async () => {
+  const made = workload();
+  for (const { name } of (await made.view()).desired.nodes) made.node(name);
+  made.silence('cp-2');
+  const waiting = nodesReady.bind({ within: '1m' }, OPERATOR).apply(made.world, await made.view());
+  await made.clock.advance(1_000);
+  const asked = new Set<string>();
+  made.asked = (what) => asked.add(what);
+  await made.clock.advance(1_000);
+  expect([...asked]).toEqual(['list Node']);
+  made.asked = (_what, { on }) => {
+    if (on === 'cp-0') throw new Error('connection refused');
+  };
+  made.node('cp-2');
+  await expect(made.clock.drive(waiting)).resolves.toBeUndefined();
 });

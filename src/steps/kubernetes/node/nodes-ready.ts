@@ -1,6 +1,6 @@
 import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import type { PodTrouble } from '../../../diagnosis/pod-trouble.ts';
-import { readKube } from '../../../facts/kube.ts';
+import { readKube, readNodesAgain } from '../../../facts/kube.ts';
 import type { KubeNodeFact, MachineFacts, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
@@ -50,8 +50,9 @@ export const nodesReady = defineStep<
     const end = world.clock.monotonicMs() + patience * goDurationSeconds(within) * 1000;
     const look = watchPods(world, view.desired);
     let told = '';
+    const readCluster = () => readKube(view.desired, world.kube, world.signal);
+    let kube = await readCluster();
     for (;;) {
-      const kube = await readKube(view.desired, world.kube, world.signal);
       const seen: View = { ...view, facts: { ...view.facts, kube: { is: 'known', value: kube, at: '' } } };
       const waiting = waitingNow(seen, except);
       if (waiting.length === 0) return;
@@ -64,6 +65,8 @@ export const nodesReady = defineStep<
         told = state;
       }
       await world.clock.sleep(POLL_MS, world.idle);
+      // A reading of the whole cluster takes dozens of requests, while the control planes are busy with starting pods.
+      kube = (await readNodesAgain(kube, world.kube, world.signal)) ?? (await readCluster());
     }
   },
 });
