@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { KeelsonError } from '../../../model/errors.ts';
 import { OPERATOR } from '../../../model/ids.ts';
 import { type Workload, workload } from '../../../testing/views/kube-workload.ts';
 import { dnsSpread } from './dns-spread.ts';
@@ -83,4 +84,19 @@ it('does not count pods that a kubelet has ended', async () => {
   const metadata = { namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } };
   made.pod('ended', 'cp-1', { metadata, status: { phase: 'Failed' } });
   expect(await verdict(made)).toBe('needed');
+});
+
+it('has the kubelet probe only the new pod, and keeps waiting for it if that request times out', async () => {
+  const made = await begun('cp-1');
+  const patches: string[] = [];
+  made.speaking.delete('cp-1');
+  made.asked = (what) => {
+    if (!what.startsWith('patch')) return;
+    if (patches.push(what) === 1) throw new KeelsonError('kube.timeout', 'no answer in time');
+    made.speaking.add('cp-1');
+  };
+  await made.clock.drive(step.apply(made.world, await made.view()));
+  const [name] = made.podsOn('cp-1');
+  expect(patches).toEqual([`patch ${name}`, `patch ${name}`]);
+  expect(await verdict(made)).toBe('satisfied');
 });

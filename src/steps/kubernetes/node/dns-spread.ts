@@ -1,5 +1,6 @@
 import { DNS, DNS_PLACED, readDns } from '../../../facts/kube-dns.ts';
 import type { KubeDnsFact, KubeNodeFact, View } from '../../../facts/types.ts';
+import { asKeelsonError } from '../../../model/errors.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
 import type { RebootRequest } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
@@ -16,6 +17,8 @@ import { waitingIn } from './nodes-ready.ts';
 
 const READY_MS = 60_000;
 const POLL_MS = 250;
+const PROBE_MS = 1_000;
+const PROBE_REQUESTED = 'keelson.dev/probe-requested';
 /** The taints that kubeadm's CoreDNS tolerates. */
 const TOLERATED: ReadonlySet<string> = new Set(['node-role.kubernetes.io/control-plane', 'CriticalAddonsOnly']);
 
@@ -80,11 +83,30 @@ export const dnsSpread = defineStep<RebootRequest | null, Readonly<Record<string
 /** Waits until as many CoreDNS pods are ready as there were before the eviction, and returns CoreDNS's last state. */
 async function placed(world: World, call: KubeCall, before: KubeDnsFact): Promise<KubeDnsFact> {
   let seen = before;
+  let probeAt = world.clock.monotonicMs() + 2 * PROBE_MS;
   await waitUntil(world, { withinMs: READY_MS, everyMs: POLL_MS, mayStop: false }, async () => {
     seen = (await readDns(world.kube, call)) ?? seen;
+    if (world.clock.monotonicMs() >= probeAt) {
+      const starting = seen.pods.find(({ uid, ready }) => !ready && !before.pods.some((old) => old.uid === uid));
+      if (starting !== undefined) await requestProbe(world, call, starting.name);
+      probeAt = world.clock.monotonicMs() + PROBE_MS;
+    }
     return seen.pods.filter(({ ready }) => ready).length >= before.pods.length ? null : 'a pod of it is not ready';
   });
   return seen;
+}
+
+/**
+ * Makes the kubelet run a pod's readiness probe now, which it does whenever an unready pod changes. CoreDNS often misses its first probe, and the next one
+ * would follow after 10 s. A refused patch only costs that time.
+ */
+async function requestProbe({ kube, clock }: World, call: KubeCall, name: string): Promise<void> {
+  const annotations = { [PROBE_REQUESTED]: clock.now().toISOString() };
+  const pod = { apiVersion: 'v1', kind: 'Pod', namespace: 'kube-system', name };
+  await kube.mergePatch(call, pod, { metadata: { annotations } }).catch((error: unknown) => {
+    // An admission webhook may hang.
+    if (asKeelsonError(error).code !== 'kube.timeout') throw error;
+  });
 }
 
 /**
