@@ -390,6 +390,27 @@ describe('a shared connection', () => {
     expect(server.connections()).toBe(1);
   });
 
+  it('gets answers while many large objects wait to be sent', async () => {
+    const api = open();
+    const large = { apiVersion: 'v1', kind: 'Node', ...object, data: 'x'.repeat(1_000_000) };
+    const writes = Array.from({ length: 15 }, () => api.apply(call, large));
+    const answers = await Promise.all([api.evict(call, pod), ...writes]);
+    expect(new Set(answers.map(({ is }) => is))).toEqual(new Set(['ok']));
+    expect(server.seen).toHaveLength(16);
+  });
+
+  it('does not pass the failure of old credentials on to a call after their renewal', async () => {
+    const { certificate: cert, key } = await ephemeralClientCertificate(kubernetesClient, ca, clock);
+    const trusted = [otherCa];
+    const api = open({ credentials: async () => ({ ca: (trusted.pop() ?? ca).certificate, cert, key }) });
+    const before = api.evict(call, pod);
+    api.renewCredentials();
+    expect(await Promise.allSettled([before, api.evict(call, pod)])).toMatchObject([
+      { reason: { code: 'kube.tls' } },
+      { value: { is: 'ok' } },
+    ]);
+  });
+
   it('repeats a write that the server has not processed, a few times', async () => {
     server.answer('refuse', { status: 201, body: success }, 'refuse');
     const api = open();

@@ -6,11 +6,14 @@ import { type Ask, collect, type Exchanged, ended, headersOf, type Link } from '
 const STREAMS = 100;
 /** The flow-control window. With the default of 64 KiB, a long list would take many round trips. */
 const WINDOW = 4 * 1024 * 1024;
+/** Unsent bodies count towards this limit, above which Node drops answers. Its default is 10 MB, and an API server takes bodies of 3 MiB. */
+const MEMORY_MB = STREAMS * 4;
 
 /** Returns an HTTP/2 link over an open socket. */
 export function http2Link(socket: Duplex, host: string): Link {
   const session = connect(`https://${host}`, {
     createConnection: () => socket,
+    maxSessionMemory: MEMORY_MB,
     settings: { enablePush: false, initialWindowSize: WINDOW },
   });
   session.once('connect', () => session.destroyed || session.setLocalWindowSize(WINDOW));

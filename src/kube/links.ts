@@ -162,6 +162,7 @@ export function createLinks({ dial, credentials, clock }: LinksOptions): Links {
     },
     renew: () => {
       current = anew();
+      openings.clear();
     },
     close: () => {
       closed = true;
