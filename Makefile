@@ -69,4 +69,4 @@ soak-lab: install ## kills keelson at every step, each on fresh machines; with T
 	@$(node) tools/soak-lab.ts '$(TOPOLOGY)' $(ARGS)
 
 bench: install ## measures keelson against the documented procedure (ARGS='--only install --rounds 3', SOFTWARE=conda|releases|source)
-	@$(if $(SOFTWARE),KEELSON_SOFTWARE='$(SOFTWARE)') $(node) bench/run.ts $(ARGS)
+	@$(if $(SOFTWARE),export KEELSON_SOFTWARE='$(SOFTWARE)';) $(node) bench/run.ts $(ARGS)
