@@ -50,7 +50,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     'A volume of etcd that is mounted outside /etc and /usr/share, certificates at other paths, or an image of its own for one component: change the manifest by hand.',
   ],
   'adopt.hold': [
-    'An adopted cluster may have traits that cluster.yaml cannot express, such as another container runtime, a load balancer on each node or a KMS plug-in. keelson keeps each of them, and calls it a hold. A hold blocks only the operations that would lose or break the trait. All other changes, renewals and reboots work.',
+    'An adopted cluster may have traits that cluster.yaml cannot express, such as another container runtime, a load balancer on each node or a KMS plug-in. keelson keeps each of them, and calls it a hold. A hold blocks only the operations that would lose or break the trait. No hold blocks a reboot. `keelson status` lists the holds.',
     'This command lists each hold with its machines, the operations that it blocks, and the way to lift it:',
     '    keelson status',
     'keelson finds the holds anew at each run, so a hold ends as soon as its trait is gone. There is no flag that overrides a hold.',
