@@ -14,7 +14,8 @@ export const clusterSuites: readonly Suite[] = (['stacked', 'external'] as const
       run: () => onFreshMachines(contender, topology, bench),
     }));
     // Half of the rounds: each run takes a minute and a half, and kubeadm's waiting times differ little from one to the next.
-    await runRounds(topology, cases, bench, Math.ceil(bench.rounds / 2));
+    // Each run has new machines and an empty home directory, so a warm-up would leave nothing for it.
+    await runRounds(topology, cases, bench, Math.ceil(bench.rounds / 2), 1);
   },
 }));
 
