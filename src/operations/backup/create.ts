@@ -30,7 +30,7 @@ import { sealStream } from '../../vault/seal.ts';
 import type { Context } from '../open/context.ts';
 import { namedFiles } from '../open/named-files.ts';
 import { fileToReplace } from '../open/paths.ts';
-import { readMembers } from '../run/run.ts';
+import { readSome } from '../run/run.ts';
 import { type Begun, snapshotOfBest } from './best-member.ts';
 
 export interface BackupRequest {
@@ -73,7 +73,7 @@ export async function createBackup(
     );
   const identityOfUser = await backupIdentity(context.identityFile);
   const recipients = wantedRecipients(identityOfUser, subject.config.spec.vault.recipients);
-  const view = await readMembers(subject, ports, signal);
+  const view = await readSome(subject, ports, ['etcd'], signal);
   const { facts } = view;
   if (facts.vault.is !== 'known' || facts.vault.value.is !== 'open')
     throw new KeelsonError(

@@ -1,9 +1,10 @@
 import { isLeaderless } from '../../checks/status/members.ts';
 import type { ReadView } from '../../facts/gather.ts';
-import type { EtcdEndpointFacts, FactRef, HostFactName, HostFacts, View } from '../../facts/types.ts';
+import type { EtcdEndpointFacts, FactRef, HostFactName, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import type { Clock } from '../../ports/clock.ts';
+import { factIfKnown } from '../../state/fact.ts';
 
 /**
  * The number of consecutive readings that must show a problem before it is reported, like `failureThreshold` in a kubelet probe. Some problems disappear within
@@ -14,7 +15,7 @@ const LOOKS = 3;
 const PAUSE_MS = 1_000;
 
 /**
- * Reads all facts, or only those of etcd. If an etcd member or API server answers but is unhealthy for no known reason, reads again a few times, because it may
+ * Reads all facts, or only those in `refs`. If an etcd member or API server answers but is unhealthy for no known reason, reads again a few times, because it may
  * recover by itself.
  */
 export async function readWhole(
@@ -22,7 +23,7 @@ export async function readWhole(
   seen: View | null,
   clock: Clock,
   signal: AbortSignal,
-  refs: 'all' | readonly ['etcd'] = 'all',
+  refs: 'all' | readonly FactRef[] = 'all',
 ): Promise<View> {
   let view = await readView(refs, seen, signal);
   for (let looks = 1; looks < LOOKS && mayPass(view); looks += 1) {
@@ -52,9 +53,11 @@ function mayPass({ desired, facts }: View): boolean {
   // An API server may recover soon only if its etcd serves reads. With a stacked etcd, only the member on the same machine counts.
   const isLate = ([on, server]: (typeof servers)[number]): boolean =>
     server.is === 'ok' && !server.ready && (members.has(on) ? [members.get(on)] : answering).some(isReading);
-  const isMisled = ({ endpoint }: HostFacts): boolean =>
-    endpoint.is === 'known' && (endpoint.value?.is === 'not-ready' || endpoint.value?.is === 'silent');
-  return servers.some(isLate) || (servers.some(isReady) && [...facts.hosts.values()].some(isMisled));
+  const isMisled = (on: HostId): boolean => {
+    const answer = factIfKnown(facts, on, 'endpoint')?.is;
+    return answer === 'not-ready' || answer === 'silent';
+  };
+  return servers.some(isLate) || (servers.some(isReady) && [...facts.hosts.keys()].some(isMisled));
 }
 
 function isReading(member: EtcdEndpointFacts | undefined): boolean {

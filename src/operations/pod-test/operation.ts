@@ -10,7 +10,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
-import { readAll, type Subject } from '../run/run.ts';
+import { readSome, type Subject } from '../run/run.ts';
 import { type TestPod, withTestPods } from './pods.ts';
 
 /** The results of one node. Null means that this part was not tested. */
@@ -66,9 +66,16 @@ export async function testPods(
     throw new KeelsonError('host.unknown', `${unknown} is not a node of this cluster`, {
       action: `Name one of ${list(nodes.map(({ host }) => host))}.`,
     });
-  const view = await readAll(subject, ports, signal);
-  const chosen = view.desired.nodes.filter(({ host }) => hosts.length === 0 || hosts.includes(host));
-  return testOn(view, chosen, LIMIT_MS.asked, ports, signal);
+  const chosen = nodes.map(({ host }) => host).filter((host) => hosts.length === 0 || hosts.includes(host));
+  const view = await readFor(chosen, { subject, ports }, signal);
+  const tested = view.desired.nodes.filter(({ host }) => chosen.includes(host));
+  return testOn(view, tested, LIMIT_MS.asked, ports, signal);
+}
+
+/** Reads the cluster, and what the test needs from these nodes: the sandbox image, and the kubelet's DNS settings. */
+function readFor(hosts: readonly HostId[], { subject, ports }: Opened, signal: AbortSignal): Promise<View> {
+  const ofNodes = hosts.flatMap((on) => (['runtime', 'files'] as const).map((fact) => ({ on, fact })));
+  return readSome(subject, ports, ['etcd', 'kube', ...ofNodes], signal);
 }
 
 /** Tests the Ready nodes among the machines that a run has changed. Rejects if a pod fails there. `note` receives all other results. */
@@ -78,7 +85,7 @@ export async function testAfterRun(
   signal: AbortSignal,
 ): Promise<void> {
   async function findProblems(): Promise<readonly Finding[]> {
-    const view = await readAll(subject, ports, signal);
+    const view = await readFor(changed, { subject, ports }, signal);
     const nodes = view.desired.nodes.filter(
       ({ host, name }) => changed.includes(host) && nodeFactOf(view, name)?.ready,
     );

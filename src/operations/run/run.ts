@@ -9,7 +9,7 @@ import { machineViews } from '../../engine/views.ts';
 import { type ReadView, viewReader } from '../../facts/gather.ts';
 import { withRunningPods } from '../../facts/running-pods.ts';
 import { sharingReads } from '../../facts/shared-reads.ts';
-import type { View } from '../../facts/types.ts';
+import type { FactRef, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { RunEvent } from '../../model/events.ts';
 import type { Finding } from '../../model/finding.ts';
@@ -49,9 +49,9 @@ export interface MadePlan {
   view: View;
 }
 
-/** Reads only the facts of etcd. This is much faster than reading all facts. */
-export async function readMembers(subject: Subject, ports: Ports, signal: AbortSignal): Promise<View> {
-  return readWhole(readerOf(subject, ports, standardPolicy), null, ports.clock, signal, ['etcd']);
+/** Reads only these facts, which is much faster than reading all. Look up a machine's facts with `factIfKnown`, because the others are missing. */
+export function readSome(subject: Subject, ports: Ports, refs: readonly FactRef[], signal: AbortSignal): Promise<View> {
+  return readWhole(readerOf(subject, ports, standardPolicy), null, ports.clock, signal, refs);
 }
 
 export function readAll(subject: Subject, ports: Ports, signal: AbortSignal): Promise<View> {

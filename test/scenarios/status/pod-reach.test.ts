@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { paths } from '../../../src/desired/paths.ts';
 import { KeelsonError } from '../../../src/model/errors.ts';
 import { hostId } from '../../../src/model/ids.ts';
@@ -121,6 +121,16 @@ it('the pod test names a broken node and one that is down, and leaves no pod', a
   });
   expect(testPodsIn(sim)).toEqual([]);
   await expect(podTestOf(sim, ['worker-9'])).rejects.toMatchObject({ code: 'host.unknown' });
+});
+
+it('the pod test of one worker runs no command on the other workers', async () => {
+  const sim = await clusterWith();
+  const { ports } = sim.process();
+  const asked = [...ports.machines].map(([id, { read }]) => ({ id, runAll: vi.spyOn(read, 'runAll') }));
+  const request = { hosts: ['worker-1'], signal: new AbortController().signal };
+  const report = await sim.clock.drive(testPods({ subject: subjectOf(shape), ports }, request));
+  expect(report.nodes).toEqual([{ host: 'worker-1', starts: true, dns: true, otherNodes: true }]);
+  expect(asked.filter(({ runAll }) => runAll.mock.calls.length > 0).map(({ id }) => id)).toEqual(['worker-1']);
 });
 
 it('an interrupted pod test deletes its pods', async () => {
