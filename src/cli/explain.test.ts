@@ -36,6 +36,17 @@ describe('explain', () => {
     expect(err).toContain('Did you mean spec.etcd.maintenance?');
     expect((await run(['explain', 'memberHealthy'])).err).toContain('timeouts.memberHealthy?');
   });
+  it.each([
+    ['hold', 'adopt.hold'],
+    ['HOLD', 'adopt.hold'],
+    ['quorum', 'safety.quorum'],
+    ['outlives', 'config.leaf-outlives-ca'],
+    ['ends-first', 'status.ca-ends-first'],
+  ])('suggests the codes of which %s is a part', async (word, meant) => {
+    const { code, err } = await run(['explain', word]);
+    expect(code).toBe(1);
+    expect(err.slice(err.indexOf('Did you mean'))).toContain(meant);
+  });
   it('asks what was meant', async () => {
     const { code, err } = await run(['explain', 'safety.quorm']);
     expect(code).toBe(1);

@@ -47,12 +47,15 @@ async function explainFields(session: Session, asked: string): Promise<void> {
   if (found.length === 0) {
     // Suggests a path with this ending, or else with as many parts. Otherwise `spec.etcd` would match any misspelt field below it, as `nearest` accepts a prefix.
     const depth = (path: string): number => path.split('.').length;
+    const field = fieldPaths().find((path) => path.endsWith(`.${asked}`));
+    const exact = [...(field === undefined ? [] : [field]), ...codesWith(bare(asked))];
     const near =
-      fieldPaths().find((path) => path.endsWith(`.${asked}`)) ??
-      nearest(
-        asked,
-        [...codes, ...fieldPaths()].filter((path) => depth(path) === depth(asked)),
-      );
+      exact.length > 0
+        ? alternatives(exact)
+        : nearest(
+            asked,
+            [...codes, ...fieldPaths()].filter((path) => depth(path) === depth(asked)),
+          );
     throw new KeelsonError('usage', `${JSON.stringify(asked)} is neither an error code nor a field`, {
       action:
         near === undefined
@@ -80,6 +83,20 @@ async function explainFields(session: Session, asked: string): Promise<void> {
           ]),
     ]),
   );
+}
+
+/** Returns the codes that contain these whole words. Those whose part after the dot is exactly these words come first. */
+function codesWith(words: string): ErrorCode[] {
+  const parted = (text: string): string => `-${text.replaceAll('.', '-')}-`;
+  const found = codes.filter((code) => parted(code).includes(parted(words)));
+  return [...new Set([...found.filter((code) => code.endsWith(`.${words}`)), ...found])];
+}
+
+const MOST_SUGGESTIONS = 5;
+
+function alternatives(names: readonly string[]): string {
+  const more = names.length - MOST_SUGGESTIONS;
+  return [...names.slice(0, MOST_SUGGESTIONS), ...(more > 0 ? [`${more} more in keelson explain`] : [])].join(' or ');
 }
 
 /** Formats names and their descriptions as two columns. A long description wraps within the second column. */
