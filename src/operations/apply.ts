@@ -59,6 +59,7 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
   // A saved plan allows only its own steps, so no other plan follows it.
   const more = ({ later }: Plan): boolean => later !== undefined && approved === undefined;
   return withRevocation(target, { ...request, signals }, (watched) => {
+    let isAnnounced = false;
     const command: Command = {
       name: 'apply',
       plan: async (asked) => asRequested(await watched.plan(applying(request), asked), request),
@@ -66,12 +67,14 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
       needsAll: true,
       next: 'status',
       idle: async ({ locked }) => {
+        if (isAnnounced) note?.('The new plan has no steps.');
         await releaseDeadLock(locked, (await target.operator('apply')).isDead, signals.cancel);
       },
       agree: (report) => agree(target, report, request),
       more,
       ran: ({ report, beforeNext }) => {
-        if (beforeNext !== undefined && more(planOf(report.result))) note?.(`\n${beforeNext}`);
+        isAnnounced = beforeNext !== undefined && more(planOf(report.result));
+        if (isAnnounced) note?.(`\n${beforeNext}`);
       },
     };
     return runCommand(target, command, request);

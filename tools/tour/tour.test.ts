@@ -15,6 +15,7 @@ it('tells its story briefly, without the permission to write a file or to start 
   expect(resumed).toContain('took over the lock');
   expect(resumed).toContain('join the control plane cp-1');
   expect(resumed).not.toContain('create the first control plane');
+  expect(resumed).toMatch(/Another plan may follow .*plans what is left\.\nThe new plan has no steps\./s);
   expect(health).toContain('3 of 3 voters healthy');
   expect(again).toContain('nothing to do');
   expect(stdout.split('\n').length).toBeLessThan(180);

@@ -130,7 +130,7 @@ describe('a plan', () => {
       { host: hostId('etcd-3'), address: '10.77.0.13', role: 'etcd', answers: true, replaced: false },
     ] as const;
     expectInOrder(pageWith({ leaving, later: { when: 'etcd is ready', hosts: [] } }), [
-      'Another plan follows when etcd is ready.',
+      'Another plan may follow when etcd is ready.',
       'Taken out of the cluster permanently',
       'etcd-3 10.77.0.13, etcd: its member leaves etcd',
     ]);

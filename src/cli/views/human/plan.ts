@@ -307,10 +307,12 @@ export function laterLines({ later }: Plan, columns: number): string[] {
   if (later === undefined) return [];
   const { when, hosts } = later;
   const names = hosts.length > MOST_TWINS ? namesOf(hosts) : hosts.join(', ');
-  return [
-    ...wrap(`Another plan follows when ${when}.${names === '' ? '' : ` Waiting for it: ${names}.`}`, columns),
-    '',
-  ];
+  // Unless machines wait for it, only the facts after this run show whether that plan has any step.
+  const text =
+    names === ''
+      ? `Another plan may follow when ${when}.`
+      : `Another plan follows when ${when}. Waiting for it: ${names}.`;
+  return [...wrap(text, columns), ''];
 }
 
 function totals({ steps }: Plan, { style, columns, diff, brief }: PlanViewOptions, isOutline: boolean): string[] {

@@ -78,7 +78,7 @@ describe('plan', () => {
     expect(shown(hosts)).toContain(
       'Another plan follows when an API server is ready. Waiting for it: worker-7, worker-8.',
     );
-    expect(shown([])).toContain('Another plan follows when an API server is ready.');
+    expect(shown([])).toContain('Another plan may follow when an API server is ready.');
   });
   it('says why it is refused', async () => {
     await expect(text(planLines(refusedReport, { ...at, diff: false, verbose: false }))).toMatchFileSnapshot(
