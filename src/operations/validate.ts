@@ -1,14 +1,17 @@
 import { existsSync } from 'node:fs';
+import { expiryText } from '../checks/common/certificates.ts';
+import { expiringIssuers, severityBefore } from '../checks/status/company-cas.ts';
 import { refusedInPatches } from '../checks/upgrade/settings.ts';
 import { configDigest } from '../config/digest.ts';
 import { placedProblems } from '../config/parse.ts';
 import { configInvalid } from '../config/yaml/problem.ts';
-import { caFilesOf, companyCaNames } from '../desired/company-ca.ts';
+import { caFilesOf, companyCaNames, namedCa } from '../desired/company-ca.ts';
 import { namedCaProblems, unusableCa } from '../desired/company-ca-problems.ts';
 import type { OperatorFiles } from '../desired/operator-files.ts';
 import { mistakeFinding, settingMistakes } from '../desired/setting-mistakes.ts';
 import { KeelsonError } from '../model/errors.ts';
-import type { Finding } from '../model/finding.ts';
+import { type Finding, finding } from '../model/finding.ts';
+import { tryParseCertificate } from '../model/x509.ts';
 import { settingWarnings } from '../plan/setting-warnings.ts';
 import { readEtcdCluster } from './etcd-cluster/read.ts';
 import { type OpenOptions, readConfig, readConfiguredCa, vaultFolderOf } from './open/context.ts';
@@ -42,13 +45,15 @@ export async function validateCluster(options: Source): Promise<ValidationReport
   if (etcd !== null) return { file, cluster: etcd.metadata.name, hosts: 0, members: etcd.spec.replicas };
   const read = await readConfig(source);
   const files = await readForPlans(read, file);
-  checkCompanyCas(read, files, await readConfiguredCa(read));
+  const etcdCa = await readConfiguredCa(read);
+  checkCompanyCas(read, files, etcdCa);
   await checkCaKey(read);
   const { metadata, spec } = read.config;
   const warnings = [
     ...(await checkSettings(read, files, options)),
     ...settingWarnings(read.config, files.patches),
     ...chartWarnings(read.config, files),
+    ...expiringCas(read, files, etcdCa),
   ];
   return { file, cluster: metadata.name, hosts: spec.hosts.length, ...(warnings.length === 0 ? {} : { warnings }) };
 }
@@ -98,6 +103,24 @@ function checkCompanyCas({ config, folder }: Read, files: OperatorFiles, configu
   if (found[0] === undefined) return;
   const { code, action, where } = found[0];
   throw new KeelsonError(code, found.map(({ message }) => message).join('\n'), { action, where });
+}
+
+/** Warns about the user's own CAs that expire soon. They are not refused, because `apply` accepts them, and a cluster that uses one must stay manageable. */
+function expiringCas({ config }: Read, files: OperatorFiles, etcdCa: string | null): readonly Finding[] {
+  const now = Date.now();
+  const cas = [
+    { name: 'etcd-ca', named: config.spec.pki.ca, text: etcdCa },
+    ...companyCaNames.map((name) => ({ name, named: caFilesOf(config, name), text: namedCa({ files }, name) })),
+  ];
+  const own = cas.flatMap(({ name, named, text }) => {
+    const ca = tryParseCertificate(text ?? '');
+    if (named === undefined || ca === null) return [];
+    const message = `the CA in ${named.certificate} ${expiryText(ca, now)}; its certificates are valid no longer than it is`;
+    const action = `Put a CA with a new key into ${named.certificate} and ${named.key}. If the cluster already runs, then run keelson rotate ${name}.`;
+    return [finding('status.ca-ends-first', severityBefore(ca.notAfter, now), message, { action })];
+  });
+  const above = expiringIssuers(files.cas?.['kubernetes-ca']?.chain ?? '', now);
+  return [...own, ...above].filter(({ severity }) => severity === 'warning');
 }
 
 /**

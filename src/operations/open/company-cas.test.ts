@@ -2,13 +2,14 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { fieldOf, LAST_CA, sign } from '../../../test/company.ts';
 import { ClusterConfig } from '../../config/schema.ts';
 import { namedCaProblems } from '../../desired/company-ca-problems.ts';
 import { noFiles } from '../../desired/operator-files.ts';
 import { createIssuer } from '../../pki/issuer.ts';
 import type { CaFiles } from '../../ports/issuer.ts';
+import { validateCluster } from '../validate.ts';
 import { readCompanyCas } from './company-cas.ts';
 import { systemClock } from './local.ts';
 
@@ -104,4 +105,34 @@ it('OpenSSL accepts the CA’s servers by its anchor, and no sibling’s', async
 
 it('a root may have signed itself with SHA-1', async () => {
   expect((await read(below(sign(folder, 'Aged', { digest: 'sha1' })))).problems).toBe('');
+});
+
+describe('validate', () => {
+  const inDays = (days: number) => new Date(Date.now() + days * 86_400_000);
+  async function warnings(field: string, ca: CaFiles) {
+    const spec = {
+      kubernetesVersion: 'v1.36.3',
+      etcd: { topology: 'stacked' },
+      pki: { [field]: fieldOf(ca) },
+      hosts: [{ name: 'cp-0', address: '10.77.0.20', roles: ['control-plane'] }],
+    };
+    const cluster = { apiVersion: 'keelson.dev/v1alpha1', kind: 'Cluster', metadata: { name: 'lab' }, spec };
+    return (await validateCluster({ file: file('cluster.yaml', JSON.stringify(cluster)) })).warnings;
+  }
+  const warning = (text: string) => [
+    { code: 'status.ca-ends-first', severity: 'warning', message: expect.stringContaining(text) },
+  ];
+
+  it.each(['kubernetesCa', 'frontProxyCa', 'ca'])('warns from 90 days before pki.%s expires', async (field) => {
+    const until = inDays(5);
+    const soon = sign(folder, 'Soon', { by: root, until });
+    const later = sign(folder, 'Later', { by: root, until: inDays(91) });
+    expect(await warnings(field, soon)).toMatchObject(warning(`on ${until.toISOString().slice(0, 10)}`));
+    expect(await warnings(field, later)).toBeUndefined();
+  });
+
+  it('warns about a CA above the Kubernetes CA that expires soon', async () => {
+    const ca = below(sign(folder, 'Brief', { by: root, until: inDays(5) }));
+    expect(await warnings('kubernetesCa', ca)).toMatchObject(warning('CN=Brief in the Kubernetes CA’s chain'));
+  });
 });
