@@ -78,7 +78,7 @@ export function desire(
       // The `founding` configuration bootstraps etcd. It comes from the same function as for external etcd, because both topologies bootstrap in the same way.
       const founding = kubeadmConfigOf(config, member, members, token, 'founding', criSocket, patches.length > 0);
       const kubeadmConfig = { founding, running: stackedConfigOf(config, member, nodes, criSocket, files) };
-      // These are the member's etcd certificates. If a control plane joins later, kubeadm issues them instead of keelson, and fills in the same fields.
+      // These are the member's etcd certificates. If a control plane joins later, kubeadm usually issues them, and fills in the same fields.
       const certificates = leavesOf(config, member);
       hosts.set(member.host, { id: member.host, member, certificates, holdsCaKey: true, kubeadmConfig, patches });
       continue;

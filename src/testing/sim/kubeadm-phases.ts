@@ -5,8 +5,10 @@ import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { certificatesFor } from '../../desired/certificates.ts';
 import { isIntermediate } from '../../model/ca-chain.ts';
 import { parseIp } from '../../model/ip.ts';
+import { readPem, writePem } from '../../model/pem.ts';
 import { Secret } from '../../model/secret.ts';
 import { certificatesIn } from '../../model/trusted.ts';
+import { tryParseCertificate } from '../../model/x509.ts';
 import { type HandlerWorld, seconds } from './handler.ts';
 import { KUBERNETES_CA } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
@@ -53,6 +55,18 @@ export const LEAVES = [
 ] as const;
 const YEAR_S = 365 * 86_400;
 
+/**
+ * Returns a CA's certificate with a far expiry date, for signing only. kubeadm lets a leaf outlive its CA, but keelson's issuer, which signs for it here, does
+ * not. The issuer does not verify the CA's own signature.
+ */
+function withoutExpiry(ca: string): string {
+  const [block, notAfter] = [readPem(ca)?.[0], tryParseCertificate(ca)?.notAfter];
+  if (block === undefined || notAfter === undefined || notAfter >= '2050') return ca;
+  const utcTime = notAfter.slice(2).replaceAll(/[-:T]|\.\d+/g, '');
+  const der = Buffer.from(block.bytes).toString('latin1').replace(utcTime, '491231235959Z');
+  return writePem('CERTIFICATE', Buffer.from(der, 'latin1'));
+}
+
 /** Writes one of `LEAVES`. A self-signed CA stands for its own leaves. Only an intermediate needs a real one, for which a promise is returned. */
 export function issueLeaf(
   at: Place,
@@ -82,7 +96,7 @@ export function issueLeaf(
     algorithm: 'ecdsa-p256',
     validitySeconds: goDurationSeconds(certificateValidityPeriod),
   } as const;
-  return at.world.issue(leaf, { certificate, key: new Secret(key) }).then((pair) => {
+  return at.world.issue(leaf, { certificate: withoutExpiry(certificate), key: new Secret(key) }).then((pair) => {
     put(at, `${PKI}/${base}.key`, Secret.valueOf(pair.key));
     put(at, `${PKI}/${base}.crt`, `${pair.certificate}${chain}`, '644');
   });
@@ -105,7 +119,7 @@ export function* leaves(
   if (etcd?.external !== undefined) return;
   const { serverCertSANs: server = [], peerCertSANs: peer = [] } = etcd?.local ?? {};
   const [certificate, key] = ['crt', 'key'].map((half) => files.get(`${PKI}/etcd/ca.${half}`)?.content ?? '');
-  const ca = { certificate: certificate ?? '', key: new Secret(key ?? '') };
+  const ca = { certificate: withoutExpiry(certificate ?? ''), key: new Secret(key ?? '') };
   for (const { certPath, keyPath, ...spec } of certificatesFor({ name, address }, { server, peer })) {
     if (files.has(certPath) && files.has(keyPath)) continue;
     const leaf = { ...spec, algorithm: 'ecdsa-p256', validitySeconds: YEAR_S } as const;

@@ -2,15 +2,18 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { certificateFiles } from '../../../src/desired/certificates.ts';
 import { paths } from '../../../src/desired/paths.ts';
+import { hostId } from '../../../src/model/ids.ts';
 import { certificatesIn } from '../../../src/model/trusted.ts';
-import { chainsTo, publicKeySha256 } from '../../../src/model/x509.ts';
+import { chainsTo, parseCertificate, publicKeySha256 } from '../../../src/model/x509.ts';
 import { readCompanyCas } from '../../../src/operations/open/company-cas.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import type { CaFiles } from '../../../src/ports/issuer.ts';
 import { emptyVault } from '../../../src/testing/sim/vault.ts';
 import { fieldOf, LAST_CA, type Signed, sign } from '../../company.ts';
-import { applyOnce } from '../sim/changing.ts';
+import { apply as applyIn, describeApplied } from '../sim/apply.ts';
+import { applyOnce, become } from '../sim/changing.ts';
 import { recover } from '../sim/recovering.ts';
 import { present } from '../sim/versions.ts';
 import { configOf, newCluster, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
@@ -80,6 +83,22 @@ it('a new cluster keeps the chain in a join, an upgrade, a new vault and on new 
   expect(await own.restore(backup, grown)).toBe('done');
   expectInUse(own, ca, ['cp-0', 'cp-2']);
   expect(await own.apply(await of('stacked-5+1', 'v1.36.3'))).toMatch(/^pki\.ca-unusable.*do not allow cp-3/);
+});
+
+it('etcd’s certificates on a control plane that joins later expire with etcd’s CA', async () => {
+  const ca = below('Etcd', { until: new Date('2026-03-15') });
+  const company = { pki: { ca: fieldOf(ca) }, files: {} };
+  const of = (text: string): Shape => ({ ...shapeOf(text, 'preinstalled'), company });
+  const sim = newCluster(of('stacked-1+0'), 1);
+  for (const shape of [of('stacked-1+0'), of('stacked-3+0')]) {
+    become(sim, shape);
+    await sim.clock.advance(20_000);
+    const subject = { ...subjectOf(shape), configuredCa: ca.pem };
+    expect(describeApplied(await sim.clock.drive(applyIn(sim.process(), shape, { subject })))).toBe('done');
+  }
+  const files = sim.machines.get(hostId('cp-2'))?.files;
+  const ends = certificateFiles.map(({ certPath }) => parseCertificate(files?.get(certPath)?.content ?? '').notAfter);
+  expect([...new Set(ends), ...sim.check()]).toEqual([parseCertificate(ca.pem).notAfter]);
 });
 
 it('a running cluster changes to the company’s CAs, to a successor, and back to a CA of keelson', async () => {

@@ -41,9 +41,13 @@ export async function storeChain({ pki, vault }: World, desired: Desired, key: C
 const MARGIN_SECONDS = 600;
 
 /** Returns the validity of a leaf that expires with a company's CA; null if the CA outlives a usual leaf. */
-export function shortValidity({ clock }: World, desired: Desired, issuer: ClusterKeyName): number | null {
+export function shortValidity(world: World, desired: Desired, issuer: ClusterKeyName): number | null {
   const ca = signerOf(desired, issuer);
-  if (!isIntermediate(ca)) return null;
+  return isIntermediate(ca) ? validityUnder(world, desired, ca) : null;
+}
+
+/** Returns the validity of a leaf that expires with this CA; null if the CA outlives a usual leaf. */
+export function validityUnder({ clock }: World, desired: Desired, ca: string): number | null {
   const left = Math.floor((Date.parse(parseCertificate(ca).notAfter) - clock.now().getTime()) / 1000) - MARGIN_SECONDS;
   return left > 0 && left < goDurationSeconds(desired.config.spec.pki.leafValidity) ? left : null;
 }

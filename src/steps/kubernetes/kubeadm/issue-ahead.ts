@@ -2,9 +2,12 @@ import { servedChain } from '../../../desired/company-ca.ts';
 import { componentKubeconfigs } from '../../../desired/components.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { certificatesIn } from '../../../model/trusted.ts';
 import type { World } from '../../../ports/world.ts';
+import { factOf, fileExists } from '../../../state/fact.ts';
+import { etcdCertificates } from '../../etcd/etcd-certificates.ts';
 import { issueCertificates } from '../control-plane/api-server-certificate.ts';
-import { shortValidity } from '../control-plane/company-ca.ts';
+import { shortValidity, validityUnder } from '../control-plane/company-ca.ts';
 import { makeKubeconfigs } from '../control-plane/control-plane-kubeconfigs.ts';
 
 /** Issues the certificates that kubeadm would make without a chain, or valid for longer than their CA. kubeadm keeps those that exist. */
@@ -18,4 +21,19 @@ export async function issueAhead(world: World, view: View, on: HostId, of: 'init
   ]);
   const missing = [...componentKubeconfigs, ...(of === 'init' ? ['super-admin'] : [])];
   if (endsFirst) await makeKubeconfigs(world, view, on, { missing, replaced: [] });
+  // Before `kubeadm init`, the bootstrap of etcd has issued these.
+  if (of === 'join' && wouldOutliveEtcdCa(world, view, on)) await etcdCertificates.bind({}, on).apply(world, view);
+}
+
+/** Whether kubeadm would issue a certificate for a stacked member that is valid for longer than etcd's CA. */
+function wouldOutliveEtcdCa(world: World, view: View, on: HostId): boolean {
+  const { desired } = view;
+  // During a rotation, the first of the two CAs signs.
+  const [ca] = certificatesIn(desired.caCertificate ?? '');
+  if (desired.config.spec.etcd.topology !== 'stacked' || ca === undefined) return false;
+  const leaves = desired.hosts.get(on)?.certificates ?? [];
+  return (
+    validityUnder(world, desired, ca) !== null &&
+    leaves.some(({ certPath }) => !fileExists(factOf(view, on, 'files'), certPath))
+  );
 }
