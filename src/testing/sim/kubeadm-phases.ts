@@ -130,6 +130,17 @@ export function* leaves(
   }
 }
 
+/** Returns the error of `kubeadm join` for an existing certificate of etcd that lacks a configured SAN; null if there is none. `kubeadm init` does not check this. */
+export function lackingSan({ m }: Place, { etcd }: ClusterDocument, name: string, address = m.address): string | null {
+  const { serverCertSANs: server = [], peerCertSANs: peer = [] } = etcd?.local ?? {};
+  for (const { certPath, dns, ips } of certificatesFor({ name, address }, { server, peer })) {
+    const found = tryParseCertificate(m.files.get(certPath)?.content ?? '');
+    const lacking = found && [...dns, ...ips].find((san) => ![...found.dns, ...found.ips].includes(san));
+    if (lacking) return `error: certificate ${certPath} is invalid: x509: certificate is not valid for ${lacking}`;
+  }
+  return null;
+}
+
 /** Writes the kubeconfigs that are missing. kubeadm writes only the first CA of the machine into them, unless `trusted` replaces it. Those of administrators name the endpoint. */
 export function kubeconfigs(
   at: Place,

@@ -25,6 +25,7 @@ import {
   etcdManifest,
   kubeconfigs,
   kubeletConfigurationIn,
+  lackingSan,
   leaves,
   mark,
   nameOf,
@@ -211,6 +212,8 @@ function* prepareNode(joining: Joining, token: string): Generator<Pause, Command
     const lacking = shared(cluster).filter((file) => !m.files.has(`${PKI}/${file}`));
     if (lacking.length > 0) return said(1, `error: failure loading certificate: ${lacking.join(', ')}`);
     yield after(at, 'download', 300);
+    const invalid = lackingSan(at, cluster, name, controlPlane.localAPIEndpoint?.advertiseAddress);
+    if (invalid !== null) return said(1, invalid);
     yield* leaves(at, cluster, name, controlPlane.localAPIEndpoint?.advertiseAddress);
     kubeconfigs(at, name, server, false, { endpoint });
     yield after(at, 'certificates', 200);

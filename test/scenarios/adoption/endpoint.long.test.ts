@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { API_SERVER_CERTIFICATE } from '../../../src/desired/node-certificates.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { makePlan } from '../../../src/operations/run/run.ts';
@@ -49,6 +50,20 @@ describe('an adopted cluster without an endpoint', () => {
     editSpec(file, withoutFirst);
     expect(await refusalsOf(sim, file)).toEqual([]);
     expect(sim.violations).toEqual([]);
+  });
+
+  it('gets more control planes although etcd’s CA expires first, and only kubeadm’s ConfigMap has one of etcd’s SANs', async () => {
+    const [sim, file] = await adoptedAlone();
+    editObject(sim, 'ConfigMap', 'kubeadm-config', ({ data }) => {
+      const config = parse(data.ClusterConfiguration);
+      config.etcd.local.serverCertSANs = [machineIn(sim, 'cp-0').address];
+      data.ClusterConfiguration = stringify(config);
+    });
+    const outliveCa = (spec: Edited) => Object.assign(spec, { pki: { ...spec.pki, leafValidity: '87600h' } });
+    editSpec(file, (spec) => [byName(spec), addTwo(spec), outliveCa(spec)]);
+    expect(await applyIn(sim, file)).toBe('done');
+    await sim.clock.advance(20_000);
+    expect(await statusOf(sim, file)).toMatchObject({ etcd: { quorum: { voters: 3, healthy: 3 } } });
   });
 
   it('is refused one that a kubelet would call through its proxy, or at which another machine answers', async () => {

@@ -1,10 +1,14 @@
+import { certificatesFor } from '../../../desired/certificates.ts';
 import { servedChain } from '../../../desired/company-ca.ts';
 import { componentKubeconfigs } from '../../../desired/components.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { certificatesIn } from '../../../model/trusted.ts';
 import type { World } from '../../../ports/world.ts';
+import { settingIn } from '../../../render/cluster-configuration.ts';
+import { clusterOf } from '../../../state/cluster-view.ts';
 import { factOf, fileExists } from '../../../state/fact.ts';
+import { hostOf } from '../../../state/keys/certificates.ts';
 import { etcdCertificates } from '../../etcd/etcd-certificates.ts';
 import { issueCertificates } from '../control-plane/api-server-certificate.ts';
 import { shortValidity, validityUnder } from '../control-plane/company-ca.ts';
@@ -22,7 +26,8 @@ export async function issueAhead(world: World, view: View, on: HostId, of: 'init
   const missing = [...componentKubeconfigs, ...(of === 'init' ? ['super-admin'] : [])];
   if (endsFirst) await makeKubeconfigs(world, view, on, { missing, replaced: [] });
   // Before `kubeadm init`, the bootstrap of etcd has issued these.
-  if (of === 'join' && wouldOutliveEtcdCa(world, view, on)) await etcdCertificates.bind({}, on).apply(world, view);
+  if (of === 'join' && wouldOutliveEtcdCa(world, view, on) && hasKubeadmsNames(view, on))
+    await etcdCertificates.bind({}, on).apply(world, view);
 }
 
 /** Whether kubeadm would issue a certificate for a stacked member that is valid for longer than etcd's CA. */
@@ -35,5 +40,19 @@ function wouldOutliveEtcdCa(world: World, view: View, on: HostId): boolean {
   return (
     validityUnder(world, desired, ca) !== null &&
     leaves.some(({ certPath }) => !fileExists(factOf(view, on, 'files'), certPath))
+  );
+}
+
+/**
+ * Whether keelson's certificates for this member have all SANs in kubeadm's ConfigMap. `kubeadm join` refuses an existing certificate that lacks one. The
+ * ConfigMap of an adopted cluster may list more than cluster.yaml, such as the first control plane's address.
+ */
+function hasKubeadmsNames(view: View, on: HostId): boolean {
+  const listed = (field: string): string[] =>
+    [settingIn(clusterOf(view)?.kubeadmConfig ?? '', ['etcd', 'local', field]) ?? []].flat().map(String);
+  const { member, certificates } = hostOf(view, on);
+  const own = new Map(certificates.map(({ name, dns, ips }) => [name, [...dns, ...ips]]));
+  return certificatesFor(member, { server: listed('serverCertSANs'), peer: listed('peerCertSANs') }).every(
+    ({ name, dns, ips }) => [...dns, ...ips].every((san) => own.get(name)?.includes(san)),
   );
 }
