@@ -109,7 +109,7 @@ export const statusCodes = {
     exit: 3,
     when: 'A CA expires within a year, or earlier than spec.pki.leafValidity from now. All its certificates stop working on that day.',
     action:
-      'Before the CA expires, run keelson rotate etcd-ca: it replaces the CA while the cluster keeps running. To use your own new CA, first set spec.pki.ca to its certificate and key files.',
+      'Before the CA expires, run keelson rotate etcd-ca: it replaces the CA while the cluster keeps running. For another CA, the message names its rotation. To use your own new CA, first name its certificate and key files in spec.pki.',
   },
   'status.other-ca': {
     exit: 3,
