@@ -98,6 +98,16 @@ export async function createTestCluster(options: TestClusterOptions): Promise<Te
   }
 }
 
+/** Returns `spec` of cluster.yaml, as it is now. */
+export function specOf(cluster: TestCluster): ClusterYaml {
+  return parse(readFileSync(cluster.configFile, 'utf8')).spec;
+}
+
+/** Returns the machines that cluster.yaml lists now. */
+export function hostsOf(cluster: TestCluster): Machine[] {
+  return specOf(cluster).hosts.map(({ name }: ClusterYaml) => cluster.machine(name));
+}
+
 async function softwareOf(
   { source = 'preinstalled', containerd }: TestClusterOptions,
   lab: Lab,

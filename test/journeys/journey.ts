@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, it } from 'vitest';
 import { keepLogs } from '../../lab/logs.ts';
 import type { TestCluster } from '../e2e/harness.ts';
-import { settled } from './settled.ts';
+import { etcdSettled, settled } from './settled.ts';
 
 export interface Case {
   readonly name: string;
@@ -18,7 +18,7 @@ export interface Case {
 const LIMIT_MS = 30 * 60_000;
 
 /** Takes one cluster through these cases, in their order. Each case ends with a settled cluster. README.md says how to write one. */
-export function journey(create: () => Promise<TestCluster>, all: readonly Case[]): void {
+export function journey(create: () => Promise<TestCluster>, all: readonly Case[], settle = settled): void {
   const cases = process.env.KEELSON_JOURNEYS === 'short' ? all.filter(({ further }) => !further) : all;
   let cluster: TestCluster;
   beforeAll(async () => {
@@ -32,10 +32,10 @@ export function journey(create: () => Promise<TestCluster>, all: readonly Case[]
 
   async function play(one: Case): Promise<void> {
     try {
-      if (isInDoubt) await settled(cluster);
+      if (isInDoubt) await settle(cluster);
       isInDoubt = false;
       await one.run(cluster);
-      if (!one.last) await settled(cluster);
+      if (!one.last) await settle(cluster);
     } catch (error) {
       isInDoubt = true;
       // Later cases may remove the pods, and their logs with them.
@@ -55,4 +55,9 @@ export function journey(create: () => Promise<TestCluster>, all: readonly Case[]
       for (const earlier of cases.slice(0, n)) if (earlier.needed) await once(earlier);
       await once(one);
     });
+}
+
+/** The same for an etcd without Kubernetes. Such a journey shares the computer with other test files. */
+export function etcdJourney(create: () => Promise<TestCluster>, all: readonly Case[]): void {
+  journey(create, all, etcdSettled);
 }

@@ -1,13 +1,29 @@
 import { expect, vi } from 'vitest';
-import type { TestCluster } from '../e2e/harness.ts';
+import type { Machine } from '../../lab/index.ts';
+import { hostsOf, type TestCluster } from '../e2e/harness.ts';
 import { kubectl } from '../e2e/nodes.ts';
 
 /** Expects that the cluster is healthy, that the pod test passes, that the plan is empty, and that no container restarts meanwhile. Nothing is asked twice: keelson itself must have waited. */
 export async function settled(cluster: TestCluster): Promise<void> {
   const [before] = await Promise.all([restartsOnceDnsRuns(cluster), cluster.keelsonEnds(0, ['status'])]);
   await cluster.keelsonEnds(0, ['test']);
+  await expectAtRest(cluster, cluster.machines(), before);
+}
+
+/** The same for an etcd without Kubernetes, which has no pod test. Its lab may have machines that are no members. */
+export async function etcdSettled(cluster: TestCluster): Promise<void> {
+  const members = hostsOf(cluster);
+  const [before] = await Promise.all([restartsOn(members), cluster.keelsonEnds(0, ['status'])]);
+  await expectAtRest(cluster, members, before);
+}
+
+async function expectAtRest(
+  cluster: TestCluster,
+  machines: readonly Machine[],
+  before: readonly string[],
+): Promise<void> {
   await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
-  const restarts = (await restartsIn(cluster)).filter((one) => !before.includes(one));
+  const restarts = (await restartsOn(machines)).filter((one) => !before.includes(one));
   expect(restarts, 'containers that have restarted').toEqual([]);
 }
 
@@ -39,12 +55,12 @@ async function restartsOnceDnsRuns(cluster: TestCluster): Promise<string[]> {
   const pods = ['pods', '--selector=k8s-app=kube-dns', '--field-selector=status.phase=Running'];
   const ready = ['-n', 'kube-system', 'wait', '--for=condition=Ready', '--timeout=0', ...pods];
   await vi.waitFor(() => kubectl(cluster.machine('cp-0'), ...ready), { timeout: 180_000, interval: 1_000 });
-  return restartsIn(cluster);
+  return restartsOn(cluster.machines());
 }
 
 /** The kubelet numbers a container's logs by its restarts. The API learns of a restart later, and never of one in an external etcd. */
-async function restartsIn(cluster: TestCluster): Promise<string[]> {
-  const running = cluster.machines().filter((machine) => machine.condition() !== 'off');
+async function restartsOn(machines: readonly Machine[]): Promise<string[]> {
+  const running = machines.filter((machine) => machine.condition() !== 'off');
   const ofMachines = running.map(async (machine) => {
     // A pod's directory may disappear during the search.
     const { stdout } = await machine.exec(['find', '/var/log/pods', '-name', '*.log'], { allowFailure: true });

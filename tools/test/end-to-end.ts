@@ -51,8 +51,9 @@ export async function runEndToEnd(options: EndToEndOptions): Promise<Tally> {
   return sum([...(await inLanes(LANES, others)), ...(await inLanes(1, clusters))]);
 }
 
+/** `journey` makes a Kubernetes cluster, and `etcdJourney` does not. */
 function makesClusters(source: string): boolean {
-  return /from '[.\w/]+\/(?:nodes|whole-clusters|ha-cluster|by-hand|journey)\.ts'|content: 'cluster'/.test(source);
+  return /from '[.\w/]+\/(?:nodes|whole-clusters|ha-cluster|by-hand)\.ts'|content: 'cluster'|\bjourney\(/.test(source);
 }
 
 async function runFile({ root, software, only, short }: EndToEndOptions, file: string): Promise<Tally> {
