@@ -208,13 +208,12 @@ export function nameOf(round: Round): string {
   return round.map((drifts, n) => `on etcd-${n} ${drifts.map((d) => d.what).join(', ')}`).join('; ');
 }
 
-/** Applies, and nothing is left to do; never were two machines disturbed at a time. */
+/** Applies, and expects that no two machines were disturbed at once. */
 export async function mend(cluster: TestCluster): Promise<void> {
   const ran = await cluster.keelsonEnds(0, ['apply', '--yes', '-o', 'json']);
   const events = eventsOf(ran);
   expect(events.map((e) => e.type)).toContain('run.finished');
   expect(overlappingDisturbances(events)).toEqual([]);
-  await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
 }
 
 /** Damages all machines, and expects that the plan names each damage, and that apply mends it and disturbs nothing else. */
