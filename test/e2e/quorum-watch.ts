@@ -17,6 +17,7 @@ export interface QuorumReport {
 }
 
 export interface QuorumWatch {
+  readonly questionsSoFar: () => number;
   readonly stop: () => Promise<QuorumReport>;
 }
 
@@ -48,11 +49,13 @@ export function watchQuorum(members: readonly Pick<EtcdGateway, 'name' | 'status
     }
   };
   const running = Promise.all(members.map(watch));
+  const questionsSoFar = (): number => Math.min(...questions.values());
   return {
+    questionsSoFar,
     stop: async () => {
       going = false;
       await running;
-      return { outages, overlaps: overlapsOf(outages), questions: Math.min(...questions.values()) };
+      return { outages, overlaps: overlapsOf(outages), questions: questionsSoFar() };
     },
   };
 }

@@ -34,12 +34,12 @@ export async function underLoad(
   try {
     await using load = await startWriting(members);
     await work();
+    await expect.poll(watch.questionsSoFar).toBeGreaterThan(100);
     const [written, quorum] = await Promise.all([load.stop(), watch.stop()]);
     const holders = await afterwards();
     await expectNothingLost(holders, written);
     await expectSameContents(holders);
     expect(quorum.overlaps).toEqual([]);
-    expect(quorum.questions).toBeGreaterThan(20);
     expect(written.longestSilenceMs).toBeLessThan(10_000);
     return quorum;
   } finally {
