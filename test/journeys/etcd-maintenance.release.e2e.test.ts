@@ -49,6 +49,11 @@ etcdJourney(create, [
       await cluster.keelsonEnds(0, ['backup', 'fetch', '--out', 'fetched']);
       const verified = await cluster.document(0, ['backup', 'verify', join(cluster.folder, 'fetched')]);
       expect(verified).toMatchObject({ cluster: 'lab', member: backup.member, revision: backup.revision });
+
+      // The first `backup list` has recorded the target's host key in the vault, so the machines' copies of the vault are outdated.
+      const { steps } = await cluster.document(0, ['plan']);
+      expect(steps.map(({ kind }: ClusterYaml) => kind)).toEqual(['vault-copied', 'vault-copied', 'vault-copied']);
+      await cluster.keelsonEnds(0, ['apply', '--yes']);
     },
   },
   // This case comes before the restore and the repair, which keep old data in the data directory.
