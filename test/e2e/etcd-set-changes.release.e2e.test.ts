@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { defaultEtcdVersion } from '../../lab/bundle/versions.ts';
 import { largeStorageClass } from '../../lab/etcd-set-nodes.ts';
 import { addEtcdImage } from '../../lab/extra-images.ts';
-import { underLoad } from './etcd-set-load.ts';
+import { underSetLoad } from './etcd-set-load.ts';
 import { createSet, createSetNodes, type TestSet, wipe } from './etcd-sets.ts';
 import type { ClusterYaml, TestCluster } from './harness.ts';
 import { ended } from './keelson-process.ts';
@@ -113,13 +113,13 @@ describe('an etcd on Kubernetes', () => {
 
   it('gets a new version, and a client writes all the time', async () => {
     set.edit((spec) => Object.assign(spec, versionOf(NEWER)));
-    await underLoad(cluster, set, 'version', apply);
+    await underSetLoad(cluster, set, 'version', apply);
     const { members: told } = await set.document(0, ['status']);
     expect(told.map(({ etcd }: ClusterYaml) => etcd.version)).toEqual(Array(3).fill(defaultEtcdVersion));
   });
 
   it('gets five members, loses two volumes at once, and has three members again', async () => {
-    await underLoad(cluster, set, 'members', async () => {
+    await underSetLoad(cluster, set, 'members', async () => {
       set.edit((spec) => {
         spec.replicas = 5;
       });
@@ -142,7 +142,7 @@ describe('an etcd on Kubernetes', () => {
   it('trusts a CA with another key before it uses it', async () => {
     const caOf = (secret: string) => ctl('get', 'secret', secret, '-o', 'jsonpath={.data.ca\\.crt}');
     const before = await caOf('etcd-server-tls');
-    await underLoad(cluster, set, 'ca', async () => {
+    await underSetLoad(cluster, set, 'ca', async () => {
       await ctl('delete', 'secret', 'etcd-ca');
       const plan = async () => (await set.start(['plan']).done).stdout;
       await expect.poll(plan, { timeout: 60_000, interval: 1_000 }).toContain('issued by the new CA');
@@ -154,7 +154,7 @@ describe('an etcd on Kubernetes', () => {
   });
 
   it('moves to volumes of another class, which grow', async () => {
-    await underLoad(cluster, set, 'volumes', async () => {
+    await underSetLoad(cluster, set, 'volumes', async () => {
       set.edit((spec) => {
         spec.storage.storageClass = largeStorageClass.metadata.name;
       });

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { underLoad } from './etcd-set-load.ts';
+import { underSetLoad } from './etcd-set-load.ts';
 import { company, createSet, createSetNodes, type TestSet } from './etcd-sets.ts';
 import type { TestCluster } from './harness.ts';
 import { ended } from './keelson-process.ts';
@@ -57,7 +57,7 @@ describe('an etcd on Kubernetes', () => {
     set.edit((spec) => {
       spec.tls = { clients: isOn, peers: isOn };
     });
-    await underLoad(cluster, set, `tls-${what}`, () => set.keelsonEnds(0, ['apply', '--yes']));
+    await underSetLoad(cluster, set, `tls-${what}`, () => set.keelsonEnds(0, ['apply', '--yes']));
     const scheme = isOn ? 'https' : 'http';
     const members = await ctl('exec', 'etcd-0', '--', 'etcdctl', 'member', 'list');
     for (const pod of pods) expect(members).toContain(`started, ${pod}, ${scheme}://${pod}.etcd:2380, ${scheme}://`);
@@ -70,7 +70,7 @@ describe('an etcd on Kubernetes', () => {
     set.edit((spec) => {
       spec.tls = { issuer: { kind: 'Issuer', name: 'company' } };
     });
-    await underLoad(cluster, set, 'issuer', () => set.keelsonEnds(0, ['apply', '--yes']));
+    await underSetLoad(cluster, set, 'issuer', () => set.keelsonEnds(0, ['apply', '--yes']));
     const caOf = (secret: string) => ctl('get', 'secret', secret, '-o', 'jsonpath={.data.ca\\.crt}');
     expect(await caOf('etcd-server-tls')).toBe(await caOf('company'));
     expect(await ctl('get', 'cm,certificates,secrets', '-o', 'name')).not.toMatch(/etcd-(?:ca|other|trust)/);
@@ -85,7 +85,7 @@ describe('an etcd on Kubernetes', () => {
     );
     const pod = pods.find((name) => placed.includes(`${name} worker-1`));
     const user = '--serviceaccount=default:etcd-keelson';
-    await underLoad(cluster, set, 'node', async () => {
+    await underSetLoad(cluster, set, 'node', async () => {
       await cluster.machine('worker-1').powerOff();
       await ctl('delete', 'node', 'worker-1');
       const told = async () => (await set.start(['status']).done).stdout;

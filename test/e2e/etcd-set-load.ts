@@ -18,7 +18,7 @@ export interface SetLoad extends AsyncDisposable {
 const TIMEOUT_MS = 2_000;
 
 /** Does something while a client writes all the time. No acknowledged write may be lost, and nothing may be left to do. */
-export async function underLoad(
+export async function underSetLoad(
   cluster: TestCluster,
   set: TestSet,
   name: string,

@@ -5,7 +5,7 @@ import { startKubectlProxy } from '../../src/kube/kubectl-proxy.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { Secret } from '../../src/model/secret.ts';
 import { certificatesIn } from '../../src/model/trusted.ts';
-import { underLoad } from './etcd-set-load.ts';
+import { underSetLoad } from './etcd-set-load.ts';
 import { createSet, createSetNodes, type TestSet } from './etcd-sets.ts';
 import type { TestCluster } from './harness.ts';
 import { kubectl } from './nodes.ts';
@@ -55,7 +55,7 @@ describe('an etcd on Kubernetes with the CA in the vault', () => {
 
   it('gets a new CA while a client writes, and then refuses the old certificate', async () => {
     const former = await client();
-    await underLoad(cluster, set, 'rotation', async () => {
+    await underSetLoad(cluster, set, 'rotation', async () => {
       await pass();
       expect((await set.document(0, ['rotate', '--status'])).rotation).toMatchObject({ pass: 'trust', missing: [] });
       expect(certificatesIn((await client()).ca)).toHaveLength(2);

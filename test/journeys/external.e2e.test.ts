@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { defaultEtcdVersion } from '../../lab/bundle/versions.ts';
 import { prepareForEtcdSets } from '../../lab/etcd-set-nodes.ts';
-import { underLoad } from '../e2e/etcd-set-load.ts';
+import { underSetLoad } from '../e2e/etcd-set-load.ts';
 import { createSet, wipe } from '../e2e/etcd-sets.ts';
 import type { ClusterYaml } from '../e2e/harness.ts';
 import { ofAll, processesOf } from '../e2e/machine-state.ts';
@@ -42,7 +42,7 @@ journey(create, [
       await prepareForEtcdSets(['cp-0', 'worker-0', 'worker-1'].map(cluster.machine), 'cp-0');
       const set = await createSet(cluster, 'etcd');
       await set.keelsonEnds(0, ['apply', '--yes']);
-      await underLoad(cluster, set, 'lost-volume', async () => {
+      await underSetLoad(cluster, set, 'lost-volume', async () => {
         await wipe(cluster, 'etcd-1');
         const planned = async () => (await set.document(0, ['plan'])).steps.map(({ kind }: ClusterYaml) => kind);
         await expect.poll(planned, { timeout: 90_000, interval: 1_000 }).toContain('set-member-joins');

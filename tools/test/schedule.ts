@@ -35,6 +35,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/journeys/etcd.release.e2e.test.ts': 15,
   'test/journeys/etcd-maintenance.release.e2e.test.ts': 7,
   'test/journeys/etcd-losses.release.e2e.test.ts': 7,
+  'test/journeys/etcd-set.release.e2e.test.ts': 30,
   'test/journeys/stacked.e2e.test.ts': 11,
   'test/e2e/cluster.release.e2e.test.ts': 7,
   'test/e2e/etcd-set.release.e2e.test.ts': 5,
