@@ -1,16 +1,18 @@
 import { expect } from 'vitest';
 import { BACKUP_TOOLS } from '../../../lab/backup-tools-image.ts';
 import type { ClusterYaml } from '../../e2e/harness.ts';
-import { serveS3 } from '../../e2e/s3-server.ts';
+import { compileS3, serveS3 } from '../../e2e/s3-server.ts';
 import type { Case } from '../journey.ts';
 import { apply, ctl, NO_TLS, statusOf, withSet } from './fixture.ts';
+
+// The build must not run beside the cluster.
+await compileS3();
 
 export const s3Case: Case = {
   name: 'backups reach an S3 storage as soon as the pods have its credentials',
   run: async (cluster) => {
     const account = { id: 'keeper', secret: 'a secret+of/S3' };
     const server = cluster.machine('worker-0');
-    // The S3 server is compiled the first time.
     const to = [{ kind: 's3', endpoint: await serveS3(server, 'etcd', account), bucket: 'etcd', prefix: 'pods' }];
     try {
       await withSet(
