@@ -35,8 +35,6 @@ export async function createUpkeepCluster(name: string): Promise<TestCluster> {
   return cluster;
 }
 
-export const membersOf = (cluster: TestCluster): readonly Machine[] => MEMBERS.map((name) => cluster.machine(name));
-
 /** Starts the backup on all machines at one moment, as their timers do. */
 export const timersFire = (machines: readonly Machine[]) =>
   ofAll(machines, (machine) => machine.exec(['systemctl', 'start', 'keelson-backup'], { allowFailure: true }));
@@ -52,18 +50,3 @@ export async function giveAccess(cluster: TestCluster): Promise<void> {
 }
 
 export const codesOf = (status: ClusterYaml): string[] => status.findings.map(({ code }: ClusterYaml) => code);
-
-/** Makes and installs such a cluster, whose first backup has reached both targets. */
-export async function createBackedUpCluster(name: string): Promise<TestCluster> {
-  const cluster = await createUpkeepCluster(name);
-  try {
-    await cluster.install();
-    await ofAll(membersOf(cluster), mountFolder);
-    await giveAccess(cluster);
-    await timersFire(membersOf(cluster));
-    return cluster;
-  } catch (error) {
-    await cluster[Symbol.asyncDispose]();
-    throw error;
-  }
-}
