@@ -9,7 +9,7 @@ import { startLoad, violations } from './load.ts';
 import { kubectl } from './nodes.ts';
 
 /** A client that writes all the time to an etcd on Kubernetes. */
-export interface SetLoad extends AsyncDisposable {
+interface SetLoad extends AsyncDisposable {
   readonly acknowledgedSoFar: () => number;
   /** Ends the client. Returns the writes that were acknowledged and are lost, and others that are wrong. */
   readonly stop: () => Promise<{ count: number; wrong: readonly string[] }>;
@@ -36,7 +36,7 @@ export async function underSetLoad(
 }
 
 /** Starts a client of the first three members. It says at its end how long no write was acknowledged. */
-export async function startSetLoad(cluster: TestCluster, set: TestSet, name: string): Promise<SetLoad> {
+async function startSetLoad(cluster: TestCluster, set: TestSet, name: string): Promise<SetLoad> {
   const config = await readEtcdCluster({ file: set.file });
   if (config === null) throw new Error(`${set.file} is no EtcdCluster`);
   const context = await openEtcdCluster({ config, file: set.file, kubeconfig: set.kubeconfig });
