@@ -10,6 +10,8 @@ export interface Case {
   readonly needed?: true;
   /** CI has no time for the case. `make journey` and `make test-release` run it. */
   readonly further?: true;
+  /** The installation is unfinished before and after the case, so there is no cluster yet that could settle. */
+  readonly beforeCluster?: true;
   /** The case leaves no cluster that could settle. */
   readonly last?: true;
 }
@@ -32,10 +34,10 @@ export function journey(create: () => Promise<TestCluster>, all: readonly Case[]
 
   async function play(one: Case): Promise<void> {
     try {
-      if (isInDoubt) await settle(cluster);
+      if (isInDoubt && !one.beforeCluster) await settle(cluster);
       isInDoubt = false;
       await one.run(cluster);
-      if (!one.last) await settle(cluster);
+      if (!one.last && !one.beforeCluster) await settle(cluster);
     } catch (error) {
       isInDoubt = true;
       // Later cases may remove the pods, and their logs with them.
