@@ -27,6 +27,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/adopted.release.e2e.test.ts': 15,
   'test/e2e/adopt-shapes.release.e2e.test.ts': 30,
   'test/journeys/incidents.release.e2e.test.ts': 45,
+  'test/journeys/outages.release.e2e.test.ts': 18,
   'test/journeys/pod-network.release.e2e.test.ts': 9,
   'test/journeys/settings.release.e2e.test.ts': 25,
   'test/journeys/etcd.release.e2e.test.ts': 15,
