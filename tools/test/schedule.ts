@@ -33,7 +33,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/journeys/etcd.release.e2e.test.ts': 15,
   'test/journeys/etcd-maintenance.release.e2e.test.ts': 7,
   'test/journeys/etcd-losses.release.e2e.test.ts': 8,
-  'test/journeys/etcd-set.release.e2e.test.ts': 30,
+  'test/journeys/etcd-set.release.e2e.test.ts': 25,
   'test/journeys/stacked.e2e.test.ts': 11,
   'test/e2e/cluster.release.e2e.test.ts': 7,
   'test/e2e/rotation-etcd.release.e2e.test.ts': 5,

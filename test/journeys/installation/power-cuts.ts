@@ -46,6 +46,9 @@ export const cutAfterInitCase: Case = {
   beforeCluster: true,
   run: async (cluster) => {
     const machine = cluster.machine('cp-0');
+    // The failed init has left these files on the disk. kubeadm must write them anew, or the cut would prove little.
+    const written = 'apiserver.* apiserver-kubelet-client.* front-proxy-client.*';
+    await machine.exec(['sh', '-ec', `cd /etc/kubernetes/pki; rm ${written}; sync`]);
     await cutAfter(cluster, 'kubeadm-init', machine);
     expect.soft(await emptyFiles(machine)).toBe('');
     await machine.boot();
