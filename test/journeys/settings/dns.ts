@@ -39,6 +39,8 @@ export const dnsCase: Case = {
       await patchDns(cluster, { template: { spec: { nodeSelector: { 'kubernetes.io/hostname': null } } } });
     }
     await rolledOut(cluster);
+    // The rollout may put all pods on the control plane, and `apply` then moves one.
+    await cluster.keelsonEnds(0, ['apply', '--yes']);
   },
 };
 
