@@ -34,7 +34,11 @@ export function journey(create: () => Promise<TestCluster>, all: readonly Case[]
 
   async function play(one: Case): Promise<void> {
     try {
-      if (isInDoubt && !one.beforeCluster) await settle(cluster);
+      if (isInDoubt && !one.beforeCluster) {
+        // The failure is already reported. Without this repair, one leftover step would fail all later cases.
+        await cluster.keelson(['apply', '--yes']);
+        await settle(cluster);
+      }
       isInDoubt = false;
       await one.run(cluster);
       if (!one.last && !one.beforeCluster) await settle(cluster);
