@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, runBound } from './command.ts';
 import { isMounted, loopDevicesBelow, unmountBelow } from './mounts.ts';
@@ -56,7 +56,12 @@ export async function cutDisk(state: LabState, record: MachineRecord, end: () =>
   await end();
   await unmountBelow(paths.root);
   await unmountBelow(paths.diskMount);
-  // Another mount namespace may still hold the stopped file system. A new mount would then reuse it, with all its I/O errors.
+  // Another mount namespace may still hold the stopped file system, such as that of a machine which was started later. A new mount would then reuse it, with all
+  // its I/O errors. The removal of a mount point detaches its mounts in all namespaces.
+  for (const mountPoint of [paths.root, paths.diskMount]) {
+    rmdirSync(mountPoint);
+    mkdirSync(mountPoint);
+  }
   const isReleased = () => (loopDevicesBelow(paths.directory).length === 0 ? true : undefined);
   await waitFor(`the disk of ${record.name} to be released`, 120_000, isReleased);
   await mountMachine(state, record);
