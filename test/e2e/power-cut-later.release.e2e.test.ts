@@ -11,7 +11,7 @@ import { expectNewest, wantNewest } from './upgrade-cases.ts';
 
 const LONG = { timeout: 900_000 };
 
-// The cases follow one another in one cluster. power-cut.release.e2e.test.ts has the cuts of an installation.
+// The cases follow one another in one cluster. The journey `installation` has the cuts of an installation.
 describe('a running cluster whose machines lose in a power cut what was not synced', () => {
   let cluster: TestCluster;
   const cp = () => cluster.machine('cp-0');

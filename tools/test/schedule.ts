@@ -42,7 +42,6 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/upgrade-services.release.e2e.test.ts': 10,
   'test/e2e/reboot.release.e2e.test.ts': 12,
   'test/e2e/release.release.e2e.test.ts': 6,
-  'test/e2e/kubeadm-errors.release.e2e.test.ts': 7,
   'test/e2e/pod-health.release.e2e.test.ts': 10,
   'test/e2e/backup-targets.release.e2e.test.ts': 12,
   'test/e2e/packages-etcd.release.e2e.test.ts': 4,
