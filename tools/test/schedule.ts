@@ -21,7 +21,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/upgrade-ha.release.e2e.test.ts': 15,
   'test/journeys/upgrade.e2e.test.ts': 10,
   'test/journeys/tutorials.release.e2e.test.ts': 20,
-  'test/journeys/installation.release.e2e.test.ts': 15,
+  'test/journeys/installation.release.e2e.test.ts': 10,
   'test/journeys/relocation.release.e2e.test.ts': 20,
   'test/journeys/kubespray.release.e2e.test.ts': 35,
   'test/e2e/adopted.release.e2e.test.ts': 15,
