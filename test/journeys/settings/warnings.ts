@@ -54,7 +54,13 @@ export async function expectDeadLoginNamed(cluster: TestCluster): Promise<void> 
 
 export const warningsCase: Case = {
   name: 'the cluster stays healthy while status names waiting objects, a sick node and an unreachable OIDC issuer',
-  run: (cluster) => expectWarnings(cluster).finally(() => removeCauses(cluster)),
+  run: async (cluster) => {
+    try {
+      await expectWarnings(cluster);
+    } finally {
+      await removeCauses(cluster);
+    }
+  },
 };
 
 /** Returns the findings of a healthy cluster. */
