@@ -127,7 +127,7 @@ export const bootstrapCases: readonly Case[] = [
         const manifests = await rendered(cluster, set, 'by-kubectl');
         await ctl(cluster, 'apply', '-k', manifests);
         await expectEmptyPlan(set);
-        // What kubectl has set goes with the configuration, and comes back with the older manifests. No member is restarted for them.
+        // The apply without TLS removes the fields that kubectl has set, and the older manifests bring them back. No member is restarted for them.
         await apply(set, NO_TLS);
         expect(await ctl(cluster, 'get', 'statefulset', 'alone', '-o', 'jsonpath={.spec.template.spec.volumes}')).toBe(
           '',

@@ -12,7 +12,7 @@ const LEFTOVERS = {
       echo 'nameserver 127.0.0.1' >/etc/resolv.conf
       echo 'https_proxy=http://proxy.example.com:3128' >>/etc/environment
       echo 'net.ipv4.ip_forward=0' >>/etc/sysctl.d/99-sysctl.conf`,
-    // Without the sync, a later power cut could bring the old files back.
+    // The sync keeps a later power cut from bringing the old files back.
     remove: `
       ip route replace default via "$1"
       echo "nameserver $1" >/etc/resolv.conf

@@ -66,7 +66,7 @@ async function switchOff(cluster: TestCluster): Promise<void> {
   expect(await commandOf(cluster, 'kube-apiserver')).not.toMatch(/--profiling|--kubelet-certificate-authority/);
   expect(await accepted(cluster, CBC)).toEqual([true, true, true]);
   await expectEmptyPlan(cluster);
-  // Without hardening, the API server gets the unreachable issuer from flags, and not from a file.
+  // The API server now gets the unreachable issuer from flags, because only hardening puts it into a file.
   await expectDeadLoginNamed(cluster);
 }
 
