@@ -28,6 +28,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/adopt-shapes.release.e2e.test.ts': 30,
   'test/journeys/incidents.release.e2e.test.ts': 45,
   'test/journeys/maintenance.release.e2e.test.ts': 25,
+  'test/journeys/control-planes.release.e2e.test.ts': 18,
   'test/journeys/outages.release.e2e.test.ts': 11,
   'test/journeys/pod-network.release.e2e.test.ts': 9,
   'test/journeys/settings.release.e2e.test.ts': 15,
