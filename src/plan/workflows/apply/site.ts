@@ -1,3 +1,4 @@
+import { balancerImages } from '../../../desired/load-balancer.ts';
 import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
@@ -66,11 +67,13 @@ export function prepareSite(view: View, identity: string, add: Add): Site {
   const cleared = repairs.replaceLost(repairs.forgotten, ready);
   const place = placing(view, [keys], ready, add);
   const installed = balancerPackages(view, add);
+  // The node's software includes the load balancer's packages or images. A new cluster has no kubelet yet that would start a pod without its image.
+  const balancerWaits =
+    view.desired.software.source === 'packages' || (made && balancerImages(view.desired.loadBalancer).length > 0);
   const begin = (on: HostId): readonly string[] => {
     const node = prepared.get(on);
     if (node === undefined) return installed(on, [claimOf(on)]);
-    // Other steps wait until the node's packages are installed, because these include the load balancer.
-    return view.desired.software.source === 'packages' ? node.software : [claimOf(on)];
+    return balancerWaits ? node.software : [claimOf(on)];
   };
   const upkeep = controlPlaneUpkeep(view, repairs.able, place, add);
   const encryption = encryptionKeys(view, ready, add);
