@@ -3,13 +3,13 @@ import { changesCase } from './balancers/changes.ts';
 import { bootstrapCase, configureDedicated, resetCase, takenCase } from './balancers/dedicated.ts';
 import { rollbackCase, takeoverCase } from './balancers/faults.ts';
 import { BALANCERS, CONTROL_PLANES, onlyNodes } from './balancers/machines.ts';
-import { podsChangeCase, resetPods, switchCase } from './balancers/static-pods.ts';
+import { podsBootstrapCase, podsChangeCase, resetPods, switchCase } from './balancers/static-pods.ts';
 import { configureUsers, unreachableCase, usersBootstrapCase } from './balancers/users.ts';
 import { journey } from './journey.ts';
 import { settled } from './settled.ts';
 
 // Two control planes begin behind the user's load balancer, and switch to static pods. A running cluster cannot move its load balancer to dedicated
-// machines, so those get a second cluster. The journey `stacked` tests haproxy and keepalived as services on the control planes.
+// machines, so those get a new cluster. The journey `stacked` tests haproxy and keepalived as services on the control planes.
 
 const create = () =>
   createNodes({
@@ -27,6 +27,7 @@ journey(
     usersBootstrapCase,
     switchCase,
     podsChangeCase,
+    podsBootstrapCase,
     {
       name: 'a reset removes the static pods, and the virtual IP with them',
       needed: true,

@@ -28,19 +28,32 @@ export const switchCase: Case = {
     });
     await cluster.keelsonEnds(0, ['apply', '--yes']);
     await removeUsersBalancer(cluster);
-    expect(await readyz(cluster, 'cp-0')).toBe('ok');
-    expect(await holders(cluster)).toEqual(['cp-0']);
-    const query = ['-n', 'kube-system', 'get', 'pods', '-l', 'component in (haproxy,keepalived)', '-o', 'name'];
-    const pods = await kubectl(cluster.machine('cp-0'), ...query);
-    expect(pods.trim().split('\n').sort()).toEqual([
-      'pod/haproxy-cp-0',
-      'pod/haproxy-cp-1',
-      'pod/keepalived-cp-0',
-      'pod/keepalived-cp-1',
-    ]);
-    for (const machine of CONTROL_PLANES.map(cluster.machine)) expect(await servicesOn(machine)).toBe('inactive');
+    await expectPodsServe(cluster);
   },
 };
+
+export const podsBootstrapCase: Case = {
+  name: 'a new cluster is bootstrapped with static pods, which run only once kubeadm has started the kubelet',
+  run: async (cluster) => {
+    await resetPods(cluster);
+    await cluster.install();
+    await expectPodsServe(cluster);
+  },
+};
+
+async function expectPodsServe(cluster: TestCluster): Promise<void> {
+  expect(await readyz(cluster, 'cp-0')).toBe('ok');
+  expect(await holders(cluster)).toEqual(['cp-0']);
+  const query = ['-n', 'kube-system', 'get', 'pods', '-l', 'component in (haproxy,keepalived)', '-o', 'name'];
+  const pods = await kubectl(cluster.machine('cp-0'), ...query);
+  expect(pods.trim().split('\n').sort()).toEqual([
+    'pod/haproxy-cp-0',
+    'pod/haproxy-cp-1',
+    'pod/keepalived-cp-0',
+    'pod/keepalived-cp-1',
+  ]);
+  for (const machine of CONTROL_PLANES.map(cluster.machine)) expect(await servicesOn(machine)).toBe('inactive');
+}
 
 export const podsChangeCase: Case = {
   name: 'a killed static pod comes back, and a change of the pods interrupts the API only for a moment',
