@@ -111,7 +111,7 @@ function watchHolders(cluster: TestCluster): { together: readonly string[]; stop
   const watching = (async () => {
     for (let last = ''; going; ) {
       // A machine that loses its power while it is asked gives no answer.
-      const now = (await holders(cluster).catch(() => [])).toSorted().join(' and ');
+      const now = (await holders(cluster).catch((): string[] => [])).toSorted().join(' and ');
       if (now === last && now.includes(' and ')) together.push(now);
       last = now;
       await sleep(200);
