@@ -7,6 +7,7 @@ import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { createLab, type Lab, type LabOptions, type Machine } from '../../lab/index.ts';
 import { containerdConfig } from '../../lab/kubernetes-units.ts';
 import { logDirectory } from '../../lab/logs.ts';
+import type { Role } from '../../src/config/schema.ts';
 import { clientCredentials, type EtcdGateway, etcdGateway } from './etcd-gateway.ts';
 import { ended, type Ran, type Running, type StartOptions, startAtTerminal, startKeelson } from './keelson-process.ts';
 
@@ -103,9 +104,15 @@ export function specOf(cluster: TestCluster): ClusterYaml {
   return parse(readFileSync(cluster.configFile, 'utf8')).spec;
 }
 
-/** Returns the machines that cluster.yaml lists now. */
-export function hostsOf(cluster: TestCluster): Machine[] {
-  return specOf(cluster).hosts.map(({ name }: ClusterYaml) => cluster.machine(name));
+/** Returns the machines that cluster.yaml lists now, or only those with one of these roles. A host that has another name than its machine is found by its address. */
+export function hostsOf(cluster: TestCluster, ...among: readonly Role[]): Machine[] {
+  const machines = cluster.machines();
+  const machineOf = ({ name, address }: ClusterYaml): Machine =>
+    machines.find((one) => one.name === name) ??
+    machines.find((one) => one.address === address) ??
+    cluster.machine(name);
+  const isAmong = ({ roles }: ClusterYaml): boolean => among.length === 0 || among.some((role) => roles.includes(role));
+  return specOf(cluster).hosts.filter(isAmong).map(machineOf);
 }
 
 async function softwareOf(

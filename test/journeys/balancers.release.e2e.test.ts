@@ -2,11 +2,10 @@ import { createNodes } from '../e2e/nodes.ts';
 import { changesCase } from './balancers/changes.ts';
 import { bootstrapCase, configureDedicated, resetCase, takenCase } from './balancers/dedicated.ts';
 import { rollbackCase, takeoverCase } from './balancers/faults.ts';
-import { BALANCERS, CONTROL_PLANES, onlyNodes } from './balancers/machines.ts';
+import { BALANCERS, CONTROL_PLANES } from './balancers/machines.ts';
 import { podsBootstrapCase, podsChangeCase, resetPods, switchCase } from './balancers/static-pods.ts';
 import { configureUsers, unreachableCase, usersBootstrapCase } from './balancers/users.ts';
 import { journey } from './journey.ts';
-import { settled } from './settled.ts';
 
 // Two control planes begin behind the user's load balancer, and switch to static pods. A running cluster cannot move its load balancer to dedicated
 // machines, so those get a new cluster. The journey `stacked` tests haproxy and keepalived as services on the control planes.
@@ -20,29 +19,25 @@ const create = () =>
     config: configureUsers,
   });
 
-journey(
-  create,
-  [
-    unreachableCase,
-    usersBootstrapCase,
-    switchCase,
-    podsChangeCase,
-    podsBootstrapCase,
-    {
-      name: 'a reset removes the static pods, and the virtual IP with them',
-      needed: true,
-      last: true,
-      run: async (cluster) => {
-        await resetPods(cluster);
-        await configureDedicated(cluster);
-      },
+journey(create, [
+  unreachableCase,
+  usersBootstrapCase,
+  switchCase,
+  podsChangeCase,
+  podsBootstrapCase,
+  {
+    name: 'a reset removes the static pods, and the virtual IP with them',
+    needed: true,
+    last: true,
+    run: async (cluster) => {
+      await resetPods(cluster);
+      await configureDedicated(cluster);
     },
-    takenCase,
-    bootstrapCase,
-    rollbackCase,
-    takeoverCase,
-    changesCase,
-    resetCase,
-  ],
-  (cluster) => settled(onlyNodes(cluster)),
-);
+  },
+  takenCase,
+  bootstrapCase,
+  rollbackCase,
+  takeoverCase,
+  changesCase,
+  resetCase,
+]);

@@ -6,8 +6,7 @@ import { copyCases } from './keys/backup-copy.ts';
 import { etcdCaCase } from './keys/etcd-ca.ts';
 import { stolenCase, undoCase } from './keys/kubernetes-keys.ts';
 import { expiryCase, lostCaCase } from './keys/lost-vault.ts';
-import { JOINING, MEMBERS, onlyHosts } from './keys/machines.ts';
-import { settled } from './settled.ts';
+import { JOINING, MEMBERS } from './keys/machines.ts';
 
 // A control plane and a worker have an external etcd and encrypted Secrets. A second control plane and a second worker join during a rotation.
 
@@ -26,17 +25,13 @@ const create = () =>
   });
 
 // The copies come first, because their power cut is over sooner without workloads. The cases that lose the vault come last.
-journey(
-  create,
-  [
-    { name: 'the cluster is bootstrapped', needed: true, run: (cluster) => cluster.install() },
-    ...copyCases,
-    { name: 'the cluster is put to use', needed: true, run: putToUse },
-    undoCase,
-    stolenCase,
-    etcdCaCase,
-    lostCaCase,
-    expiryCase,
-  ],
-  (cluster) => settled(onlyHosts(cluster)),
-);
+journey(create, [
+  { name: 'the cluster is bootstrapped', needed: true, run: (cluster) => cluster.install() },
+  ...copyCases,
+  { name: 'the cluster is put to use', needed: true, run: putToUse },
+  undoCase,
+  stolenCase,
+  etcdCaCase,
+  lostCaCase,
+  expiryCase,
+]);

@@ -7,23 +7,18 @@ import { kubectl } from '../e2e/nodes.ts';
 export async function settled(cluster: TestCluster): Promise<void> {
   const [before] = await Promise.all([restartsOnceDnsRuns(cluster), cluster.keelsonEnds(0, ['status'])]);
   await cluster.keelsonEnds(0, ['test']);
-  await expectAtRest(cluster, cluster.machines(), before);
+  await expectAtRest(cluster, before);
 }
 
-/** The same for an etcd without Kubernetes, which has no pod test. Its lab may have machines that are no members. */
+/** The same for an etcd without Kubernetes, which has no pod test. */
 export async function etcdSettled(cluster: TestCluster): Promise<void> {
-  const members = hostsOf(cluster);
-  const [before] = await Promise.all([restartsOn(members), cluster.keelsonEnds(0, ['status'])]);
-  await expectAtRest(cluster, members, before);
+  const [before] = await Promise.all([restartsIn(cluster), cluster.keelsonEnds(0, ['status'])]);
+  await expectAtRest(cluster, before);
 }
 
-async function expectAtRest(
-  cluster: TestCluster,
-  machines: readonly Machine[],
-  before: readonly string[],
-): Promise<void> {
+async function expectAtRest(cluster: TestCluster, before: readonly string[]): Promise<void> {
   await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
-  const restarts = (await restartsOn(machines)).filter((one) => !before.includes(one));
+  const restarts = (await restartsIn(cluster)).filter((one) => !before.includes(one));
   expect(restarts, 'containers that have restarted').toEqual([]);
 }
 
@@ -41,8 +36,8 @@ export async function proxiesCatchUp(cluster: TestCluster): Promise<void> {
   const pods = ['pods', '--selector=k8s-app=kube-dns', '--field-selector=status.phase=Running'];
   const addresses = ['-n', 'kube-system', 'get', ...pods, '-o', 'jsonpath={.items[*].status.podIP}'];
   const compare = async (): Promise<void> => {
-    const wanted = new Set((await kubectl(cluster.machine('cp-0'), ...addresses)).split(' '));
-    for (const machine of cluster.machines()) {
+    const wanted = new Set((await kubectl(controlPlaneOf(cluster), ...addresses)).split(' '));
+    for (const machine of hostsOf(cluster, 'control-plane', 'worker')) {
       const { stdout } = await machine.exec(['iptables-save', '-t', 'nat']);
       expect(new Set(stdout.match(/(?<=--to-destination )[\d.]+(?=:53\b)/g)), machine.name).toEqual(wanted);
     }
@@ -54,13 +49,13 @@ export async function proxiesCatchUp(cluster: TestCluster): Promise<void> {
 async function restartsOnceDnsRuns(cluster: TestCluster): Promise<string[]> {
   const pods = ['pods', '--selector=k8s-app=kube-dns', '--field-selector=status.phase=Running'];
   const ready = ['-n', 'kube-system', 'wait', '--for=condition=Ready', '--timeout=0', ...pods];
-  await vi.waitFor(() => kubectl(cluster.machine('cp-0'), ...ready), { timeout: 180_000, interval: 1_000 });
-  return restartsOn(cluster.machines());
+  await vi.waitFor(() => kubectl(controlPlaneOf(cluster), ...ready), { timeout: 180_000, interval: 1_000 });
+  return restartsIn(cluster);
 }
 
 /** The kubelet numbers a container's logs by its restarts. The API learns of a restart later, and never of one in an external etcd. */
-async function restartsOn(machines: readonly Machine[]): Promise<string[]> {
-  const running = machines.filter((machine) => machine.condition() !== 'off');
+async function restartsIn(cluster: TestCluster): Promise<string[]> {
+  const running = hostsOf(cluster, 'etcd', 'control-plane', 'worker').filter(isOn);
   const ofMachines = running.map(async (machine) => {
     // A pod's directory may disappear during the search.
     const { stdout } = await machine.exec(['find', '/var/log/pods', '-name', '*.log'], { allowFailure: true });
@@ -68,4 +63,12 @@ async function restartsOn(machines: readonly Machine[]): Promise<string[]> {
     return stdout.split('\n').filter((path) => /\/[1-9]\d*\.log$/.test(path));
   });
   return (await Promise.all(ofMachines)).flat();
+}
+
+function controlPlaneOf(cluster: TestCluster): Machine {
+  return hostsOf(cluster, 'control-plane').find(isOn) ?? expect.fail('no control plane runs');
+}
+
+function isOn(machine: Machine): boolean {
+  return machine.condition() !== 'off';
 }

@@ -6,7 +6,7 @@ import type { TestCluster } from '../../e2e/harness.ts';
 import type { Case } from '../journey.ts';
 import { proxiesCatchUp } from '../settled.ts';
 import { expectCleared, expectOnlyNode, listBalancers } from './dedicated.ts';
-import { holders, KEEPALIVED_CONFIG, LONGEST_GAP_MS, onlyNodes } from './machines.ts';
+import { holders, KEEPALIVED_CONFIG, LONGEST_GAP_MS } from './machines.ts';
 
 export const changesCase: Case = {
   name: 'dedicated load balancers join, leave, are replaced and die under a writer, and never have the virtual IP twice',
@@ -32,7 +32,7 @@ export const changesCase: Case = {
       client.close();
     }
     await expectOnlyNode(cluster);
-    await proxiesCatchUp(onlyNodes(cluster));
+    await proxiesCatchUp(cluster);
   },
 };
 

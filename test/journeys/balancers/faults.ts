@@ -7,7 +7,6 @@ import {
   holders,
   KEEPALIVED_CONFIG,
   LONGEST_GAP_MS,
-  onlyNodes,
   outputOf,
   readyz,
   UNLISTED,
@@ -20,7 +19,7 @@ export const rollbackCase: Case = {
     await expectHaproxyRollback(cluster);
     await expectKeepalivedRollback(cluster);
     await expectContainerdRollback(cluster);
-    await proxiesCatchUp(onlyNodes(cluster));
+    await proxiesCatchUp(cluster);
   },
 };
 
@@ -109,7 +108,7 @@ export const takeoverCase: Case = {
     await cluster.keelsonEnds(0, ['apply', '--yes']);
     expect(await outputOf(cluster.machine('lb-1'), 'systemctl is-active haproxy')).toBe('active');
     await becomesHealthy(cluster);
-    await proxiesCatchUp(onlyNodes(cluster));
+    await proxiesCatchUp(cluster);
   },
 };
 

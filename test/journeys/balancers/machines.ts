@@ -1,5 +1,5 @@
 import type { Machine } from '../../../lab/index.ts';
-import { hostsOf, specOf, type TestCluster } from '../../e2e/harness.ts';
+import { specOf, type TestCluster } from '../../e2e/harness.ts';
 import { holderOf, virtualIpOf } from '../../e2e/nodes.ts';
 
 export const CONTROL_PLANES = ['cp-0', 'cp-1'];
@@ -12,11 +12,6 @@ export const KEEPALIVED_CONFIG = '/etc/keepalived/keepalived.conf';
 
 /** The API may be unreachable for this long while the virtual IP moves. */
 export const LONGEST_GAP_MS = 10_000;
-
-/** Returns the cluster without the machines that run no pods. */
-export function onlyNodes(cluster: TestCluster): TestCluster {
-  return { ...cluster, machines: () => hostsOf(cluster).filter(({ name }) => CONTROL_PLANES.includes(name)) };
-}
 
 /** Returns the output of a line of shell, whatever its exit code. */
 export async function outputOf(machine: Machine, line: string): Promise<string> {

@@ -9,7 +9,6 @@ import {
   holders,
   KEEPALIVED_CONFIG,
   LONGEST_GAP_MS,
-  onlyNodes,
   outputOf,
   readyz,
   servicesOn,
@@ -69,7 +68,7 @@ export const podsChangeCase: Case = {
     expect(await longestGapOfApply(cluster)).toBeLessThan(LONGEST_GAP_MS);
     for (const machine of CONTROL_PLANES.map(cluster.machine))
       expect(await machine.readFile(KEEPALIVED_CONFIG)).toContain('fall 3');
-    await proxiesCatchUp(onlyNodes(cluster));
+    await proxiesCatchUp(cluster);
   },
 };
 

@@ -4,7 +4,6 @@ import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
 import { expectUnchanged } from '../../e2e/machine-state.ts';
 import type { Case } from '../journey.ts';
 import { becomesHealthy, proxiesCatchUp } from '../settled.ts';
-import { listedPart } from './hosts.ts';
 import { timed, underWriter, writesGoOn } from './writer.ts';
 
 // The journey `stacked` cuts the power of the machine that holds the virtual IP.
@@ -44,7 +43,7 @@ async function withFaults(
     }
     await becomesHealthy(cluster);
   });
-  await proxiesCatchUp(listedPart(cluster));
+  await proxiesCatchUp(cluster);
 }
 
 async function stopHaproxy(ha: HaCluster): Promise<void> {

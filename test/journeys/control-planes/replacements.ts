@@ -6,7 +6,7 @@ import { type ClusterYaml, hostsOf, type TestCluster } from '../../e2e/harness.t
 import { holderOf, kubectl, virtualIpOf } from '../../e2e/nodes.ts';
 import type { Case } from '../journey.ts';
 import { proxiesCatchUp } from '../settled.ts';
-import { controlPlanesOf, listControlPlanes, listedPart } from './hosts.ts';
+import { listControlPlanes } from './hosts.ts';
 import { timed, underWriter } from './writer.ts';
 
 // cp-1 stays through all cases, so kubectl runs there.
@@ -88,13 +88,13 @@ async function isMissed(cluster: TestCluster, name: string): Promise<void> {
 async function applyHosts(ha: HaCluster, what: string, ...flags: readonly string[]): Promise<void> {
   const { cluster, virtualIp } = ha;
   const names = namesOf(hostsOf(cluster));
-  const controlPlanes = controlPlanesOf(cluster);
+  const controlPlanes = hostsOf(cluster, 'control-plane');
   await timed(ha, what, () => cluster.keelsonEnds(0, ['apply', '--yes', ...flags]));
   const nodes = await kubectl(cluster.machine('cp-1'), 'get', 'nodes', '-o', 'jsonpath={.items[*].metadata.name}');
   expect(nodes.split(' ').sort()).toEqual(names);
   await expect.poll(() => holderOf(cluster, virtualIp), { timeout: 20_000 }).toEqual([controlPlanes[0]?.name]);
   await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
-  await proxiesCatchUp(listedPart(cluster));
+  await proxiesCatchUp(cluster);
   const report = await cluster.document(0, ['status']);
   const voters = controlPlanes.length;
   expect(report).toMatchObject({ healthy: true, etcd: { quorum: { voters, learners: 0, healthy: voters } } });

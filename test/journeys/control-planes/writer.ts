@@ -1,8 +1,7 @@
 import { expect } from 'vitest';
 import { apiClient } from '../../e2e/api-client.ts';
 import { FAULT_MS, type HaCluster, seconds, tell, watchHaCluster } from '../../e2e/ha-cluster.ts';
-import type { TestCluster } from '../../e2e/harness.ts';
-import { controlPlanesOf } from './hosts.ts';
+import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
 
 const PAUSE_MS = 100;
 
@@ -14,7 +13,7 @@ export async function underWriter(
 ): Promise<void> {
   await using ha = await watchHaCluster(cluster, label, PAUSE_MS);
   await action(ha);
-  const servers = controlPlanesOf(cluster).map(({ address }) =>
+  const servers = hostsOf(cluster, 'control-plane').map(({ address }) =>
     apiClient({ ...ha.access, server: `https://${address}:6443` }, { label }),
   );
   try {

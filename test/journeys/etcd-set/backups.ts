@@ -3,10 +3,10 @@ import { expect } from 'vitest';
 import { defaultEtcdVersion } from '../../../lab/bundle/versions.ts';
 import type { TestSet } from '../../e2e/etcd-sets.ts';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
 import {
   apply,
-  ctl,
   etcdctl,
   expectEmptyPlan,
   findingsOf,

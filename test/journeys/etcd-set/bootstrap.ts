@@ -2,11 +2,11 @@ import { expect } from 'vitest';
 import { defaultEtcdVersion } from '../../../lab/bundle/versions.ts';
 import { type TestSet, wipe } from '../../e2e/etcd-sets.ts';
 import type { TestCluster } from '../../e2e/harness.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
 import {
   apply,
   applyManifest,
-  ctl,
   etcdctl,
   expectEmptyPlan,
   expectRemoved,

@@ -8,11 +8,11 @@ import { certificatesIn } from '../../../src/model/trusted.ts';
 import { underSetLoad } from '../../e2e/etcd-set-load.ts';
 import { company, renew, type TestSet } from '../../e2e/etcd-sets.ts';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
 import {
   apply,
   applyManifest,
-  ctl,
   expectEmptyPlan,
   findingsOf,
   membersOf,

@@ -5,7 +5,7 @@ import { addBackupTools, BACKUP_TOOLS } from '../../../lab/backup-tools-image.ts
 import { keepLogs } from '../../../lab/logs.ts';
 import { createSet, createSetNodes, type TestSet } from '../../e2e/etcd-sets.ts';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
-import { kubectl } from '../../e2e/nodes.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
 
 /** Each member needs a node of its own, so every EtcdCluster of three members has one on each of these. */
@@ -132,10 +132,6 @@ export async function freeUnclaimedVolumes(cluster: TestCluster): Promise<void> 
 export function sshBackup(cluster: TestCluster): object {
   const url = `keeper@${cluster.machine('worker-0').address}:/srv/keeper/etcd`;
   return { image: BACKUP_TOOLS, schedule: '0 0 1 1 *', keep: { last: 1 }, to: [{ kind: 'ssh', url }] };
-}
-
-export function ctl(cluster: TestCluster, ...args: readonly string[]): Promise<string> {
-  return kubectl(cluster.machine('cp-0'), ...args);
 }
 
 export function etcdctl(cluster: TestCluster, pod: string, ...args: readonly string[]): Promise<string> {

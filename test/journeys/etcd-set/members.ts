@@ -3,10 +3,10 @@ import { largeStorageClass } from '../../../lab/etcd-set-nodes.ts';
 import { underSetLoad } from '../../e2e/etcd-set-load.ts';
 import { wipe } from '../../e2e/etcd-sets.ts';
 import type { ClusterYaml } from '../../e2e/harness.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
 import {
   apply,
-  ctl,
   expectEmptyPlan,
   freeUnclaimedVolumes,
   membersOf,

@@ -2,19 +2,10 @@ import { expect } from 'vitest';
 import { underSetLoad } from '../../e2e/etcd-set-load.ts';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
 import { ended } from '../../e2e/keelson-process.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
 import { backupBetweenWrites, CONFIRMED } from './backups.ts';
-import {
-  ctl,
-  etcdctl,
-  findingsOf,
-  lastOnEtcd,
-  onEtcd,
-  podOn,
-  replacement,
-  stepsOf,
-  withReaderRole,
-} from './fixture.ts';
+import { etcdctl, findingsOf, lastOnEtcd, onEtcd, podOn, replacement, stepsOf, withReaderRole } from './fixture.ts';
 
 async function lose(cluster: TestCluster, node: string): Promise<void> {
   await cluster.machine(node).powerOff();

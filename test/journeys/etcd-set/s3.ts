@@ -2,8 +2,9 @@ import { expect } from 'vitest';
 import { BACKUP_TOOLS } from '../../../lab/backup-tools-image.ts';
 import type { ClusterYaml } from '../../e2e/harness.ts';
 import { compileS3, serveS3 } from '../../e2e/s3-server.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { apply, ctl, NO_TLS, statusOf, withSet } from './fixture.ts';
+import { apply, NO_TLS, statusOf, withSet } from './fixture.ts';
 
 // The build must not run beside the cluster.
 await compileS3();

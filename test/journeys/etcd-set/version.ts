@@ -3,8 +3,9 @@ import { defaultEtcdVersion } from '../../../lab/bundle/versions.ts';
 import { addEtcdImage } from '../../../lab/extra-images.ts';
 import { underSetLoad } from '../../e2e/etcd-set-load.ts';
 import type { ClusterYaml } from '../../e2e/harness.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { apply, ctl, expectEmptyPlan, killedApply, NODES, withSet } from './fixture.ts';
+import { apply, expectEmptyPlan, killedApply, NODES, withSet } from './fixture.ts';
 
 const OLDER = 'v3.6.11';
 const NEWER = `v${defaultEtcdVersion}`;

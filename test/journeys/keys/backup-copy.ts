@@ -8,7 +8,6 @@ import {
 import { kubectl } from '../../e2e/nodes.ts';
 import type { Case } from '../journey.ts';
 import { becomesHealthy, proxiesCatchUp } from '../settled.ts';
-import { onlyNodes } from './machines.ts';
 
 export const copyCases: readonly Case[] = [
   {
@@ -31,7 +30,7 @@ export const copyCases: readonly Case[] = [
       await killedCopyLeavesNothing(cluster);
       await powerCutLeavesNoCopy(cluster);
       await becomesHealthy(cluster);
-      await proxiesCatchUp(onlyNodes(cluster));
+      await proxiesCatchUp(cluster);
       await deadCopyIsReported(cluster);
     },
   },

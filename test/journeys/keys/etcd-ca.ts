@@ -5,12 +5,12 @@ import { apiClient, operatorAccess } from '../../e2e/api-client.ts';
 import { startApiLoad } from '../../e2e/api-load.ts';
 import { type ClientCredentials, clientCredentials, etcdGateway } from '../../e2e/etcd-gateway.ts';
 import { seconds, tell } from '../../e2e/ha-cluster.ts';
-import type { TestCluster } from '../../e2e/harness.ts';
+import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
 import { survives } from '../../e2e/in-use/index.ts';
 import { type LoadReport, startLoad } from '../../e2e/load.ts';
 import { expectNothingLost } from '../../e2e/watched-cluster.ts';
 import type { Case } from '../journey.ts';
-import { controlPlanesOf, MEMBERS } from './machines.ts';
+import { MEMBERS } from './machines.ts';
 
 const LONGEST_GAP_MS = 5_000;
 
@@ -112,6 +112,6 @@ function processes(cluster: TestCluster): Promise<readonly string[]> {
   const pidOf = async (name: string, program: string) => (await cluster.machine(name).exec(['pidof', program])).stdout;
   return Promise.all([
     ...MEMBERS.map((name) => pidOf(name, 'etcd')),
-    ...controlPlanesOf(cluster).map(({ name }) => pidOf(name, 'kube-apiserver')),
+    ...hostsOf(cluster, 'control-plane').map(({ name }) => pidOf(name, 'kube-apiserver')),
   ]);
 }

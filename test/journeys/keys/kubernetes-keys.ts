@@ -1,10 +1,10 @@
 import { expect } from 'vitest';
-import type { TestCluster } from '../../e2e/harness.ts';
+import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
 import { survives } from '../../e2e/in-use/index.ts';
 import { kubectl } from '../../e2e/nodes.ts';
 import { answerTo, expectRotationOver, halvesIn, KEYS } from '../../e2e/rotation-cases.ts';
 import type { Case } from '../journey.ts';
-import { JOINING, nodesOf } from './machines.ts';
+import { JOINING } from './machines.ts';
 
 export const undoCase: Case = {
   name: 'machines join after the second pass of a rotation, and --undo brings the old keys back',
@@ -22,7 +22,7 @@ export const undoCase: Case = {
 
     await rotate(cluster, '--undo');
     expect(halvesIn(cluster)).toEqual(former);
-    await expectRotationOver(cluster, nodesOf(cluster));
+    await expectRotationOver(cluster, hostsOf(cluster, 'control-plane', 'worker'));
   },
 };
 
@@ -34,7 +34,7 @@ export const stolenCase: Case = {
     const { stderr } = await rotate(cluster, '--stolen');
     expect(stderr).toContain('the passes run without a pause');
     expect(await answerTo(cluster, token)).toBe('401');
-    await expectRotationOver(cluster, nodesOf(cluster));
+    await expectRotationOver(cluster, hostsOf(cluster, 'control-plane', 'worker'));
   },
 };
 

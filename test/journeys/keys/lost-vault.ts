@@ -5,13 +5,13 @@ import type { CertificatePair } from '../../../src/ports/issuer.ts';
 import { realFileSystem } from '../../../src/vault/files.ts';
 import { openVault } from '../../../src/vault/open.ts';
 import { clientCredentials, etcdGateway } from '../../e2e/etcd-gateway.ts';
-import type { TestCluster } from '../../e2e/harness.ts';
+import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
 import { survives, survivesOutage } from '../../e2e/in-use/index.ts';
 import { kubectl } from '../../e2e/nodes.ts';
 import { exchangeAll } from '../../e2e/other-times.ts';
 import type { Case } from '../journey.ts';
 import { proxiesCatchUp } from '../settled.ts';
-import { controlPlanesOf, MEMBERS, onlyNodes } from './machines.ts';
+import { MEMBERS } from './machines.ts';
 
 export const lostCaCase: Case = {
   name: 'a CA of etcd whose key was lost with the vault is replaced',
@@ -26,7 +26,7 @@ export const lostCaCase: Case = {
 export const expiryCase: Case = {
   name: 'an external etcd whose certificates have expired comes back without its vault',
   run: async (cluster) => {
-    const [first, controlPlanes] = [cluster.machine('cp-0'), controlPlanesOf(cluster)];
+    const [first, controlPlanes] = [cluster.machine('cp-0'), hostsOf(cluster, 'control-plane')];
     await kubectl(first, 'create', 'configmap', 'before-expiry', '--from-literal=is=there');
     const before = await membership(cluster.machine('etcd-2'));
     const ca = await etcdCaOf(cluster);
@@ -48,7 +48,7 @@ export const expiryCase: Case = {
       await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 300_000 });
       await vi.waitFor(() => cluster.keelsonEnds(0, ['status']), { timeout: 90_000, interval: 2_000 });
     });
-    await proxiesCatchUp(onlyNodes(cluster));
+    await proxiesCatchUp(cluster);
   },
 };
 

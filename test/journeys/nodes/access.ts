@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
 import { type LoginIssuer, startLoginIssuer } from '../../e2e/login-issuer.ts';
+import { ctl, expectEmptyPlan, sh } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl, expectEmptyPlan, sh } from '../settings/commands.ts';
 import { IMAGE } from './fixture.ts';
 
 /** The controller manager restarts with the API server. Only then does it create service accounts, count for quotas and remove taints. */

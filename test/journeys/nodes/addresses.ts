@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { paths } from '../../../src/desired/paths.ts';
 import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
+import { ctl, expectEmptyPlan } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl, expectEmptyPlan } from '../settings/commands.ts';
 import { becomesHealthy } from '../settled.ts';
 import { reported, shOn, unwrapped } from './fixture.ts';
 

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
+import { ctl, write } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl, write } from '../settings/commands.ts';
 import { IMAGE, nodeOf, shOn } from './fixture.ts';
 import { leaveGroup } from './groups.ts';
 

@@ -4,7 +4,7 @@ import type { Finding } from '../../../src/model/finding.ts';
 import { openContext } from '../../../src/operations/open/context.ts';
 import type { KubeApi } from '../../../src/ports/kube-api.ts';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
-import { ctl } from '../settings/commands.ts';
+import { ctl } from '../commands.ts';
 
 export const IMAGE = 'keelson.dev/lab/busybox:1.35.0';
 /** cluster.yaml and Kubernetes know the machine worker-1 by this name. */

@@ -2,8 +2,8 @@ import { expect } from 'vitest';
 import { paths } from '../../../src/desired/paths.ts';
 import { MODPROBE, runtime } from '../../e2e/gpu-stand-ins.ts';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
+import { write } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { write } from '../settings/commands.ts';
 import { becomesHealthy } from '../settled.ts';
 import { GPU, kubeletOf, nodeOf, shOn, unwrapped } from './fixture.ts';
 

@@ -3,8 +3,8 @@ import { type HostId, hostId } from '../../../src/model/ids.ts';
 import { expectOwnLabelsRestored, expectRegistrationAtStart } from '../../contract/kubelet-registration.ts';
 import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
 import { expectWorkload } from '../../e2e/workload.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl } from '../settings/commands.ts';
 import { becomesHealthy } from '../settled.ts';
 import {
   applyToKubelets,

@@ -5,8 +5,8 @@ import { apiClient, operatorAccess } from '../../e2e/api-client.ts';
 import { startApiLoad } from '../../e2e/api-load.ts';
 import { specOf, type TestCluster } from '../../e2e/harness.ts';
 import { applyObjects } from '../../e2e/upgrade-cases.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl } from '../settings/commands.ts';
 import { becomesHealthy } from '../settled.ts';
 import { contractSubject, GPU, IMAGE, kubeletOf, nodeOf, setKubelets, unwrapped } from './fixture.ts';
 
@@ -79,7 +79,7 @@ export const leavingCases: readonly Case[] = [
       expect.soft(await placed(cluster)).toEqual([GPU, 'worker-0']);
       cluster.editConfig(({ spec }) => spec.hosts.pop());
       await applyUnderLoad(cluster);
-      // settled() expects pods on each running machine.
+      // The later cases do not need the machine, and the computer is short of CPUs.
       await cluster.machine('worker-1').powerOff();
       expect.soft(await ctl(cluster, 'get', 'nodes', '-o', 'name')).toBe('node/cp-0\nnode/worker-0\n');
       await ctl(cluster, 'rollout', 'status', 'deployment/leaving', '--timeout=60s');

@@ -4,8 +4,8 @@ import type { Lab } from '../../../lab/index.ts';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
 import { expectUnchanged } from '../../e2e/machine-state.ts';
 import { expectWorkload } from '../../e2e/workload.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl } from '../settings/commands.ts';
 import { GPU, IMAGE, nodeOf, shOn } from './fixture.ts';
 import { expectGroupSettings } from './groups.ts';
 

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl } from '../settings/commands.ts';
 import { becomesHealthy } from '../settled.ts';
 import { applyToKubelets, reported, setKubelets, shOn, statusOf, unwrapped } from './fixture.ts';
 

@@ -3,8 +3,8 @@ import { Secret } from '../../../src/model/secret.ts';
 import { systemClock } from '../../../src/operations/open/local.ts';
 import { createIssuer } from '../../../src/pki/issuer.ts';
 import type { TestCluster } from '../../e2e/harness.ts';
+import { ctl, sh } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl, sh } from '../settings/commands.ts';
 import { kubeletOf, nodeOf, shOn } from './fixture.ts';
 
 const DAY_S = 86_400;

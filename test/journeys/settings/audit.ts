@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
 import { expect } from 'vitest';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
+import { ctl, sh } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl, sh } from './commands.ts';
 
 export function configureAudit({ spec }: ClusterYaml): void {
   spec.audit = { space: '100Mi' };

@@ -2,9 +2,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
+import { ctl, expectEmptyPlan, sh, write } from '../commands.ts';
 import type { Case } from '../journey.ts';
 import { configureAudit } from './audit.ts';
-import { ctl, expectEmptyPlan, sh, write } from './commands.ts';
 
 const TOKEN = 'token-of-the-webhook';
 const WEBHOOK = `apiVersion: v1\nkind: Config\nusers: [{ name: hook.example.com, user: { token: ${TOKEN} } }]\n`;

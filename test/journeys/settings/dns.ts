@@ -3,8 +3,8 @@ import { kubeadmUpgrade } from '../../../src/ports/commands/upgrade/other-versio
 import { DNS_PATCH_FILE, dnsUpgradePatch } from '../../../src/render/dns.ts';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
 import { applyObjects } from '../../e2e/upgrade-cases.ts';
+import { ctl, expectEmptyPlan } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl, expectEmptyPlan } from './commands.ts';
 
 const USERS_BUDGET = `
 apiVersion: policy/v1

@@ -4,8 +4,8 @@ import { buffer } from 'node:stream/consumers';
 import { expect } from 'vitest';
 import { backupDatabase } from '../../../src/vault/backup.ts';
 import type { TestCluster } from '../../e2e/harness.ts';
+import { ctl, expectEmptyPlan, sh } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl, expectEmptyPlan, sh } from './commands.ts';
 
 const PASSWORD = 'nobody-may-read-this';
 const SMALL = 250;

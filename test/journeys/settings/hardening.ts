@@ -2,9 +2,9 @@ import { connect } from 'node:tls';
 import { expect } from 'vitest';
 import type { TestCluster } from '../../e2e/harness.ts';
 import type { LoginIssuer } from '../../e2e/login-issuer.ts';
+import { ctl, expectEmptyPlan, write } from '../commands.ts';
 import type { Case } from '../journey.ts';
 import { configureAudit } from './audit.ts';
-import { ctl, expectEmptyPlan, write } from './commands.ts';
 import { expectDeadLoginNamed } from './warnings.ts';
 
 const NODES = ['cp-0', 'worker-0'];

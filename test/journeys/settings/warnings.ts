@@ -2,8 +2,8 @@ import { expect } from 'vitest';
 import type { Finding } from '../../../src/model/finding.ts';
 import type { ClusterYaml, TestCluster } from '../../e2e/harness.ts';
 import { applyObjects } from '../../e2e/upgrade-cases.ts';
+import { ctl } from '../commands.ts';
 import type { Case } from '../journey.ts';
-import { ctl } from './commands.ts';
 
 /** Objects that will wait for ever: nothing in the cluster serves them. */
 const WAITING = `

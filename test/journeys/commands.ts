@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { TestCluster } from '../../e2e/harness.ts';
-import { kubectl } from '../../e2e/nodes.ts';
+import type { TestCluster } from '../e2e/harness.ts';
+import { kubectl } from '../e2e/nodes.ts';
 
 export function ctl(cluster: TestCluster, ...args: readonly string[]): Promise<string> {
   return kubectl(cluster.machine('cp-0'), ...args);
