@@ -5,7 +5,6 @@ import { holderOf, kubectl, virtualIpOf } from '../../e2e/nodes.ts';
 import type { Case } from '../journey.ts';
 import {
   BALANCERS,
-  flushNeighbours,
   HAPROXY_CONFIG,
   holders,
   KEEPALIVED_CONFIG,
@@ -27,7 +26,6 @@ export async function configureDedicated(cluster: TestCluster): Promise<void> {
     };
   });
   listBalancers(cluster, ['lb-0', 'lb-1']);
-  await flushNeighbours(cluster);
   await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
 }
 
@@ -56,14 +54,14 @@ export const takenCase: Case = {
   name: 'dedicated load balancers take no address and no virtual router ID that somebody has',
   beforeCluster: true,
   run: async (cluster) => {
-    try {
-      await withStranger(cluster, async () => {
-        const { stdout, stderr } = await cluster.keelsonEnds(5, ['plan']);
-        expect(`${stdout}${stderr}`).toContain('load-balancer.address-taken');
-      });
-    } finally {
-      await flushNeighbours(cluster);
-    }
+    await withStranger(cluster, async () => {
+      const stale = `ip neigh replace ${virtualIpOf(cluster.lab)} lladdr 02:00:00:00:00:01 dev host0 nud stale`;
+      for (const machine of hostsOf(cluster)) await machine.exec(['sh', '-ec', stale]);
+      const { stdout, stderr } = await cluster.keelsonEnds(5, ['plan']);
+      expect(`${stdout}${stderr}`).toContain('load-balancer.address-taken');
+    });
+    // The machines still have the stranger in their neighbour tables.
+    await cluster.keelsonEnds(0, ['plan']);
     await expectRouterIdRefused(cluster);
   },
 };

@@ -47,8 +47,3 @@ export async function withStranger(cluster: TestCluster, meanwhile: () => Promis
     await change('del');
   }
 }
-
-/** Makes all machines forget who had the virtual IP. keelson would take a recent entry for a machine that still has it. */
-export async function flushNeighbours(cluster: TestCluster): Promise<void> {
-  await Promise.all(cluster.machines().map((machine) => outputOf(machine, 'ip neigh flush all')));
-}

@@ -3,7 +3,8 @@
 # Arguments: the old address and port, then the new host and port.
 unit='old-api-endpoint.service'
 systemctl stop $unit 2>/dev/null
-# An address that is in use stays with its owner.
+# An address that is in use stays with its owner. A cached entry stays REACHABLE for up to 45 s after the owner has gone.
+ip neigh flush to "$1" >/dev/null 2>&1
 # shellcheck disable=SC2016
 ! timeout 3 bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$1" "$2" 2>/dev/null || exit 0
 ! ip neigh show to "$1" nud reachable | grep -q . || exit 0
