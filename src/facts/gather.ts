@@ -10,7 +10,7 @@ import type { EtcdAdmin } from '../ports/etcd-admin.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
 import type { Vault, VaultState } from '../ports/vault.ts';
 import { readEtcd } from './etcd.ts';
-import { type HostSources, type Memory, readHosts } from './hosts.ts';
+import { type HostSources, type Memory, NOT_READ, readHosts } from './hosts.ts';
 import { readKube } from './kube.ts';
 import { withDryRuns } from './kube-dry-runs.ts';
 import { withPreviews } from './release-preview.ts';
@@ -54,8 +54,6 @@ export function viewReader(given: FactSources): ReadView {
     return { desired, facts: { hosts, etcd, kube, vault } };
   };
 }
-
-const NOT_READ = { is: 'unknown', because: 'it was not read' } as const;
 
 /**
  * Returns a function that computes the desired state from the vault. The result is cached until the vault's content changes, because most steps read the vault

@@ -43,6 +43,12 @@ const probes: { readonly [N in HostFactName]: Probe<HostFacts[N] extends Fact<in
 };
 export const hostFactNames = Object.keys(probes) as HostFactName[];
 
+export const NOT_READ = { is: 'unknown', because: 'it was not read' } as const;
+const nothingRead: HostFacts = Object.fromEntries(hostFactNames.map((name) => [name, NOT_READ])) as Record<
+  HostFactName,
+  typeof NOT_READ
+>;
+
 export interface HostSources {
   hosts: ReadonlyMap<HostId, ReadHost>;
   /** Caches results, so that later runs need not read them from the machines again. */
@@ -78,10 +84,10 @@ export async function readHosts(
   const read = few.map(asked, async (id): Promise<[HostId, HostFacts][]> => {
     const host = sources.hosts.get(id);
     if (host === undefined) return [];
-    const old = last?.facts.hosts.get(id);
-    const known = old?.tools.is === 'known' ? rememberedOf(old) : (memory.kept?.get(id) ?? nothingRemembered);
+    const old = last?.facts.hosts.get(id) ?? nothingRead;
+    const known = old.tools.is === 'known' ? rememberedOf(old) : (memory.kept?.get(id) ?? nothingRemembered);
     const names = refs === 'all' ? hostFactNames : namesFor(refs, id);
-    return [[id, { ...old, ...(await readHost(sources, desired, id, host, names, known, signal)) } as HostFacts]];
+    return [[id, { ...old, ...(await readHost(sources, desired, id, host, names, known, signal)) }]];
   });
   const fresh = (await read).flat();
   const kept = refs === 'all' ? undefined : last?.facts.hosts;

@@ -182,6 +182,13 @@ function podTestWith(sim: SimCluster, change: (kube: KubeApi) => Partial<KubeApi
   return sim.clock.drive(testPods(opened, { signal: new AbortController().signal }));
 }
 
+it('the pod test waits for an API server that is not ready for a moment', async () => {
+  const sim = await clusterWith();
+  const late = { is: 'ok', ready: false, status: 500, failing: [], passing: [] } as const;
+  const tested = podTestWith(sim, (kube) => ({ readyz: vi.fn(kube.readyz).mockResolvedValueOnce(late) }));
+  expect(await tested).toMatchObject({ passed: true, findings: [] });
+});
+
 it('a creation that times out leaves no pod of the slower ones', async () => {
   const sim = await clusterWith();
   const tested = podTestWith(sim, (kube) => ({
