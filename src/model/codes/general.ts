@@ -4,7 +4,7 @@ export const generalCodes = {
   internal: {
     exit: 1,
     when: 'This is a bug in keelson.',
-    action: 'Run the same command again with -v, and report the output.',
+    action: 'Report the command and its whole output.',
   },
   usage: { exit: 1, when: 'The command line is wrong.', action: 'Run keelson --help, or keelson COMMAND --help.' },
   timeout: {

@@ -36,7 +36,8 @@ export function errorLines(error: ErrorJson, { style, columns, verbose }: ErrorV
   const more = moreOf(code);
   if (more !== undefined) lines.push(`  ${more}`);
   if (output !== undefined && output.trim() !== '') {
-    if (verbose)
+    // A bug may not occur again in a second run with -v.
+    if (verbose || code === 'internal')
       lines.push(
         '  output:',
         ...output

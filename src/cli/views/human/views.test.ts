@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { rankByCause } from '../../../checks/causes.ts';
+import { asKeelsonError } from '../../../model/errors.ts';
 import type { RunEvent } from '../../../model/events.ts';
 import { finding } from '../../../model/finding.ts';
 import { type HostId, hostId, OPERATOR, type RunId, type StepId } from '../../../model/ids.ts';
@@ -499,6 +500,10 @@ describe('error', () => {
     const shown = text(errorLines(error, { ...at, verbose: true }));
     expect(shown).toContain('    Job failed.');
     expect(shown).not.toMatch(/[\u0007\u001b]/);
+  });
+  it('shows the stack trace of a bug without -v', () => {
+    const bug = asKeelsonError(new TypeError('nothing is there')).toJSON();
+    expect(text(errorLines(bug, { ...at, verbose: false }))).toContain('views.test.ts:');
   });
   it('tells each of several reasons once', () => {
     const shown = text(
