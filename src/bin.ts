@@ -89,6 +89,8 @@ process.on('exit', () => {
   if (process.stderr.isTTY) process.stderr.write('\u001b[?25h');
 });
 
+// A command that never ends must not count as a success when Node.js runs out of work.
+process.exitCode = 1;
 const ended = main(
   process.argv.slice(2),
   {

@@ -35,3 +35,11 @@ it('an open question ends with the signal', async () => {
   cancel.abort();
   await expect(answer).rejects.toMatchObject({ code: 'interrupted' });
 });
+
+it.each(['confirm', 'text', 'password'] as const)('Ctrl-D ends an open question of the kind %s', async (kind) => {
+  const { input, output, shown } = terminal();
+  const answer = terminalPrompter(new AbortController().signal, { input, output })[kind]('What now?', '');
+  await expect.poll(shown).toContain('What now?');
+  input.write('\u0004');
+  await expect(answer).rejects.toMatchObject({ code: 'interrupted' });
+});

@@ -2,7 +2,7 @@ import type { Readable, Writable } from 'node:stream';
 import { KeelsonError } from '../model/errors.ts';
 import { Secret } from '../model/secret.ts';
 
-/** Asks a person at a terminal. Ctrl-C rejects with `interrupted`. */
+/** Asks a person at a terminal. Ctrl-C and the end of the input reject with `interrupted`. */
 export interface Prompter {
   readonly confirm: (question: string) => Promise<boolean>;
   readonly text: (question: string, initial: string, check?: (answer: string) => string | undefined) => Promise<string>;
@@ -33,12 +33,20 @@ export function terminalPrompter(
     const end = (): void => own.abort(signal.reason);
     if (signal.aborted) end();
     signal.addEventListener('abort', end);
+    // Ctrl-D closes readline, which pauses the input, and the library then waits for ever. An answer pauses the input too, but arrives before the next turn.
+    let closed: NodeJS.Immediate | undefined;
+    const endSoon = (): void => {
+      closed ??= setImmediate(end);
+    };
+    terminal.input.on('pause', endSoon);
     try {
       const answer = await question({ ...terminal, signal: own.signal });
       if (typeof answer === 'symbol') throw new KeelsonError('interrupted', 'interrupted at a question');
       return answer as Exclude<T, symbol>;
     } finally {
       signal.removeEventListener('abort', end);
+      terminal.input.off('pause', endSoon);
+      clearImmediate(closed);
     }
   }
 
