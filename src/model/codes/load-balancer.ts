@@ -16,7 +16,7 @@ export const loadBalancerCodes = {
   },
   'load-balancer.image': {
     exit: 5,
-    when: 'The load balancer is configured to run as static pods, but the software bundle does not contain the images for these pods.',
+    when: 'The load balancer is configured to run as static pods, but the software bundle does not contain the images for these pods, or a machine has not imported them.',
     action:
       'Add the images to the bundle, or set spec.controlPlane.loadBalancer.images to images in the bundle, or choose another spec.controlPlane.loadBalancer.kind.',
   },

@@ -1,8 +1,10 @@
 import { balancerImages } from '../../desired/load-balancer.ts';
 import { lacksBundle } from '../../desired/operator-files.ts';
 import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { factIfKnown } from '../../state/fact.ts';
 
 /** Returns a finding when the bundle lacks an image of the load balancer. A machine that gets its software from a bundle pulls no images. */
 export function lackingImages({ desired: { software, loadBalancer, files } }: View, on: HostId): Finding | null {
@@ -18,4 +20,16 @@ export function lackingImages({ desired: { software, loadBalancer, files } }: Vi
     action:
       'Add it to the bundle, name one that the bundle holds in spec.controlPlane.loadBalancer.images, or choose another kind.',
   };
+}
+
+/** Rejects if a machine of a running cluster has not imported the bundle's images of the load balancer. Its old pods would stop, and the new ones would not start. */
+export function mustHaveImages(view: View, on: HostId): void {
+  const { software, loadBalancer } = view.desired;
+  const present = factIfKnown(view.facts, on, 'images');
+  if (software.source !== 'bundle' || !present) return;
+  const missing = balancerImages(loadBalancer).filter((name) => !present.includes(name));
+  if (missing.length === 0) return;
+  const message = `${on} has not imported ${missing.join(' and ')}, so its load balancer stays as it is`;
+  const action = `Set spec.controlPlane.loadBalancer.images to the images that run now, and finish this change. Then set the new images, and run keelson apply.`;
+  throw new KeelsonError('load-balancer.image', message, { host: on, action });
 }

@@ -13,8 +13,9 @@ import { systemctl } from '../../ports/commands/services.ts';
 import type { World } from '../../ports/world.ts';
 import { haproxyPod } from '../../render/haproxy.ts';
 import { keepalivedPod } from '../../render/keepalived.ts';
+import { isInUse } from '../../state/cluster-complete.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
-import { factOf } from '../../state/fact.ts';
+import { factOf, fileExists } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { type FormerParams, formerParams } from '../lib/params.ts';
@@ -22,7 +23,7 @@ import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { balancerFiles, balancerOf } from './balancer-files.ts';
-import { lackingImages } from './balancer-images.ts';
+import { lackingImages, mustHaveImages } from './balancer-images.ts';
 import { type Nic, nicOf } from './balancer-nic.ts';
 import { foreignBalancerUse, foreignPods, servesOthers } from './balancer-owner.ts';
 import { mustBeAlone } from './foreign-routers.ts';
@@ -52,6 +53,7 @@ export const loadBalancerPods = defineStep<FormerParams, FormerParams>({
   reads: (_params, on) => [
     { on, fact: 'files' },
     { on, fact: 'units' },
+    { on, fact: 'images' },
     { on, fact: 'balancer' },
     { on, fact: 'balancerUse' },
     'kube',
@@ -82,6 +84,7 @@ export const loadBalancerPods = defineStep<FormerParams, FormerParams>({
   apply: async ({ former }, world, view, on) => {
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) throw new KeelsonError(nic.code, nic.message, { host: on });
+    if (isInUse(view) && fileExists(factOf(view, on, 'files'), paths.haproxyManifest)) mustHaveImages(view, on);
     await mustBeUnused(world, view, balancerOf(view).virtualIp);
     await mustBeAlone(world, view, on, balancerOf(view));
     for (const { name, stop, disable } of services(view, on)) {
