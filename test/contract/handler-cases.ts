@@ -564,7 +564,7 @@ export const contractCases = {
   'founding-words': { heldBy: 'src/steps/etcd/join-member.test.ts' },
   'backup-copy': { heldBy: 'test/e2e/backup-copy.release.e2e.test.ts' },
   'audit-events': { heldBy: 'test/scenarios/settings/audit.test.ts' },
-  'service-log': { heldBy: 'test/e2e/balancers.release.e2e.test.ts' },
+  'service-log': { heldBy: 'test/journeys/balancers.release.e2e.test.ts' },
   'node-words': { heldBy: 'src/ports/commands/node/node-logs.test.ts' },
   'found-member': { heldBy: 'test/contract/etcd-starts.release.e2e.test.ts' },
   'exchange-component': {
