@@ -30,6 +30,7 @@ export function mustHaveImages(view: View, on: HostId): void {
   const missing = balancerImages(loadBalancer).filter((name) => !present.includes(name));
   if (missing.length === 0) return;
   const message = `${on} has not imported ${missing.join(' and ')}, so its load balancer stays as it is`;
-  const action = `Set spec.controlPlane.loadBalancer.images to the images that run now, and finish this change. Then set the new images, and run keelson apply.`;
+  const action =
+    'Run keelson apply without --only, which imports them first. If the machines have new addresses, finish that change before you change the bundle or spec.controlPlane.loadBalancer.images.';
   throw new KeelsonError('load-balancer.image', message, { host: on, action });
 }

@@ -42,4 +42,8 @@ it('keeps the pods of a control plane that an upgrade leaves out, and that lacks
   machine.images.delete(KEEPALIVED);
   expect(await applied(sim, shape, changedIn(shape), { request: { only: ['cp-0'] } })).toContain('load-balancer.image');
   expect(manifestOn(machine)).toBe(before);
+
+  // The error advises a run without --only.
+  expect(await applied(sim, shape, changedIn(shape))).toBe('done');
+  expect(manifestOn(machine)).not.toBe(before);
 });
