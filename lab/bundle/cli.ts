@@ -1,14 +1,14 @@
 import { cp, rename, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { requireRoot } from '../prerequisites.ts';
+import { installPackages, missingPackages, requireRoot } from '../prerequisites.ts';
 import { ensureBundle } from './index.ts';
 import { readFinished } from './manifest.ts';
 import { defaultKubernetesVersion } from './versions.ts';
 
 const usage = `usage: npm run bundle -- [--content C] [--kubernetes-version V] [--out DIR]
 
-Builds the software bundle in the cache, or finds it there, and prints its folder.
+Builds the software bundle in the cache, or finds it there, and prints its folder. Installs missing Debian packages first.
 
   --content C              etcd (default), or cluster: also the control plane, kube-proxy, CoreDNS, kubectl and flannel
   --kubernetes-version V   default ${defaultKubernetesVersion}
@@ -35,6 +35,8 @@ async function main(): Promise<void> {
   }
   const request = { content, kubernetesVersion: values['kubernetes-version'], progress } as const;
   requireRoot();
+  const packages = missingPackages();
+  if (packages.length > 0) await installPackages(packages, progress);
   const { dir } = await ensureBundle(request);
   process.stdout.write(`${values.out === undefined ? dir : await copyBundle(dir, resolve(values.out))}\n`);
 }
