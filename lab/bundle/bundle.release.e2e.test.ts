@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -141,15 +141,16 @@ test('pause ends at once when told to, says its version, and reaps orphans', asy
 });
 
 test('a killed build, two builds at once and a damaged bundle: one complete bundle in the end', async () => {
-  // A cache for this test, with all built programs but pause.
+  // A cache for this test, with the base file system and all built programs but pause.
   const cache = join(temp, 'cache');
   await mkdir(cache);
   await run(['cp', '--archive', '--link', join(cacheDir(), 'programs'), join(cache, 'programs')]);
-  const [pauseDir = ''] = (await readdir(join(cache, 'programs'))).filter((name) => name.startsWith('pause-'));
-  await rm(join(cache, 'programs', pauseDir), { recursive: true });
+  await symlink(join(cacheDir(), 'base'), join(cache, 'base'));
+  for (const name of await readdir(join(cache, 'programs')))
+    if (name.startsWith('pause-')) await rm(join(cache, 'programs', name), { recursive: true });
 
   const killed = cli(cache);
-  await untilSaid(killed, /kubelet .*: in the cache/);
+  await untilSaid(killed, /pause .*: ready/);
   killed.kill('SIGKILL');
   await once(killed, 'close');
   expect(await readdir(join(cache, 'bundles')).catch(() => [])).not.toContain(bundleName());
@@ -159,7 +160,8 @@ test('a killed build, two builds at once and a damaged bundle: one complete bund
   expect(both.map(({ stdout }) => stdout)).toEqual([`${dir}\n`, `${dir}\n`]);
   const said = both.map(({ stderr }) => stderr).sort((a, b) => a.length - b.length);
   expect(said[0]).toBe('bundle: another process is building; waiting for it\n');
-  expect(said[1]).toContain(`kubeadm ${defaultKubernetesVersion}: in the cache\n`);
+  expect(said[1]).toContain(`building the bundle for Kubernetes ${defaultKubernetesVersion}`);
+  expect(said[1], 'no program is built again').not.toContain(': ready');
   expect(await readFile(join(dir, 'bundle.json'), 'utf8')).toBe(
     await readFile(join(bundle.dir, 'bundle.json'), 'utf8'),
   );
