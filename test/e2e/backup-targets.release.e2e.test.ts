@@ -1,11 +1,14 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type ClusterYaml, createTestCluster, type TestCluster } from './harness.ts';
-import { serveS3 } from './s3-server.ts';
+import { compileS3, serveS3 } from './s3-server.ts';
 
 const MEMBERS = ['etcd-0', 'etcd-1', 'etcd-2'];
 const account = { id: 'keeper', secret: 'a secret+of/S3' };
 const ROUNDS = 10;
+
+// The build takes minutes with an empty Go cache, which must not count for a time limit.
+await compileS3();
 
 let cluster: TestCluster;
 beforeAll(async () => {
