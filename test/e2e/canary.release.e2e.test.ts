@@ -40,6 +40,7 @@ const DATA = [
   'spec.etcd.allowEvenMembers',
   'spec.etcd.extraArgs[0].value',
   ...['apiServer', 'controllerManager', 'scheduler'].map((name) => `spec.controlPlane.${name}.extraArgs[0].value`),
+  ...['apiServer', 'controllerManager', 'scheduler', 'etcd'].map((name) => `spec.hosts[0].extraArgs.${name}[0].value`),
   // Names of accounts.
   'spec.registries[0].user',
   'spec.proxy.user',
