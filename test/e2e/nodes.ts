@@ -75,3 +75,8 @@ export async function holderOf(cluster: Pick<TestCluster, 'machines'>, address: 
 export function bootIdsOf(cluster: TestCluster): Promise<string[]> {
   return Promise.all(cluster.machines().map((machine) => machine.readFile('/proc/sys/kernel/random/boot_id')));
 }
+
+/** Returns a `true` for each cordoned node, so the text is empty if there is none. */
+export function cordonedIn(cluster: TestCluster): Promise<string> {
+  return kubectl(cluster.machine('cp-0'), 'get', 'nodes', '-o', 'jsonpath={.items[*].spec.unschedulable}');
+}

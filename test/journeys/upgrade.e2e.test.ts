@@ -8,7 +8,7 @@ import { kindsDone } from '../e2e/events.ts';
 import type { TestCluster } from '../e2e/harness.ts';
 import { configureForUse, putToUse, survives, survivesOutage } from '../e2e/in-use/index.ts';
 import { ofAll, processesOf } from '../e2e/machine-state.ts';
-import { bootIdsOf, createNodes, kubectl } from '../e2e/nodes.ts';
+import { bootIdsOf, cordonedIn, createNodes } from '../e2e/nodes.ts';
 import { expectControlPlaneMoves } from '../e2e/relocation-cases.ts';
 import { expectNewest, NEWEST, wantNewest } from '../e2e/upgrade-cases.ts';
 import { journey } from './journey.ts';
@@ -88,8 +88,17 @@ journey(create, [
       expect(findings).toContainEqual(expect.objectContaining({ code: 'status.reboot-asked', host: 'worker-0' }));
       await survives(cluster, () => cluster.keelsonEnds(0, ['reboot', '--yes']));
       expect((await bootIdsOf(cluster)).map((id, n) => id !== before[n])).toEqual([false, true, false]);
-      const cordoned = ['get', 'nodes', '-o', 'jsonpath={.items[*].spec.unschedulable}'];
-      expect(await kubectl(cluster.machine('cp-0'), ...cordoned)).toBe('');
+      expect(await cordonedIn(cluster)).toBe('');
+    },
+  },
+  {
+    name: 'all machines reboot, including the only control plane, and pods go on',
+    further: true,
+    run: async (cluster) => {
+      const before = await bootIdsOf(cluster);
+      await survives(cluster, () => cluster.keelsonEnds(0, ['reboot', '--all', '--yes'], { timeoutMs: 900_000 }));
+      expect((await bootIdsOf(cluster)).filter((id, n) => id === before[n])).toEqual([]);
+      expect(await cordonedIn(cluster)).toBe('');
     },
   },
   {
