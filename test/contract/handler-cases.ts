@@ -244,7 +244,7 @@ async function patchedManifest(s: ContractSubject): Promise<unknown> {
 export const contractCases = {
   ...nodeCases,
   ...upgradeCases,
-  reboot: { heldBy: 'test/e2e/reboot.release.e2e.test.ts' },
+  reboot: { heldBy: 'test/journeys/maintenance.release.e2e.test.ts' },
   'users-command': {
     play: async (s) => [(await s.run(usersCommand('true'))).exitCode, (await s.run(usersCommand('false'))).exitCode],
   },
@@ -634,7 +634,7 @@ export const contractCases = {
   'clear-data': { heldBy: 'test/contract/reset-commands.test.ts' },
   'put-aside': { heldBy: 'test/contract/reset-commands.test.ts' },
   'put-back': { play: async (s) => (await s.run(putBack('/var/lib/no-such-folder', 'c1'))).exitCode },
-  'end-component': { heldBy: 'test/e2e/restore.release.e2e.test.ts' },
+  'end-component': { heldBy: 'test/journeys/maintenance.release.e2e.test.ts' },
   'wake-survivor': { heldBy: 'test/journeys/etcd-losses.release.e2e.test.ts' },
   'end-survivor': { heldBy: 'test/journeys/etcd-losses.release.e2e.test.ts' },
   'probe-old-address': { heldBy: 'test/e2e/relocation-cases.ts' },
