@@ -1,7 +1,7 @@
 import { cp, rename, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { installPackages, missingPackages, requireRoot } from '../prerequisites.ts';
+import { installPrerequisites, requireRoot } from '../prerequisites.ts';
 import { ensureBundle } from './index.ts';
 import { readFinished } from './manifest.ts';
 import { defaultKubernetesVersion } from './versions.ts';
@@ -35,8 +35,8 @@ async function main(): Promise<void> {
   }
   const request = { content, kubernetesVersion: values['kubernetes-version'], progress } as const;
   requireRoot();
-  const packages = missingPackages();
-  if (packages.length > 0) await installPackages(packages, progress);
+  // A build needs only the packages, so it goes on if this computer cannot run machines.
+  await installPrerequisites(progress);
   const { dir } = await ensureBundle(request);
   process.stdout.write(`${values.out === undefined ? dir : await copyBundle(dir, resolve(values.out))}\n`);
 }
