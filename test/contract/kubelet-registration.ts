@@ -22,34 +22,40 @@ const LONG_ENOUGH = 15;
 
 /** Tests what a kubelet does to its own node. A real kubelet and the simulation's must do the same. */
 export function registrationContract(subject: () => Promise<RegistrationSubject>): void {
-  it('a kubelet that starts gives its node the name of the machine back, and not the role that kubeadm gave', {
-    timeout: 120_000,
-  }, async () => {
-    const { api, controlPlane, restartKubelet, pause } = await subject();
-    const call: KubeCall = { on: controlPlane, signal: new AbortController().signal };
-    const ref = { apiVersion: 'v1', kind: 'Node', name: controlPlane };
-    const label = (labels: Record<string, string | null>) => api.mergePatch(call, ref, { metadata: { labels } });
-    await label({ [HOSTNAME]: 'another', [ROLE]: null });
-    await restartKubelet(controlPlane);
-    const node = await until(pause, async () => {
-      const found = await nodeOf(api, call, controlPlane);
-      return found?.metadata.labels?.[HOSTNAME] === controlPlane ? found : null;
-    });
-    expect(node.metadata.labels).not.toHaveProperty(ROLE);
-    await label({ [ROLE]: '' });
-  });
+  it(
+    'a kubelet that starts gives its node the name of the machine back, and not the role that kubeadm gave',
+    { timeout: 120_000 },
+    async () => expectOwnLabelsRestored(await subject()),
+  );
 
-  it('a kubelet whose Node is deleted makes it anew when it starts, and not before', {
-    timeout: 120_000,
-  }, async () => {
-    const { api, controlPlane, worker, restartKubelet, pause } = await subject();
-    const call: KubeCall = { on: controlPlane, signal: new AbortController().signal };
-    await api.remove(call, { apiVersion: 'v1', kind: 'Node', name: worker });
-    for (let n = 0; n < LONG_ENOUGH; n += 1) await pause();
-    expect(await nodeOf(api, call, worker)).toBeNull();
-    await restartKubelet(worker);
-    await until(pause, () => nodeOf(api, call, worker));
+  it('a kubelet whose Node is deleted makes it anew when it starts, and not before', { timeout: 120_000 }, async () =>
+    expectRegistrationAtStart(await subject()),
+  );
+}
+
+export async function expectOwnLabelsRestored(subject: RegistrationSubject): Promise<void> {
+  const { api, controlPlane, restartKubelet, pause } = subject;
+  const call: KubeCall = { on: controlPlane, signal: new AbortController().signal };
+  const ref = { apiVersion: 'v1', kind: 'Node', name: controlPlane };
+  const label = (labels: Record<string, string | null>) => api.mergePatch(call, ref, { metadata: { labels } });
+  await label({ [HOSTNAME]: 'another', [ROLE]: null });
+  await restartKubelet(controlPlane);
+  const node = await until(pause, async () => {
+    const found = await nodeOf(api, call, controlPlane);
+    return found?.metadata.labels?.[HOSTNAME] === controlPlane ? found : null;
   });
+  expect(node.metadata.labels).not.toHaveProperty(ROLE);
+  await label({ [ROLE]: '' });
+}
+
+export async function expectRegistrationAtStart(subject: RegistrationSubject): Promise<void> {
+  const { api, controlPlane, worker, restartKubelet, pause } = subject;
+  const call: KubeCall = { on: controlPlane, signal: new AbortController().signal };
+  await api.remove(call, { apiVersion: 'v1', kind: 'Node', name: worker });
+  for (let n = 0; n < LONG_ENOUGH; n += 1) await pause();
+  expect(await nodeOf(api, call, worker)).toBeNull();
+  await restartKubelet(worker);
+  await until(pause, () => nodeOf(api, call, worker));
 }
 
 async function nodeOf(api: KubeApi, call: KubeCall, name: string): Promise<KubeObject | null> {

@@ -32,6 +32,8 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/journeys/pod-network.release.e2e.test.ts': 9,
   'test/journeys/settings.release.e2e.test.ts': 15,
   'test/journeys/balancers.release.e2e.test.ts': 16,
+  'test/journeys/keys.release.e2e.test.ts': 30,
+  'test/journeys/nodes.release.e2e.test.ts': 32,
   'test/journeys/etcd.release.e2e.test.ts': 15,
   'test/journeys/etcd-maintenance.release.e2e.test.ts': 7,
   'test/journeys/etcd-losses.release.e2e.test.ts': 8,
