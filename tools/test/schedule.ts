@@ -27,14 +27,14 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/adopt-shapes.release.e2e.test.ts': 30,
   'test/journeys/incidents.release.e2e.test.ts': 45,
   'test/journeys/maintenance.release.e2e.test.ts': 40,
-  'test/journeys/control-planes.release.e2e.test.ts': 20,
+  'test/journeys/control-planes.release.e2e.test.ts': 31,
   'test/journeys/outages.release.e2e.test.ts': 11,
   'test/journeys/pod-network.release.e2e.test.ts': 9,
   'test/journeys/settings.release.e2e.test.ts': 15,
   'test/journeys/balancers.release.e2e.test.ts': 16,
   'test/journeys/keys.release.e2e.test.ts': 30,
   'test/journeys/nodes.release.e2e.test.ts': 32,
-  'test/journeys/etcd.release.e2e.test.ts': 15,
+  'test/journeys/etcd.release.e2e.test.ts': 25,
   'test/journeys/etcd-maintenance.release.e2e.test.ts': 7,
   'test/journeys/etcd-losses.release.e2e.test.ts': 8,
   'test/journeys/etcd-set.release.e2e.test.ts': 25,
@@ -56,6 +56,9 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/stacked-killed.release.e2e.test.ts': 15,
   'test/e2e/variants.release.e2e.test.ts': 2,
   'test/contract/etcd-starts.release.e2e.test.ts': 4,
+  'test/e2e/hosts-away.release.e2e.test.ts': 7,
+  'test/contract/uutils.release.e2e.test.ts': 12,
+  'test/e2e/killed.release.e2e.test.ts': 8,
 };
 
 const minutesOf = (file: string): number => MINUTES[file] ?? (file.endsWith(OF_A_RELEASE) ? 5 : 1);
