@@ -96,15 +96,16 @@ async function expectQuotaTolerated(cluster: TestCluster): Promise<void> {
   }
 }
 
+/** Also expects that `apply` puts the plug-in back. */
 async function expectBrokenPluginFound(cluster: TestCluster): Promise<void> {
-  await shOn(cluster, 'worker-0', 'mv /opt/cni/bin/bridge /opt/cni/bridge');
+  await shOn(cluster, 'worker-0', 'rm /opt/cni/bin/bridge');
   try {
     expect((await statusOf(cluster)).healthy).toBe(true);
     expect((await podTest(cluster, 3, 'worker-0')).findings).toMatchObject([
       { code: 'node.no-pod', host: 'worker-0', message: expect.stringContaining('failed to find plugin "bridge"') },
     ]);
   } finally {
-    await shOn(cluster, 'worker-0', 'mv /opt/cni/bridge /opt/cni/bin/bridge');
+    await cluster.keelsonEnds(0, ['apply', '--yes']);
   }
 }
 
