@@ -77,7 +77,10 @@ export function runsOtherFlags(view: View, on: HostId): boolean {
   return argv.length > 0 && (wanted.some((flag) => !argv.includes(flag)) || (isUnread && wanted.length < argv.length));
 }
 
-export const FLANNEL_ADDRESS = 'flannel.alpha.coreos.com/public-ip';
+/** Returns the annotation in which flannel announces a node's address of this one's IP family. */
+export function flannelAnnotation(address: string): string {
+  return `flannel.alpha.coreos.com/public-ip${address.includes(':') ? 'v6' : ''}`;
+}
 
 const NODE_IP = /(?<=--node-ip=)[^\s,"]+/;
 /** With these values of `--node-ip`, the kubelet chooses an address of that family itself. */
@@ -103,13 +106,14 @@ export function hasMoved(view: View, on: HostId): boolean {
 }
 
 /**
- * Returns a node's flannel annotation `public-ip`: the address to which other nodes send its pod traffic. flannel updates the annotation only at startup.
- * Returns undefined if an administrator has set `public-ip-overwrite`.
+ * Returns a node's flannel annotation `public-ip` or `public-ipv6`: the address to which other nodes send its pod traffic. flannel updates the annotation only at startup.
+ * Returns undefined if an administrator has set that annotation's `-overwrite`.
  */
 export function flannelAddress(view: View, on: HostId): string | undefined {
   if (!view.desired.podNetwork.isFlannel) return undefined;
-  const annotations = nodeFactOf(view, nodeOf(view, on).name)?.annotations ?? {};
-  return `${FLANNEL_ADDRESS}-overwrite` in annotations ? undefined : annotations[FLANNEL_ADDRESS];
+  const { name, address } = nodeOf(view, on);
+  const [key, annotations] = [flannelAnnotation(address), nodeFactOf(view, name)?.annotations ?? {}];
+  return `${key}-overwrite` in annotations ? undefined : annotations[key];
 }
 
 /** Returns the kubelet's flags file with the node address from cluster.yaml, if the file has another one. The second address of a dual-stack node stays. */

@@ -11,7 +11,7 @@ import { withFields } from '../../render/fields.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
 import { formerPlaces, runningEndpoint } from '../../state/network/endpoint-change.ts';
 import { haveAllMoved, movedServer, moveOf, movesIn } from '../../state/network/relocation.ts';
-import { FLANNEL_ADDRESS, flannelAddress } from '../../state/nodes/kubelet-flags.ts';
+import { flannelAddress, flannelAnnotation } from '../../state/nodes/kubelet-flags.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { changeConfigMap } from '../lib/config-map.ts';
@@ -19,6 +19,7 @@ import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
+import { flannelPeerChanges, notifyFlannelPeers } from './flannel-peers.ts';
 
 /** Replaces a dead server in kubeadm's ConfigMaps. cluster-info records the old one, as for any new endpoint, because workers that are down still use it. */
 export const serverMoved = defineStep({
@@ -89,8 +90,8 @@ export const networkMoved = defineStep({
     if (!isMoved && !hasNewServer && clusterOf(view) !== null) return { is: 'satisfied' };
     const restart = { summary: 'restart kube-proxy' };
     const forward = { summary: 'if flannel’s endpoint is gone, forward it to the new one until the pod is replaced' };
-    if (view.desired.podNetwork.isFlannel)
-      return needed([forward, isMoved ? { summary: 'restart kube-proxy and flannel' } : restart]);
+    const ofMove = [...flannelPeerChanges(view, on), { summary: 'restart kube-proxy and flannel' }];
+    if (view.desired.podNetwork.isFlannel) return needed([forward, ...(isMoved ? ofMove : [restart])]);
     if (!isMoved) return needed([restart]);
     const effect = 'If your pod network does not follow the Node’s address, restart its pod on this node afterwards.';
     return { is: 'needed', changes: [restart], effect };
@@ -104,10 +105,12 @@ export const networkMoved = defineStep({
     await awaitNode(world, view, on, 'the kubelet', ({ status }) =>
       Object(status).addresses?.some(({ address }: { address: string }) => isOld(address)),
     );
+    if (moveOf(view, on) !== undefined) await notifyFlannelPeers(world, view, on);
     const flannel = isOld(flannelAddress(view, on)) ? ['flanneld'] : [];
     await must(world, restartNetworkPods(cluster.kubeProxy?.server ?? '', ['kube-proxy', ...flannel]));
+    const announced = flannelAnnotation(nodeOf(view, on).address);
     if (flannel.length > 0)
-      await awaitNode(world, view, on, 'flannel', ({ metadata }) => isOld(metadata.annotations?.[FLANNEL_ADDRESS]));
+      await awaitNode(world, view, on, 'flannel', ({ metadata }) => isOld(metadata.annotations?.[announced]));
   },
 });
 

@@ -15,6 +15,7 @@ import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
+import { flannelPeerChanges, notifyFlannelPeers } from '../../relocation/flannel-peers.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 import { runningConfig } from './node-kubelet.ts';
 import { restartKubelet } from './restart-kubelet.ts';
@@ -39,11 +40,13 @@ export const nodeAddress = defineStep({
       ...kubeletChanges(view, on),
       ...(isFlannelBehind(view, on) ? [{ summary: 'restart the node’s flannel pod' }] : []),
     ];
-    if (changes.length === 0 || view.desired.podNetwork.isFlannel) return needed(changes);
+    if (changes.length === 0) return { is: 'satisfied' };
+    if (view.desired.podNetwork.isFlannel) return needed([...flannelPeerChanges(view, on), ...changes]);
     const effect = 'If your pod network does not follow the Node’s address, restart its pod on this node afterwards.';
     return { is: 'needed', changes, effect };
   },
   apply: async (_params, world, view, on) => {
+    await notifyFlannelPeers(world, view, on);
     const file = flagsWithAddress(view, on);
     const written = file === null ? [] : [file];
     if (file !== null) await placeFiles(world, view, on, written);
