@@ -1,3 +1,4 @@
+import { podSubnetsOf } from '../../config/fields/network.ts';
 import { verifiesKubelets } from '../../desired/hardening.ts';
 import { serviceAddresses } from '../../desired/service-addresses.ts';
 import { type PodReach, TIMED_OUT } from '../../facts/pod-reach.ts';
@@ -5,6 +6,7 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { nodeOf } from '../../state/cluster-view.ts';
+import { RESTART_FLANNEL } from '../../state/nodes/kubelet-flags.ts';
 import type { Symptom } from '../causes.ts';
 import { list, sanitizedLine } from '../text.ts';
 import { dnsHosts, ofCluster } from './nodes.ts';
@@ -104,7 +106,12 @@ function brokenPaths(view: View, tested: Tested): readonly Finding[] {
 function pathAdvice(view: View, node: string): string {
   if (!view.desired.podNetwork.isFlannel)
     return `Check that the firewall of ${sanitizedLine(node)} allows the pod network’s traffic, and restart the pod network’s pod there. If a NetworkPolicy blocks traffic from nodes to CoreDNS, you can ignore this finding.`;
-  return `Check that the firewall of ${sanitizedLine(node)} allows UDP port 8472. A new flannel pod restores lost routes: kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${sanitizedLine(node)}`;
+  // With dual stack, the lost route may be on any other node, because flannel ignores a change of one IP family.
+  const restart =
+    podSubnetsOf(view.desired.config.spec.network).length > 1
+      ? `New flannel pods restore lost routes: ${RESTART_FLANNEL}`
+      : `A new flannel pod restores lost routes: kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${sanitizedLine(node)}`;
+  return `Check that the firewall of ${sanitizedLine(node)} allows UDP port 8472. ${restart}`;
 }
 
 function silentDns(view: View, tested: Tested): readonly Finding[] {

@@ -77,6 +77,9 @@ export function runsOtherFlags(view: View, on: HostId): boolean {
   return argv.length > 0 && (wanted.some((flag) => !argv.includes(flag)) || (isUnread && wanted.length < argv.length));
 }
 
+/** The command after which flannel on every node has read all Nodes again. */
+export const RESTART_FLANNEL = 'kubectl -n kube-flannel delete pod -l app=flannel';
+
 /** Returns the annotation in which flannel announces a node's address of this one's IP family. */
 export function flannelAnnotation(address: string): string {
   return `flannel.alpha.coreos.com/public-ip${address.includes(':') ? 'v6' : ''}`;

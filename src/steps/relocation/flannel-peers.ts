@@ -1,7 +1,10 @@
 import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { sanitizedLine } from '../../model/text.ts';
 import type { World } from '../../ports/world.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
+import { RESTART_FLANNEL } from '../../state/nodes/kubelet-flags.ts';
 import type { Change } from '../lib/types.ts';
 
 /** flannel describes a node's tunnel in JSON, in one annotation for each IP family. */
@@ -22,20 +25,31 @@ export function flannelPeerChanges(view: View, on: HostId): readonly Change[] {
  * (`handleUpdateLeaseEvent`), and a move changes only one. So keelson puts a space before the JSON of both, which does not change its meaning. If the node's
  * flannel already has the new address, this patch is the update. Otherwise its next start removes the spaces and writes the address, in one patch.
  *
- * A refusal is no error, because a webhook may itself wait for the pod network. The pod test at the end of `apply` finds lost routes, and names their repair.
+ * A refusal is only a warning, because a webhook may itself wait for the pod network, which the caller is about to repair.
  */
 export async function notifyFlannelPeers(world: World, view: View, on: HostId): Promise<void> {
   const cluster = clusterOf(view);
   if (cluster === null || flannelPeerChanges(view, on).length === 0) return;
-  const call = { on: cluster.through, signal: world.signal };
-  const ref = { apiVersion: 'v1', kind: 'Node', name: nodeOf(view, on).name };
-  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+  const refusal = await annotate(world, cluster.through, nodeOf(view, on).name).catch((error: unknown) => {
+    if (error instanceof KeelsonError && error.code === 'kube.timeout') return error.message;
+    throw error;
+  });
+  if (refusal === null) return;
+  const advice = `Afterwards, restart flannel on all nodes: ${RESTART_FLANNEL}`;
+  world.note(`The Node of ${on} was not annotated: ${sanitizedLine(refusal)}. ${advice}`, 'important');
+}
+
+/** Returns why the API server has refused, or null. */
+async function annotate(world: World, through: HostId, name: string): Promise<string | null> {
+  const call = { on: through, signal: world.signal };
+  const ref = { apiVersion: 'v1', kind: 'Node', name };
+  for (let attempt = 1; ; attempt++) {
     const got = await world.kube.get(call, ref);
-    if (got.is !== 'ok') return;
+    if (got.is !== 'ok') return got.is === 'absent' ? null : got.message;
     const { annotations: current = {}, resourceVersion } = got.object.metadata;
     const tunnels = Object.entries(current).filter(([key]) => TUNNELS.includes(key));
     const annotations = Object.fromEntries(tunnels.map(([key, json]) => [key, ` ${json}`]));
     const patched = await world.kube.mergePatch(call, ref, { metadata: { resourceVersion, annotations } });
-    if (patched.is !== 'conflict') return;
+    if (patched.is !== 'conflict' || attempt === ATTEMPTS) return 'message' in patched ? patched.message : null;
   }
 }

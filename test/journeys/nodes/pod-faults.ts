@@ -6,6 +6,8 @@ import { becomesHealthy } from '../settled.ts';
 import { applyToKubelets, reported, setKubelets, shOn, statusOf, unwrapped } from './fixture.ts';
 
 const NODES = ['cp-0', 'worker-0'];
+/** The advice for lost routes in a dual-stack cluster. */
+const RESTART_FLANNEL = ['-n', 'kube-flannel', 'delete', 'pod', '-l', 'app=flannel'];
 const UNREACHED = / does not reach the pods on /;
 
 export const podFaultCases: readonly Case[] = [
@@ -112,10 +114,10 @@ async function expectBrokenPluginFound(cluster: TestCluster): Promise<void> {
 async function expectLostRoutesNamed(cluster: TestCluster): Promise<void> {
   await shOn(cluster, 'worker-0', 'ip route flush dev flannel.1');
   try {
-    await reported(cluster, UNREACHED);
+    expect((await reported(cluster, UNREACHED)).action).toContain(`kubectl ${RESTART_FLANNEL.join(' ')}`);
     expect((await statusOf(cluster)).healthy).toBe(false);
   } finally {
-    await ctl(cluster, '-n', 'kube-flannel', 'delete', 'pod', '--field-selector', 'spec.nodeName=worker-0');
+    await ctl(cluster, ...RESTART_FLANNEL);
   }
 }
 

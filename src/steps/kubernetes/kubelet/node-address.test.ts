@@ -1,5 +1,6 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { paths } from '../../../desired/paths.ts';
+import type { Note } from '../../../model/events.ts';
 import { hostId } from '../../../model/ids.ts';
 import type { KubePatched } from '../../../ports/kube-api.ts';
 import { hasMoved } from '../../../state/nodes/kubelet-flags.ts';
@@ -58,11 +59,16 @@ const V4 = { 'flannel.alpha.coreos.com/backend-data': '{"VNI":1,"VtepMAC":"8e:11
 const BOTH = { ...V4, 'flannel.alpha.coreos.com/backend-v6-data': '{"VNI":1,"VtepMAC":"62:4f:b0:93:1a:3d"}' };
 
 /** Moves the worker. The API server first gives these answers to patches. Returns the Node's annotations when the flannel pod is deleted. */
-async function annotationsAtRestart(tunnels: Record<string, string>, answers: KubePatched[] = []) {
+async function annotationsAtRestart(
+  tunnels: Record<string, string>,
+  answers: KubePatched[] = [],
+  note: Note = () => {},
+) {
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'kube-flannel-ds-x' } };
   const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: on, annotations: tunnels } };
   let atRestart: Record<string, string> | undefined;
   const world = worldWith({
+    note,
     kube: {
       get: async () => ({ is: 'ok', object: node }),
       mergePatch: async (_call, _ref, patch) => {
@@ -89,9 +95,14 @@ it('flannel on a dual-stack node finds other text with the same meaning for both
   }
 });
 
-it('flannel restarts although a webhook refuses the annotations', async () => {
+it('flannel restarts although a webhook refuses the annotations, and a warning names the repair', async () => {
   const refused = { is: 'refused', status: 500, reason: 'InternalError', message: 'failed calling webhook' } as const;
-  expect(await annotationsAtRestart(BOTH, [refused])).toEqual(BOTH);
+  const note = vi.fn();
+  expect(await annotationsAtRestart(BOTH, [refused], note)).toEqual(BOTH);
+  expect(note).toHaveBeenCalledWith(
+    expect.stringMatching(/failed calling webhook.*delete pod -l app=flannel/),
+    'important',
+  );
 });
 
 it('a node with one IP family keeps its annotations', async () => {
