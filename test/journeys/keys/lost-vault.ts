@@ -5,17 +5,18 @@ import type { CertificatePair } from '../../../src/ports/issuer.ts';
 import { realFileSystem } from '../../../src/vault/files.ts';
 import { openVault } from '../../../src/vault/open.ts';
 import { clientCredentials, etcdGateway } from '../../e2e/etcd-gateway.ts';
-import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
+import { type ClusterYaml, hostsOf, type TestCluster } from '../../e2e/harness.ts';
 import { survives, survivesOutage } from '../../e2e/in-use/index.ts';
 import { kubectl } from '../../e2e/nodes.ts';
 import { exchangeAll } from '../../e2e/other-times.ts';
 import type { Case } from '../journey.ts';
 import { proxiesCatchUp } from '../settled.ts';
-import { MEMBERS } from './machines.ts';
+import { JOINING, MEMBERS } from './machines.ts';
 
 export const lostCaCase: Case = {
   name: 'a CA of etcd whose key was lost with the vault is replaced',
   run: async (cluster) => {
+    await removeJoined(cluster);
     const former = await clientCredentials(cluster.machine('etcd-0'));
     await loseAndRecoverVault(cluster);
     await survives(cluster, () => rotate(cluster));
@@ -51,6 +52,18 @@ export const expiryCase: Case = {
     await proxiesCatchUp(cluster);
   },
 };
+
+/** Seven machines saturate two CPUs, and requests to the Deployment can then time out although none of its pods restarts. */
+async function removeJoined(cluster: TestCluster): Promise<void> {
+  const names = hostsOf(cluster)
+    .map(({ name }) => name)
+    .filter((name) => JOINING.some((host) => host.name === name));
+  cluster.editConfig(({ spec }) => {
+    spec.hosts = spec.hosts.filter(({ name }: ClusterYaml) => !names.includes(name));
+  });
+  const removals = names.flatMap((name) => ['--remove', name]);
+  await cluster.keelsonEnds(0, ['apply', '--yes', ...removals], { timeoutMs: 600_000 });
+}
 
 /** The key of an external etcd's CA is only in the vault, so the recovery must ask for a rotation. */
 async function loseAndRecoverVault(cluster: TestCluster): Promise<void> {
