@@ -13,7 +13,7 @@ import { renewalCase, settingsCase } from './nodes/settings.ts';
 import { lostVaultCase } from './nodes/vault.ts';
 
 // Three bare machines become a dual-stack cluster with a cloud provider. The control plane is also a worker, and the second worker is in a group.
-// That worker soon leaves. Most cases then have an ordinary control plane and one worker.
+// The second worker soon leaves, so most cases have an ordinary control plane and one worker.
 
 async function create(): Promise<TestCluster> {
   const cluster = await createNodes({

@@ -106,7 +106,7 @@ function brokenPaths(view: View, tested: Tested): readonly Finding[] {
 function pathAdvice(view: View, node: string): string {
   if (!view.desired.podNetwork.isFlannel)
     return `Check that the firewall of ${sanitizedLine(node)} allows the pod network’s traffic, and restart the pod network’s pod there. If a NetworkPolicy blocks traffic from nodes to CoreDNS, you can ignore this finding.`;
-  // With dual stack, the lost route may be on any other node, because flannel ignores a change of one IP family.
+  // The lost route may be on any node of a dual-stack cluster, because flannel ignores a change of one IP family.
   const restart =
     podSubnetsOf(view.desired.config.spec.network).length > 1
       ? `New flannel pods restore lost routes: ${RESTART_FLANNEL}`

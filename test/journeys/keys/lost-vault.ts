@@ -53,7 +53,7 @@ export const expiryCase: Case = {
   },
 };
 
-/** Seven machines saturate two CPUs, and requests to the Deployment can then time out although none of its pods restarts. */
+/** The joined machines leave, because seven machines on two CPUs are the suspected cause of requests to the Deployment that timed out. */
 async function removeJoined(cluster: TestCluster): Promise<void> {
   const names = hostsOf(cluster)
     .map(({ name }) => name)
