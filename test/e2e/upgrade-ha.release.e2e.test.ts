@@ -5,6 +5,7 @@ import type { Gaps } from './api-load.ts';
 import { testHighAvailability } from './ha-cases.ts';
 import { CONTROL_PLANES, type HaCluster, seconds, tell } from './ha-cluster.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
+import { OF_STACKED, sharedFiles } from './placed-keys.ts';
 import { createOlderCluster, expectNewest, NEWEST, wantNewest } from './upgrade-cases.ts';
 
 /** A fault that lasts for the whole upgrade of a machine. How short the gaps are, bench/ measures: a busy computer makes them longer. */
@@ -15,7 +16,10 @@ describe('three control planes and two workers of an older version, in use', () 
   beforeAll(async () => {
     ha = await createOlderCluster('upgrade', olderKubernetesVersion, {
       machines: [...CONTROL_PLANES, 'worker-0', 'worker-1'].map((name) => ({ name })),
-      config: configureForUse,
+      config: (file) => {
+        configureForUse(file);
+        file.spec.controlPlane.certificates = 'manual';
+      },
       // Ten writes a second would take a third of a slow computer from the upgrade.
       pauseMs: 400,
     });
@@ -28,6 +32,10 @@ describe('three control planes and two workers of an older version, in use', () 
     await vi.waitFor(hasFlag, { timeout: 300_000, interval: 500 });
   }, 1_200_000);
   afterAll(() => ha?.[Symbol.asyncDispose]());
+
+  it('share exactly the documented keys and certificates', async () => {
+    expect(await sharedFiles(CONTROL_PLANES.map(ha.machine))).toEqual(OF_STACKED);
+  });
 
   it('get the new one by a single apply, and clients and pods go on', async () => {
     await wantNewest(ha.cluster);
