@@ -53,7 +53,8 @@ export async function runEndToEnd(options: EndToEndOptions): Promise<Tally> {
 
 /** `journey` makes a Kubernetes cluster, and `etcdJourney` does not. */
 function makesClusters(source: string): boolean {
-  return /from '[.\w/]+\/(?:nodes|whole-clusters|ha-cluster|by-hand)\.ts'|content: 'cluster'|\bjourney\(/.test(source);
+  const fixtures = /from '[.\w/]+\/(?:nodes|whole-clusters|ha-cluster|by-hand|cilium-cases|endpoint-added)\.ts'/;
+  return fixtures.test(source) || /content: 'cluster'|\bjourney\(/.test(source);
 }
 
 async function runFile({ root, software, only, short }: EndToEndOptions, file: string): Promise<Tally> {

@@ -7,7 +7,10 @@ export const OF_THE_MATRIX = '.matrix.e2e.test.ts';
 const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/upgrade-faults.release.e2e.test.ts': 25,
   'test/distributions/stand-ins.release.e2e.test.ts': 30,
-  'test/e2e/cilium.release.e2e.test.ts': 35,
+  'test/e2e/cilium.release.e2e.test.ts': 25,
+  'test/e2e/cilium.matrix.e2e.test.ts': 25,
+  'test/e2e/endpoint-added.release.e2e.test.ts': 12,
+  'test/e2e/endpoint-added.matrix.e2e.test.ts': 12,
   'test/e2e/first-application.release.e2e.test.ts': 12,
   'test/e2e/power-cut-later.release.e2e.test.ts': 10,
   'test/e2e/own-kernel.matrix.e2e.test.ts': 60,
