@@ -6,7 +6,7 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { nodeOf } from '../../state/cluster-view.ts';
-import { RESTART_FLANNEL } from '../../state/nodes/kubelet-flags.ts';
+import { RESTART_FLANNEL } from '../../state/network/flannel-address.ts';
 import type { Symptom } from '../causes.ts';
 import { list, sanitizedLine } from '../text.ts';
 import { dnsHosts, ofCluster } from './nodes.ts';

@@ -9,6 +9,7 @@ import type { HostId } from '../../model/ids.ts';
 import { hasForeignKubelet } from '../adoption/adopted.ts';
 import { nodeFactOf, nodeOf } from '../cluster-view.ts';
 import { factOf, newerThan } from '../fact.ts';
+import { flannelAddress } from '../network/flannel-address.ts';
 import { recordedKubelet } from './own-kubelet.ts';
 
 const ARGUMENTS = /^(KUBELET_KUBEADM_ARGS=)"?(.*?)"?[ \t\r]*$/m;
@@ -77,14 +78,6 @@ export function runsOtherFlags(view: View, on: HostId): boolean {
   return argv.length > 0 && (wanted.some((flag) => !argv.includes(flag)) || (isUnread && wanted.length < argv.length));
 }
 
-/** The command after which flannel on every node has read all Nodes again. */
-export const RESTART_FLANNEL = 'kubectl -n kube-flannel delete pod -l app=flannel';
-
-/** Returns the annotation in which flannel announces a node's address of this one's IP family. */
-export function flannelAnnotation(address: string): string {
-  return `flannel.alpha.coreos.com/public-ip${address.includes(':') ? 'v6' : ''}`;
-}
-
 const NODE_IP = /(?<=--node-ip=)[^\s,"]+/;
 /** With these values of `--node-ip`, the kubelet chooses an address of that family itself. */
 const UNSPECIFIED = ['0.0.0.0', '::'];
@@ -106,17 +99,6 @@ export function hasMoved(view: View, on: HostId): boolean {
   const flags = [files.value.text.get(paths.kubeletFlags), units.value.get(KUBELET)?.argv.join(' ')];
   const used = [...flags.map((text = '') => NODE_IP.exec(text)?.[0]), flannelAddress(view, on)];
   return used.some((one) => one !== undefined && !UNSPECIFIED.includes(one) && !addresses.has(one));
-}
-
-/**
- * Returns a node's flannel annotation `public-ip` or `public-ipv6`: the address to which other nodes send its pod traffic. flannel updates the annotation only at startup.
- * Returns undefined if an administrator has set that annotation's `-overwrite`.
- */
-export function flannelAddress(view: View, on: HostId): string | undefined {
-  if (!view.desired.podNetwork.isFlannel) return undefined;
-  const { name, address } = nodeOf(view, on);
-  const [key, annotations] = [flannelAnnotation(address), nodeFactOf(view, name)?.annotations ?? {}];
-  return `${key}-overwrite` in annotations ? undefined : annotations[key];
 }
 
 /** Returns the kubelet's flags file with the node address from cluster.yaml, if the file has another one. The second address of a dual-stack node stays. */

@@ -4,7 +4,7 @@ import type { HostId } from '../../model/ids.ts';
 import { sanitizedLine } from '../../model/text.ts';
 import type { World } from '../../ports/world.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
-import { RESTART_FLANNEL } from '../../state/nodes/kubelet-flags.ts';
+import { RESTART_FLANNEL } from '../../state/network/flannel-address.ts';
 import type { Change } from '../lib/types.ts';
 
 /** flannel describes a node's tunnel in JSON, in one annotation for each IP family. */

@@ -1,0 +1,22 @@
+import type { View } from '../../facts/types.ts';
+import type { HostId } from '../../model/ids.ts';
+import { nodeFactOf, nodeOf } from '../cluster-view.ts';
+
+/** The command after which flannel on every node has read all Nodes again. */
+export const RESTART_FLANNEL = 'kubectl -n kube-flannel delete pod -l app=flannel';
+
+/** Returns the annotation in which flannel announces a node's address of this one's IP family. */
+export function flannelAnnotation(address: string): string {
+  return `flannel.alpha.coreos.com/public-ip${address.includes(':') ? 'v6' : ''}`;
+}
+
+/**
+ * Returns a node's flannel annotation `public-ip` or `public-ipv6`: the address to which other nodes send its pod traffic. flannel updates the annotation only at startup.
+ * Returns undefined if an administrator has set that annotation's `-overwrite`.
+ */
+export function flannelAddress(view: View, on: HostId): string | undefined {
+  if (!view.desired.podNetwork.isFlannel) return undefined;
+  const { name, address } = nodeOf(view, on);
+  const [key, annotations] = [flannelAnnotation(address), nodeFactOf(view, name)?.annotations ?? {}];
+  return `${key}-overwrite` in annotations ? undefined : annotations[key];
+}
