@@ -1,6 +1,7 @@
 import type { TestCluster } from '../e2e/harness.ts';
 import { createNodes, withVirtualIp } from '../e2e/nodes.ts';
 import { journey } from './journey.ts';
+import { companyImageCase, useCompanyImage } from './neighbours/company-image.ts';
 import { foreignBalancerCases } from './neighbours/load-balancer.ts';
 import { otherClusterCase } from './neighbours/other-cluster.ts';
 import { sharedMachineCases, shareMachines } from './neighbours/shared-machines.ts';
@@ -15,6 +16,7 @@ async function create(): Promise<TestCluster> {
       withVirtualIp(file, lab);
     },
   });
+  await Promise.all(cluster.machines().map(useCompanyImage));
   await shareMachines(cluster);
   await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
   return cluster;
@@ -23,6 +25,7 @@ async function create(): Promise<TestCluster> {
 journey(create, [
   ...foreignBalancerCases,
   { name: 'the cluster is bootstrapped', needed: true, run: (cluster) => cluster.install() },
+  companyImageCase,
   otherClusterCase,
   ...sharedMachineCases,
 ]);

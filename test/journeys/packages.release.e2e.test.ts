@@ -5,10 +5,9 @@ import type { TestCluster } from '../e2e/harness.ts';
 import { createNodes, holderOf, virtualIpOf, withVirtualIp } from '../e2e/nodes.ts';
 import { sh } from './commands.ts';
 import { journey } from './journey.ts';
-import { companyImageCase, useCompanyImage } from './packages/company-image.ts';
 import { ownFileCases, writeOwnFiles } from './packages/own-files.ts';
 
-// A control plane and a worker come from a company's image of Debian 13. They get Debian's own containerd, runc, haproxy and keepalived.
+// A control plane and a worker run Debian 13. They get Debian's own containerd, runc, haproxy and keepalived.
 
 async function create(): Promise<TestCluster> {
   const cluster = await createNodes({
@@ -16,9 +15,8 @@ async function create(): Promise<TestCluster> {
     source: 'packages',
     containerd: 'debian-13',
     machines: ['cp-0', 'worker-0'].map((name) => ({ name, debian: 13 })),
-    config: async (file, lab) => {
+    config: (file, lab) => {
       withVirtualIp(file, lab);
-      await Promise.all(lab.machines().map(useCompanyImage));
     },
   });
   writeOwnFiles(cluster);
@@ -52,6 +50,5 @@ journey(create, [
       }
     },
   },
-  companyImageCase,
   ...ownFileCases,
 ]);
