@@ -151,6 +151,12 @@ async function writeOn({ write, read, hosts, clock, until, waits }: Series): Pro
         await clock.sleep(PAUSE_MS);
       }
     }
+    // The run's last step may have repaired the cluster since the last attempt. All servers are asked at once, so that the command ends soon.
+    if (isOpen && (await Promise.all(hosts.map((host) => attempt(host, String(n))))).includes(true)) {
+      isOpen = false;
+      writes += 1;
+      longestMs = Math.max(longestMs, clock.monotonicMs() - began);
+    }
     const reader = hosts[(at + 1) % hosts.length];
     const seen =
       reader === undefined || read === undefined

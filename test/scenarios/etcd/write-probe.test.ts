@@ -64,6 +64,21 @@ it('says when nobody has answered the last write', async () => {
   expect((await sim.clock.drive(probe.end())).etcd.unanswered).toBe(true);
 });
 
+it('counts the last write as answered when the end of the run has repaired the cluster', async () => {
+  const { sim, view, probe } = await probed('3');
+  await sim.clock.drive(probe.end());
+  const { ports } = sim.process();
+  let isFull = true;
+  const put: typeof ports.etcd.put = (...args) =>
+    isFull ? Promise.reject(new Error('database space exceeded')) : ports.etcd.put(...args);
+  const ofRepair = startProbe({ ...ports, etcd: { ...ports.etcd, put } }, view);
+  await sim.clock.advance(3_100);
+  isFull = false;
+  const { etcd } = await sim.clock.drive(ofRepair.end());
+  expect([etcd.writes, etcd.lost, etcd.unanswered]).toEqual([1, 0, undefined]);
+  expect(etcd.longestMs).toBeGreaterThan(3_000);
+});
+
 it('is wanted for a plan that disturbs a cluster in use', async () => {
   const { sim, shape, plan, view, probe } = await probed('stacked-3+1');
   await sim.clock.drive(probe.end());
