@@ -523,6 +523,11 @@ const found: readonly Found[] = [
     shape: of('external-1+1+1'),
     events: [rotatesCa, { ...rotatesCa, cuts: [{ at: 129, form: 'still-running' }] }, destroy('etcd-0')],
   },
+  {
+    what: 'a control plane that has never joined leaves while the nodes move to another endpoint',
+    shape: of('stacked-3+1@pods'),
+    events: [edits({ changes: 'the network of all machines' }), givenAway('cp-2')],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

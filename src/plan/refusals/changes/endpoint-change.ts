@@ -3,11 +3,13 @@ import { apiAddressIn } from '../../../config/fields/cni-api-address.ts';
 import { chartManifests } from '../../../desired/charts.ts';
 import { controlPlaneEndpoint } from '../../../desired/kubeadm-cluster.ts';
 import { bypassesProxy } from '../../../desired/proxy.ts';
+import type { Leaving } from '../../../desired/types.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { list } from '../../../model/text.ts';
 import { nodeFactOf } from '../../../state/cluster-view.ts';
 import { factIfKnown } from '../../../state/fact.ts';
+import { isKnown } from '../../../state/last-applied.ts';
 import { droppedName, endpointChange, isOnMachines, runningEndpoint } from '../../../state/network/endpoint-change.ts';
 import { formerAddresses, retiredPlaces, unmanagedNodes } from '../../../state/network/former-endpoint.ts';
 import { hasAddress, isSameAddress } from '../../../state/network/virtual-ip.ts';
@@ -33,9 +35,7 @@ export const endpointChanges: PlanRefusal = (view) => {
             `the endpoint of this cluster is ${running}; spec.controlPlane.endpoint says ${wanted}`,
           ),
         ];
-  const going = leaving.filter(
-    ({ host, role }) => ['control-plane', 'load-balancer'].includes(role) && !isUnreachable(view, host),
-  );
+  const going = leaving.filter((machine) => mayServe(view, machine));
   if (going.length > 0)
     return [
       refused(
@@ -52,6 +52,13 @@ export const endpointChanges: PlanRefusal = (view) => {
   const action = 'Finish it with the old spec.controlPlane, and set the endpoint afterwards.';
   return [refused(`a cluster cannot get an endpoint during ${other}`, action)];
 };
+
+/** Whether nodes may reach the API through a leaving machine. The vault also records control planes that were about to join, and never did. */
+function mayServe(view: View, { host, role }: Leaving): boolean {
+  if (isUnreachable(view, host)) return false;
+  if (role === 'control-plane') return isKnown(view, host) || nodeFactOf(view, host) !== undefined;
+  return role === 'load-balancer';
+}
 
 /**
  * Refuses a CA or key rotation while nodes are moving to a new control plane endpoint. Each pass of a rotation runs the steps of `apply`, and so would repeat
