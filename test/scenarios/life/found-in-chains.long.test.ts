@@ -535,6 +535,14 @@ it.each(found)('$what', async ({ shape, isNew = false, events }) => {
   expect([violations, played]).toEqual([[], events]);
 });
 
+it('the owner of an adopted pod network can follow the advice to give it the new endpoint', async () => {
+  const shape: Shape = { ...of('stacked-3+1'), changed: ['the pod network'] };
+  const events = [edits({ changes: 'the address of the endpoint' }), applies];
+  const { trace, violations } = await liveAgain({ seed: 1, shape, isAdopted: true }, events);
+  expect(trace.join('\n')).toContain('still named in DaemonSet kube-flannel/kube-flannel-ds');
+  expect(violations).toEqual([]);
+});
+
 it('a join names the kubelet when that is why the new member gets no vote', async () => {
   const { trace } = await liveAgain({ seed: 1, shape: of('stacked-3+1') }, joinWithWrongSetting);
   expect(trace.join('\n')).toContain('kubelet.ends: the kubelet on cp-3 does not stay up: imageGCHighThresholdPercent');

@@ -1,6 +1,7 @@
 import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { recordedIn } from '../../../src/testing/sim/vault.ts';
+import { editObject } from '../adoption/owner.ts';
 import type { Applied } from '../sim/apply.ts';
 import { codeOf } from '../sim/apply.ts';
 import { fresh, noted, releaseLock, runOne } from '../sim/commands.ts';
@@ -137,6 +138,8 @@ async function tendsWorkloads(life: Life, ended: Applied): Promise<boolean> {
 
 /** Does what a message says that has advice of its own. Returns whether there was something to do. */
 async function followsAdvice(life: Life, action: string, host?: string): Promise<boolean> {
+  const endpoint = /^Replace it there with the host and port of (\S+),/.exec(action)?.[1];
+  if (endpoint !== undefined) return pointOwnNetwork(life, new URL(endpoint));
   if (/back into cluster\.yaml,? and run keelson apply[,.] /.test(action))
     return withLeavers(life) || (action.includes('under its name') && sameNames(life));
   if (host === undefined || !allListed(life.shape).includes(host)) return false;
@@ -151,6 +154,16 @@ async function followsAdvice(life: Life, action: string, host?: string): Promise
   } else if (action.startsWith('Run kubeadm certs renew all')) await renewAll(life.sim, hostId(host));
   else if (!action.startsWith('Put the recorded machine back')) return false;
   else if (!newestCheckout(life)) newMachine(life, host);
+  return true;
+}
+
+/** Writes the endpoint into the pod network of an adopted cluster. keelson itself must do that for a network that it has installed. */
+function pointOwnNetwork({ sim, shape }: Life, { hostname, port }: URL): boolean {
+  if (!shape.changed?.includes('the pod network')) return false;
+  const values: Record<string, string> = { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port };
+  editObject(sim, 'DaemonSet', 'kube-flannel-ds', ({ spec }) => {
+    for (const one of spec.template.spec.containers[0].env) if (one.name in values) one.value = values[one.name];
+  });
   return true;
 }
 
