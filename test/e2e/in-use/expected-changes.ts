@@ -24,6 +24,8 @@ export const BY_ITSELF: readonly Expected[] = [
   { name: /^Node /, field: /^metadata > annotations > flannel\.alpha\.coreos\.com\/backend-data$/ },
   // keelson records in the cluster when the last rotation began.
   { name: /^ConfigMap kubeadm-config$/, field: / > keelson\.dev\/last-rotation$/ },
+  // keelson records the state before a rollout of kube-proxy, and the run after a failed rollout removes that record.
+  { name: /^DaemonSet kube-proxy$/, field: / > keelson\.dev\/before-upgrade$/ },
   // keelson records what it has done on a machine. No other program reads these files.
   { name: /^\/etc\/keelson\/(host|kubelet-keys|key-rotation)\.json$/ },
 ];
