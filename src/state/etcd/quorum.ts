@@ -2,6 +2,7 @@ import type { Member } from '../../desired/types.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
+import { factIfKnown } from '../fact.ts';
 import { memberHealth } from './member-health.ts';
 import { voters } from './new-member.ts';
 
@@ -41,6 +42,11 @@ export function isLeader({ facts }: View, host: HostId): boolean {
  */
 export function careOrder(view: View): readonly Member[] {
   const leader = leaderOf(view);
-  const rank = ({ host }: Member): number => (memberHealth(view, host) !== null ? 0 : host === leader ? 2 : 1);
+  const rank = ({ host }: Member): number => {
+    if (memberHealth(view, host) === null) return host === leader ? 3 : 2;
+    // With expired certificates all members look unhealthy. Those that run may be the quorum, so the others start first.
+    const runs = factIfKnown(view.facts, host, 'etcdProcess')?.is === 'running';
+    return runs && view.desired.cluster.phase === 'handed-over' ? 1 : 0;
+  };
   return view.desired.members.toSorted((a, b) => rank(a) - rank(b));
 }

@@ -27,6 +27,11 @@ import {
 // The shortest lives in which one trouble has met another one: old vaults, changed settings, upgrades and expired certificates.
 
 const of = (text: string): Shape => shapeOf(text, 'preinstalled');
+const downFor = (count: number, host: string): LifeEvent[] => [
+  { is: 'goes-down', host },
+  days(count),
+  { is: 'returns', host },
+];
 const renewing = (text: string): Shape => ({ ...of(text), changed: ['renewal and maintenance by the machines'] });
 const older = (text: string): Shape => ({ ...shapeOf(text, 'packages'), version: 'v1.35.4' });
 const upgrade = edits({ version: 'v1.36.3' });
@@ -528,6 +533,22 @@ const found: readonly Found[] = [
     shape: of('stacked-3+1@pods'),
     events: [edits({ changes: 'the network of all machines' }), givenAway('cp-2')],
   },
+  ...['stacked-3+1@services', 'external-3+2+1'].flatMap((text): Found[] => [
+    {
+      what: `expired, and cp-0 gets another address: ${text}`,
+      shape: of(text),
+      events: [days(370), edits({ changes: 'the address of cp-0' })],
+    },
+    {
+      what: `expired, and a member returns before etcd gets another argument: ${text}`,
+      shape: of(text),
+      events: [
+        ...downFor(370, text.startsWith('stacked') ? 'cp-2' : 'etcd-2'),
+        edits({ changes: 'an argument of etcd' }),
+        applies,
+      ],
+    },
+  ]),
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

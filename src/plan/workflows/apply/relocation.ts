@@ -15,7 +15,7 @@ import { movesRecorded } from '../../../steps/relocation/moves-recorded.ts';
 import { oldPeers, quorumBack } from '../../../steps/relocation/old-peers.ts';
 import type { Add } from '../../candidate.ts';
 import { carryEndpoint, keepBalancer } from './load-balancer.ts';
-import { claims } from './machines.ts';
+import { claims, repairCertificates } from './machines.ts';
 
 /** Lists the steps that bring a cluster back at new addresses. All other changes, such as those of timers and the kubelets' serving certificates, wait for the next plan. */
 export function relocate(view: View, after: readonly string[], add: Add): void {
@@ -23,9 +23,8 @@ export function relocate(view: View, after: readonly string[], add: Add): void {
   const servers = nodes.filter((on) => view.desired.controlPlanes.has(on));
   // A member without data must not start. The next plan replaces it.
   const members = movedMembers(view).flatMap(({ host }) => (lossOf(view, host) === 'data' ? [] : host));
-  let last: readonly string[] = [
-    add(movesRecorded, OPERATOR, after, 'a resumed run needs the old ones', { work: 'begin' }),
-  ];
+  const recorded = add(movesRecorded, OPERATOR, after, 'a resumed run needs the old ones', { work: 'begin' });
+  let last: readonly string[] = [recorded];
   const then = (keys: readonly string[]): void => {
     if (keys.length > 0) last = keys;
   };
@@ -42,6 +41,9 @@ export function relocate(view: View, after: readonly string[], add: Add): void {
     then(keepBalancer(view, last, claims(last, add), add));
     for (const on of servers) then(carryEndpoint(view, [on], last, add));
   };
+  // The members that stay need valid certificates too, or no quorum can change the member list.
+  const staying = view.desired.members.map(({ host }) => host).filter((on) => isKnown(view, on) && !moveOf(view, on));
+  then([...repairCertificates(view, staying, () => recorded, add).values()]);
   // Without an API server, a load balancer's static pods are replaced only when `machineMoved` restarts them.
   const isDown = clusterOf(view) === null;
   if (isDown) balance();
