@@ -16,6 +16,7 @@ import {
   recordedEncryption,
   wantedResources,
 } from '../state/keys/encryption.ts';
+import { hasExpiredServer } from '../state/keys/expired-server.ts';
 import { formerKeyStillSigns } from '../state/keys/kubelet-keys.ts';
 import { isKnown } from '../state/last-applied.ts';
 import { isRelocating } from '../state/network/relocation.ts';
@@ -27,6 +28,7 @@ import { encryptionFilePlaced, encryptionFilesRemoved } from '../steps/encryptio
 import { encryptionKept } from '../steps/encryption/encryption-kept.ts';
 import { encryptionInUse, encryptionMoved } from '../steps/encryption/encryption-moved.ts';
 import { formerValuesCleared, objectsRewritten } from '../steps/encryption/objects-rewritten.ts';
+import { apiServerCertificate } from '../steps/kubernetes/control-plane/api-server-certificate.ts';
 import { apiServersBack } from '../steps/kubernetes/control-plane/api-servers-back.ts';
 import { clusterKeys } from '../steps/kubernetes/control-plane/cluster-keys.ts';
 import { controlPlaneJoin } from '../steps/kubernetes/kubeadm/control-plane-join.ts';
@@ -96,6 +98,7 @@ const reasons: readonly Reason[] = [
   { after: [networkChangeEnded], left: () => when('the new pod network runs') },
   { left: whenKubeletsAreInstalled },
   { after: UPGRADING, left: whenUpgraded },
+  { after: [apiServerCertificate], left: (view) => upgradeAwaitsRenewal(view) && when('the certificates are renewed') },
   { after: [clusterKeys], left: ({ desired }) => hasNewChain(desired) && when('the vault has the new chain') },
   // During a CA rotation a join needs a follow-up plan, because kubeadm writes only one of the two CAs into the kubeconfigs of a new control plane.
   {
@@ -209,4 +212,11 @@ function whenBootstrapped(view: View): Later | false {
 
 function hostsOf(machines: readonly { host: HostId }[]): readonly HostId[] {
   return machines.map(({ host }) => host);
+}
+
+function upgradeAwaitsRenewal(view: View): boolean {
+  return (
+    situationOf(view).goal === 'upgrade' &&
+    [...view.desired.controlPlanes.keys()].some((on) => hasExpiredServer(view, on))
+  );
 }

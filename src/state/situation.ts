@@ -5,11 +5,11 @@ import { isBootstrapped } from '../ports/vault.ts';
 import { needsConversion } from './adoption/conversion.ts';
 import { wasEverComplete } from './cluster-complete.ts';
 import { clusterOf } from './cluster-view.ts';
-import { unhealthyInstances } from './control-plane/component-health.ts';
 import { lossOf } from './etcd/lost-member.ts';
 import { currentLists, memberLists } from './etcd/member-lists.ts';
 import { holdsData, presentMembers } from './etcd/new-member.ts';
 import { hasRepairableCertificates } from './keys/certificates.ts';
+import { hasExpiredServer } from './keys/expired-server.ts';
 import { type VersionChange, versionChangeOf } from './software/upgrade.ts';
 
 type Goal =
@@ -71,20 +71,20 @@ function etcdOf(view: View): Situation['etcd'] {
 }
 
 /**
- * Whether the plan only replaces etcd's damaged or expired certificates, and postpones all other work. This happens in three cases:
+ * Whether the plan only replaces etcd's damaged or expired certificates, and postpones all other work. This happens in two cases:
  * - An upgrade is pending. Its checks need members that answer.
  * - A member of a stacked etcd is lost or leaving. Normally keelson removes that member first, because no other member may restart before then. But with the
  *   bad certificates, keelson cannot connect to etcd to remove it. Only the API servers still reach etcd, over connections that are already open.
- * - One API server of a stacked etcd is down. Its member must be repaired first, but the bad certificates hide which members are healthy.
  */
 function needsCertificates(view: View): boolean {
   const { config, members, leaving, rotation } = view.desired;
   if (rotation !== undefined || !members.some(({ host }) => hasRepairableCertificates(view, host))) return false;
   if (versionChangeOf(view) !== null) return true;
-  if (config.spec.etcd.topology !== 'stacked' || clusterOf(view) === null || currentLists(view).length > 0)
-    return false;
-  if (unhealthyInstances(view, 'kube-apiserver').length > 0) return true;
-  return members.some(({ host }) => lossOf(view, host) !== null) || leaving.some(({ member }) => member !== null);
+  if (config.spec.etcd.topology !== 'stacked' || currentLists(view).length > 0) return false;
+  const isLost = members.some(({ host }) => lossOf(view, host) !== null);
+  // An API server whose own certificate has expired may work too, although keelson cannot ask it.
+  if (clusterOf(view) === null) return isLost && members.some(({ host }) => hasExpiredServer(view, host));
+  return isLost || leaving.some(({ member }) => member !== null);
 }
 
 /**

@@ -63,8 +63,8 @@ const troubles = {
   },
   'expired certificates': {
     cause: (sim) => age(sim, 366),
-    is: 'usable answers',
-    but: { 'a leaving control plane': 'needs-certificates answers' },
+    is: 'usable silent',
+    but: { 'a leaving control plane': 'stopped silent' },
   },
   'expired certificates after a power cut': {
     cause: async (sim) => {
@@ -108,12 +108,6 @@ function refusalOf(stage: keyof typeof stages, trouble: keyof typeof troubles, w
   // An upgrade begins only in a cluster that works. It renews certificates by itself.
   const isBroken = trouble === 'no API server' || trouble.startsWith('a lost member');
   return stage === 'a new version' && isBroken ? 'upgrade.unhealthy' : null;
-}
-
-/** Returns the code of a refusal while members start again, after which the same command goes on; null if there is none. */
-function firstEndOf(stage: keyof typeof stages, trouble: keyof typeof troubles, work: WorkName): string | null {
-  if (trouble !== 'expired certificates after a power cut' || refusalOf(stage, trouble, work) !== null) return null;
-  return work === 'a leaving control plane' ? 'safety.others-unhealthy' : null;
 }
 
 const keysOf = <T extends object>(table: T) => Object.keys(table) as (keyof T & string)[];
@@ -160,8 +154,6 @@ describe.each(keysOf(stages))('with %s', (stageName) => {
       expect(await situationIn(sim, shape)).toBe(
         `${goal} ${renews ? state.replace(/^\S+/, 'needs-certificates') : state}`,
       );
-      const first = firstEndOf(stageName, troubleName, workName);
-      if (first !== null) await expectAnEnd(sim, shape, first);
       await expectAnEnd(sim, shape, refusalOf(stageName, troubleName, workName));
     });
   });

@@ -2,8 +2,8 @@ import type { Member } from '../../desired/types.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
-import { factIfKnown } from '../fact.ts';
 import { memberHealth } from './member-health.ts';
+import { cannotVote } from './moved-member.ts';
 import { voters } from './new-member.ts';
 
 export interface QuorumMargin {
@@ -42,11 +42,15 @@ export function isLeader({ facts }: View, host: HostId): boolean {
  */
 export function careOrder(view: View): readonly Member[] {
   const leader = leaderOf(view);
-  const rank = ({ host }: Member): number => {
-    if (memberHealth(view, host) === null) return host === leader ? 3 : 2;
-    // With expired certificates all members look unhealthy. Those that run may be the quorum, so the others start first.
-    const runs = factIfKnown(view.facts, host, 'etcdProcess')?.is === 'running';
-    return runs && view.desired.cluster.phase === 'handed-over' ? 1 : 0;
-  };
+  const rank = ({ host }: Member): number => repairRank(view, host) ?? (host === leader ? 3 : 2);
   return view.desired.members.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/**
+ * Returns an unhealthy member's place in the order of repairs; null for a healthy one. With expired certificates all members look unhealthy, although those that
+ * run may be the quorum. So a stopped member comes first.
+ */
+export function repairRank(view: View, host: HostId): 0 | 1 | null {
+  if (memberHealth(view, host) === null) return null;
+  return view.desired.cluster.phase === 'handed-over' && cannotVote(view, host) ? 0 : 1;
 }

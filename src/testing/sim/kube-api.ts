@@ -2,6 +2,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { tokenKeyId } from '../../model/token-key.ts';
 import { certificatesIn, isTrusted, publicHalvesIn } from '../../model/trusted.ts';
+import { tryParseCertificate } from '../../model/x509.ts';
 import type { KubeApi, KubeCall, KubeReadiness, KubeRefused } from '../../ports/kube-api.ts';
 import { deniedByPolicy } from './admission.ts';
 import { KUBERNETES_CA } from './kube.ts';
@@ -66,6 +67,9 @@ export function simKubeApi(own: InProcess, borrowed?: { ca: string }): KubeApi {
     const [signer] = certificatesIn(authority ?? '');
     if (signer === undefined || machine.files.get(KUBERNETES_CA)?.content.includes(signer) !== true)
       throw new KeelsonError('kube.tls', `no trusted connection to the API server on ${on}`, { host: on });
+    const served = tryParseCertificate(machine.files.get(SERVED)?.content ?? '');
+    if (served?.isCa === false && Date.parse(served.notAfter) <= sim.clock.wallMs())
+      throw new KeelsonError('kube.tls', `the certificate of the API server on ${on} has expired`, { host: on });
     return server.is === 'without-etcd' ? server.is : server.store;
   }
 

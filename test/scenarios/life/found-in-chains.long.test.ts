@@ -564,6 +564,13 @@ it('the owner of an adopted pod network can follow the advice to give it the new
   expect(violations).toEqual([]);
 });
 
+it('one apply renews expired certificates, and then restarts the API servers with another argument', async () => {
+  const shape = of('stacked-3+1');
+  const sim = await runningCluster(shape, 1);
+  await age(sim, 370);
+  expect(await applyOnce(sim, { ...shape, changed: ['an argument of the API server'] })).toBe('done');
+});
+
 it('a join names the kubelet when that is why the new member gets no vote', async () => {
   const { trace } = await liveAgain({ seed: 1, shape: of('stacked-3+1') }, joinWithWrongSetting);
   expect(trace.join('\n')).toContain('kubelet.ends: the kubelet on cp-3 does not stay up: imageGCHighThresholdPercent');

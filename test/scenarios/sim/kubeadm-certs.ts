@@ -42,9 +42,14 @@ export async function dateControlPlane(machine: SimMachine): Promise<void> {
   if (!machine.files.has(paths.apiServerManifest)) return;
   for (const [name, { path, ca }] of renewable) {
     const file = machine.files.get(path);
-    if (file !== undefined && !name.includes('etcd') && endOf(file.content) === Number.POSITIVE_INFINITY)
+    if (file !== undefined && !name.includes('etcd') && isFake(file.content))
       await putDated(machine, path, ca, file.mtime * 1000);
   }
+}
+
+/** The simulated kubeadm writes a kubeconfig without a certificate, and a copy of the CA in the place of a leaf. */
+function isFake(content: string): boolean {
+  return endOf(content) === Number.POSITIVE_INFINITY || tryParseCertificate(content)?.isCa === true;
 }
 
 /** Returns what `kubeadm certs check-expiration -o json` prints. */

@@ -36,7 +36,7 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   const total = totalLoss(view, losses);
   if (total !== null) return [total];
   // The quorum check is skipped if the plan only replaces etcd's damaged or expired certificates. keelson cannot read etcd's member list until they are
-  // replaced. The working API servers prove that etcd has a quorum.
+  // replaced. That plan starts no member, and the next one has this check.
   return situationOf(view).etcd === 'needs-certificates' ? [] : withoutQuorum(view, losses);
 };
 

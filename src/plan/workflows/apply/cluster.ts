@@ -5,6 +5,7 @@ import { nodeFactOf } from '../../../state/cluster-view.ts';
 import { lacksControlPlanes, wasCleared } from '../../../state/control-plane/control-plane.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { possibleServers } from '../../../state/keys/encrypting-servers.ts';
+import { hasExpiredServer } from '../../../state/keys/expired-server.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { endpointChange } from '../../../state/network/endpoint-change.ts';
 import { situationOf } from '../../../state/situation.ts';
@@ -133,7 +134,12 @@ function untilOneAnswers(site: Site, begun: readonly string[]): string {
   const { view, add, stacked, upkeep } = site;
   const known = view.desired.members.filter(({ host }: { host: HostId }) => isKnown(view, host));
   const hard = stacked ? hardenMembers(site, known, begun) : begun;
-  return add(apiServersBack, OPERATOR, upkeep.keep(hard), 'the cluster’s objects cannot be read until then');
+  // All API servers get their certificates first, because none may restart while another one's has expired.
+  const issued = upkeep.issue(hard);
+  // A leaving member keeps its expired certificates, and no component may restart beside it. The next plan removes that member first.
+  const onlyIssues = situationOf(view).etcd === 'stopped' && known.some(({ host }) => hasExpiredServer(view, host));
+  const kept = onlyIssues ? issued : upkeep.keep(issued);
+  return add(apiServersBack, OPERATOR, kept, 'the cluster’s objects cannot be read until then');
 }
 
 /** The steps for the whole cluster that must be finished before a machine can join. */

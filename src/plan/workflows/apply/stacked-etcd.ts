@@ -6,6 +6,7 @@ import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { lossOf } from '../../../state/etcd/lost-member.ts';
 import { memberHealth } from '../../../state/etcd/member-health.ts';
 import { formerPeerUrl } from '../../../state/etcd/moved-member.ts';
+import { repairRank } from '../../../state/etcd/quorum.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { bootstrapBegins } from '../../../steps/etcd/cluster-identity.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
@@ -56,17 +57,18 @@ export function hardenMembers(
   );
   const stands = new Set(standing.map(({ host }) => host));
   // Healthy members are disturbed only after the unhealthy ones are repaired.
-  const rank = (on: HostId): number => (memberHealth(view, on) === null ? 1 : 0);
+  const rank = (on: HostId): number => repairRank(view, on) ?? 2;
   const there = members.filter(({ host }) => !isNew(view, host) && lossOf(view, host) === null);
   for (const { host } of there.toSorted((a, b) => rank(a.host) - rank(b.host))) {
+    const isHealthy = memberHealth(view, host) === null;
     // Broken components are repaired before a healthy etcd member restarts. That restart interrupts its API server, which may be the only working one.
-    if (rank(host) === 1) previous = upkeep.restore(previous);
+    if (isHealthy) previous = upkeep.restore(previous);
     // `stands` holds the machines on which kubeadm has finished. The other machines need no certificate step, because kubeadm itself issues their missing
     // certificates.
     if (stands.has(host) && !repaired.has(host))
       previous = [add(etcdCertificates, host, previous, 'mutual TLS between members and clients')];
     // A restore by hand leaves etcdutl's default, http://localhost:2380, in the member list.
-    if (there.length === 1 && rank(host) === 1 && formerPeerUrl(view, host) !== null)
+    if (there.length === 1 && isHealthy && formerPeerUrl(view, host) !== null)
       previous = [add(etcdMemberAddress, host, previous, 'no other member could join it')];
     previous = [add(etcdMemberRun, host, previous, 'a member that lost its data can then not start')];
   }

@@ -1,12 +1,10 @@
-import { controlPlaneCertificateFiles } from '../../../desired/cluster-keys.ts';
 import type { View } from '../../../facts/types.ts';
-import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { tryParseCertificate } from '../../../model/x509.ts';
+import { OPERATOR } from '../../../model/ids.ts';
 import { lossOf } from '../../../state/etcd/lost-member.ts';
 import { isToJoin } from '../../../state/etcd/new-member.ts';
-import { factIfKnown } from '../../../state/fact.ts';
-import { readAt } from '../../../state/keys/certificates.ts';
+import { hasExpiredServer } from '../../../state/keys/expired-server.ts';
 import { situationOf } from '../../../state/situation.ts';
+import { hasBegun } from '../../../state/software/upgrade.ts';
 import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-servers-back.ts';
 import { rightsGiven } from '../../../steps/objects/rights-given.ts';
 import type { Add } from '../../candidate.ts';
@@ -32,11 +30,12 @@ export interface Care {
 
 /**
  * Lists the repairs and renewals with which an upgrade begins. None of them depends on the version of a control plane.
- * Returns null if the upgrade has to wait for the next plan, because no API server answers and API server certificates have expired.
+ * Returns null if the upgrade has to wait for the next plan, because an API server's certificates have expired. An upgrade begins only when all
+ * API servers work, and resumes when one does.
  */
 export function careFirst(view: View, add: Add): Care | null {
   const { members, nodes } = view.desired;
-  const { api } = situationOf(view);
+  const { api, change } = situationOf(view);
   const claimOf = claims([], add);
   const writable = letWrite(view, [], add);
   revokeRights(view, writable, add);
@@ -44,7 +43,8 @@ export function careFirst(view: View, add: Add): Care | null {
   const { repaired, forgotten, able } = repairs;
   const { issued, renew } = renewals(view, able, [...repaired.values()], add);
   const cleared = [...forgotten, ...issued];
-  if (api === 'silent' && able.some(({ host }) => hasExpired(view, host))) {
+  const mustWait = api === 'silent' || (change !== null && !hasBegun(view, change));
+  if (mustWait && able.some(({ host }) => hasExpiredServer(view, host))) {
     add(apiServersBack, OPERATOR, renew([], cleared), 'the checks of an upgrade need an API server');
     return null;
   }
@@ -66,14 +66,4 @@ export function careFirst(view: View, add: Add): Care | null {
       );
     },
   };
-}
-
-/** Whether a certificate of the API server on this control plane has expired. */
-function hasExpired(view: View, on: HostId): boolean {
-  const files = factIfKnown(view.facts, on, 'files');
-  if (files === undefined) return false;
-  return controlPlaneCertificateFiles.some(({ certPath }) => {
-    const certificate = tryParseCertificate(files.text.get(certPath) ?? '');
-    return certificate !== null && Date.parse(certificate.notAfter) <= readAt(view, on);
-  });
 }
