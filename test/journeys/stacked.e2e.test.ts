@@ -86,6 +86,26 @@ journey(create, [
     },
   },
   {
+    name: 'one apply renews expired certificates, although a member is stopped and arguments change',
+    further: true,
+    run: async (cluster) => {
+      const stop = 'rm /etc/kubernetes/manifests/etcd.yaml; while pgrep -x etcd; do sleep 0.2; done';
+      await cluster.machine('cp-2').exec(['sh', '-c', stop]);
+      for (const name of CONTROL_PLANES) await exchangeAll({ validitySeconds: 1 }, cluster.machine(name), []);
+      const findings = async () => (await cluster.document(3, ['status'])).findings;
+      const expired = expect.objectContaining({ code: 'status.certificate-invalid' });
+      await expect.poll(findings, { timeout: 120_000 }).toContainEqual(expired);
+      cluster.editConfig(({ spec }) => {
+        spec.etcd.extraArgs = [{ name: 'max-txn-ops', value: '256' }];
+        spec.controlPlane.apiServer = { extraArgs: [{ name: 'event-ttl', value: '2h' }] };
+      });
+      await cluster.keelsonEnds(0, ['apply', '--yes']);
+      for (const machine of CONTROL_PLANES.map(cluster.machine))
+        for (const command of ['^etcd .*--max-txn-ops=256', '^kube-apiserver .*--event-ttl=2h'])
+          await machine.exec(['pgrep', '-f', command]);
+    },
+  },
+  {
     name: 'a restore brings back what the backup has, and nothing newer',
     run: async (cluster) => {
       const [first, backup] = [cluster.machine('cp-0'), join(cluster.folder, 'lab.backup')];
