@@ -133,12 +133,12 @@ function beginCluster(site: Site, first: Node, before: readonly string[]): reado
 function untilOneAnswers(site: Site, begun: readonly string[]): string {
   const { view, add, stacked, upkeep } = site;
   const known = view.desired.members.filter(({ host }: { host: HostId }) => isKnown(view, host));
-  const hard = stacked ? hardenMembers(site, known, begun) : begun;
-  // All API servers get their certificates first, because none may restart while another one's has expired.
-  const issued = upkeep.issue(hard);
+  // All API servers get their certificates before anything restarts. A kubelet that has not reached its API server since its start stops no static pod.
+  const issued = upkeep.issue(begun);
+  const hard = stacked ? hardenMembers(site, known, issued) : issued;
   // A leaving member keeps its expired certificates, and no component may restart beside it. The next plan removes that member first.
   const onlyIssues = situationOf(view).etcd === 'stopped' && known.some(({ host }) => hasExpiredServer(view, host));
-  const kept = onlyIssues ? issued : upkeep.keep(issued);
+  const kept = onlyIssues ? hard : upkeep.keep(hard);
   return add(apiServersBack, OPERATOR, kept, 'the cluster’s objects cannot be read until then');
 }
 
