@@ -302,6 +302,22 @@ it('a clusterDNS gets a warning unless it is the address of kube-dns or of a nod
   expect(await asking('169.254.25.10')).toEqual([]);
 });
 
+it.each([
+  ['{ healthzPort: 10250 }', 'healthzPort: 10250 is already used for the API of the kubelet;'],
+  ['{ port: 10251, healthzPort: 10251 }', 'port: 10251 is already used for the health check of the kubelet;'],
+  ['{ port: 6443 }', 'port: 6443 is already used for the API server (on cp-0);'],
+  ['{ healthzPort: 2379 }', 'healthzPort: 2379 is already used for the client port of etcd (on cp-0);'],
+])('a kubelet with %s is refused', async (fields, message) => {
+  expect((await refusal(cluster(`kubelet: ${fields}`)))[1]).toContain(`spec.kubelet.${message}`);
+});
+
+it('a kubelet may take a port that is free on its machine', async () => {
+  expect(await refusal(cluster('kubelet: { port: 10248, healthzPort: 10250 }'))).toEqual([]);
+  expect(await refusal(cluster('kubelet: { healthzPort: 0 }', { worker: 'kubelet: { healthzPort: 6443 }' }))).toEqual(
+    [],
+  );
+});
+
 it('kube-proxy’s profiling is refused on a port that monitoring opens', async () => {
   const profiling = 'kubeProxy: { enableProfiling: true }';
   expect(await refusal(cluster(profiling))).toEqual([]);

@@ -22,8 +22,8 @@ export function ofEachKubelet<T>(
       file.name.startsWith('kubeletconfiguration'),
     );
   const keyOf = (name: string): string => {
-    const { group, kubelet } = config.spec.hosts.find((host) => host.name === name) ?? {};
-    return JSON.stringify([own(name), group, kubelet === undefined ? '' : name]);
+    const { group, kubelet, roles } = config.spec.hosts.find((host) => host.name === name) ?? {};
+    return JSON.stringify([own(name), roles, group, kubelet === undefined ? '' : name]);
   };
   const answers = [...Map.groupBy(names, keyOf).values()].flatMap((hosts) => {
     const [first = ''] = hosts;

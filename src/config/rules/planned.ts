@@ -2,9 +2,11 @@ import { addonEntries } from '../fields/addons.ts';
 import { patchedKubeletFields } from '../fields/kubeadm-patches.ts';
 import { ofEachKubelet, type PatchesByHost } from '../kubelet/machines.ts';
 import { kubeletProblems, sets } from '../kubelet/problems.ts';
+import { patched } from '../kubelet/settings.ts';
 import { layersOf } from '../node-layers.ts';
 import type { ClusterConfig } from '../schema.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
+import { kubeletPortConflicts } from './port-conflict.ts';
 
 type PlannedRule = (config: ClusterConfig, patches: PatchesByHost) => readonly FieldProblem[];
 
@@ -14,16 +16,21 @@ type PlannedRule = (config: ClusterConfig, patches: PatchesByHost) => readonly F
  */
 const kubeletValues: PlannedRule = (config, patches) =>
   ofEachKubelet(config, patches, (files, own, host) =>
-    kubeletProblems(config, files, own)
-      .filter(({ patch }) => patch === undefined)
-      .map((problem) => {
-        const layers = layersOf(config, host);
-        const place = layers.findLast(({ fields }) => sets(fields.kubelet, problem.path));
-        const nearest = place ?? layers.findLast(({ fields }) => fields.kubelet !== undefined);
-        return { ...problem, path: [...(nearest?.path ?? ['spec']), 'kubelet', ...problem.path] };
-      }),
-  ).map(({ found: { path, message, action }, on }) => ({
-    code: 'config.invalid-value',
+    [
+      ...kubeletProblems(config, files, own).filter(({ patch }) => patch === undefined),
+      ...kubeletPortConflicts(config, patched(config.spec.kubelet, own), host),
+    ].map((problem) => {
+      const layers = layersOf(config, host);
+      const place = layers.findLast(({ fields }) => sets(fields.kubelet, problem.path));
+      const nearest = place ?? layers.findLast(({ fields }) => fields.kubelet !== undefined);
+      return {
+        code: 'config.invalid-value' as const,
+        ...problem,
+        path: [...(nearest?.path ?? ['spec']), 'kubelet', ...problem.path],
+      };
+    }),
+  ).map(({ found: { code, path, message, action }, on }) => ({
+    code,
     path,
     message: `${message}${on}`,
     action,

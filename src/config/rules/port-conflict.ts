@@ -1,8 +1,9 @@
+import type { Fields } from '../../model/fields.ts';
 import { type ConfigDraft, valueOr } from '../draft.ts';
 import { parseEndpoint } from '../fields/address.ts';
 import { METRICS_PORTS } from '../fields/monitoring.ts';
 import { memberRole } from '../members.ts';
-import { defaults, type Role } from '../schema.ts';
+import { type ClusterConfig, defaults, type Role } from '../schema.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
 import type { Path } from '../yaml/path.ts';
 import { hostsWith } from './hosts.ts';
@@ -14,9 +15,9 @@ interface Taken {
 }
 
 /** The ports on which the kubelet listens on every machine: its health check on the loopback address, and its API. */
-const kubeletPorts: readonly Taken[] = [
-  { port: 10_248, use: 'the health check of the kubelet' },
-  { port: 10_250, use: 'the API of the kubelet' },
+const kubeletPorts: readonly (Taken & { field: string })[] = [
+  { field: 'healthzPort', port: 10_248, use: 'the health check of the kubelet' },
+  { field: 'port', port: 10_250, use: 'the API of the kubelet' },
 ];
 
 /** The ports that kube-proxy, the controller manager and the scheduler use on every control plane. */
@@ -79,6 +80,25 @@ export const controlPlanePortConflict: ConfigRule = (draft) => {
     return use === undefined ? [] : [problem(used.path, used.port, use)];
   });
 };
+
+/** Finds the ports in a host's kubelet settings that another listener on that host has. Port 0 switches a listener off. */
+export function kubeletPortConflicts({ spec }: ClusterConfig, kubelet: Fields, host: string): readonly FieldProblem[] {
+  const has = (role: Role): boolean => spec.hosts.some(({ name, roles }) => name === host && roles.includes(role));
+  const apiServer = { port: spec.controlPlane?.apiServerPort ?? defaults.ports.apiServer, use: 'the API server' };
+  const etcd = names.map((name) => ({ port: spec.etcd.ports[name], use: `the ${name} port of etcd` }));
+  const taken = portMap([
+    ...kubeletPorts.filter(({ field }) => kubelet[field] === undefined),
+    ...(has('control-plane') ? [apiServer, ...controlPlanePorts] : []),
+    ...(has(memberRole(spec.etcd)) ? etcd : []),
+  ]);
+  return kubeletPorts.flatMap(({ field, use }) => {
+    const port = kubelet[field];
+    if (typeof port !== 'number' || port === 0) return [];
+    const other = taken.get(port);
+    taken.set(port, use);
+    return other === undefined ? [] : [problem([field], port, other)];
+  });
+}
 
 /** Returns the SSH ports of the machines that have this role. */
 function sshPorts(draft: ConfigDraft, role: Role): Taken[] {
