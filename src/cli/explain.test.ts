@@ -27,6 +27,8 @@ describe('explain', () => {
     for (const [given, path] of [
       ['spec.hosts[0].Roles', 'spec.hosts.roles'],
       ['hosts.roles', 'spec.hosts.roles'],
+      ['hosts[].roles', 'spec.hosts.roles'],
+      ['kubelet.maxPods', 'spec.kubelet'],
     ] as const)
       expect((await run(['explain', given])).out).toContain(`${path} in cluster.yaml`);
     // Both kinds of file have it.

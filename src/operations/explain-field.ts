@@ -45,6 +45,8 @@ function fieldAt(root: JsonSchema, parts: readonly string[]): Omit<FieldReport, 
   const path: string[] = [];
   for (const part of parts) {
     const fields = inside(schema);
+    // A mapping such as `kubelet` takes any key, so its own description is the answer.
+    if (schema.type === 'object' && Object.keys(fields).length === 0) break;
     const name = Object.keys(fields).find((key) => key.toLowerCase() === part.toLowerCase());
     const next = name === undefined ? undefined : fields[name];
     if (name === undefined || next === undefined) return null;

@@ -18,9 +18,9 @@ export const explain: Handler = async (session, [given]) => {
   return 0;
 };
 
-/** Returns the error code from text that was copied from keelson's output: `error[safety.quorum]:` or `[safety.quorum]`. */
+/** Returns the error code from text that was copied from keelson's output: `error[safety.quorum]:` or `[safety.quorum]`. A list index is no code. */
 function bare(given: string): string {
-  return /\[([^\]]*)\]/.exec(given)?.[1] ?? given.trim().toLowerCase();
+  return /\[([a-z][^\]]*)\]/.exec(given)?.[1] ?? given.trim().toLowerCase();
 }
 
 async function explainOne(session: Session, code: ErrorCode): Promise<void> {

@@ -106,7 +106,7 @@ export const statusCodes = {
     action: 'Run keelson apply: it renews the certificate.',
   },
   'status.ca-ends-first': {
-    exit: 3,
+    exit: 0,
     when: 'A CA expires within a year, or earlier than spec.pki.leafValidity from now. All its certificates stop working on that day.',
     action:
       'Before the CA expires, run keelson rotate etcd-ca: it replaces the CA while the cluster keeps running. For another CA, the message names its rotation. To use your own new CA, first name its certificate and key files in spec.pki.',
