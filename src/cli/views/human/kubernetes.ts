@@ -77,7 +77,7 @@ function nodeTable(nodes: readonly NodeReport[], style: Style, verbose: boolean,
       { head: 'ROLE', cell: (n) => n.role },
       { head: 'READY', cell: (n) => readyText(n.ready, style) },
       { head: 'KUBELET', cell: (n) => escapeControls(n.kubeletVersion ?? '-') },
-      { head: 'PODS', cell: (n) => (n.unschedulable ? style.yellow('none new (cordoned)') : taintText(n, verbose)) },
+      { head: 'SCHEDULING', cell: (n) => (n.unschedulable ? style.yellow('cordoned') : taintText(n, verbose)) },
     ],
     nodes,
     style,
@@ -87,7 +87,7 @@ function nodeTable(nodes: readonly NodeReport[], style: Style, verbose: boolean,
 
 function taintText({ ready, taints }: NodeReport, verbose: boolean): string {
   if (ready === null) return '-';
-  if (taints.length === 0) return 'any';
+  if (taints.length === 0) return 'any pod';
   if (!verbose) return count(taints.length, 'taint');
   return escapeControls(taints.map((t) => `${t.key}${t.value === '' ? '' : `=${t.value}`} ${t.effect}`).join(', '));
 }

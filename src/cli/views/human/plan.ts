@@ -325,7 +325,7 @@ function totals({ steps }: Plan, { style, columns, diff, brief }: PlanViewOption
   const isHidden = (change: Change): boolean => (change.diff?.length ?? 0) > 0 && newValues(change).length === 0;
   const hidden = !diff && steps.some((s) => s.changes.some(isHidden));
   const omitted = brief === true && !steps.every(isNotable) ? ' -v lists them all.' : '';
-  const more = isOutline ? ' -v lists every step and file.' : omitted;
+  const more = isOutline ? ' Equal steps stand once; -v lists them all.' : omitted;
   return wrap(
     `${count(steps.length, 'step')}: ${parts.join(', ')}.${more}${hidden ? ' --diff shows the files’ contents.' : ''}`,
     columns,
