@@ -533,6 +533,11 @@ const found: readonly Found[] = [
     shape: of('stacked-3+1@pods'),
     events: [edits({ changes: 'the network of all machines' }), givenAway('cp-2')],
   },
+  {
+    what: 'expired, and a member is lost while an upgrade is pending',
+    shape: older('stacked-3+1'),
+    events: [days(370), wipe('cp-2'), upgrade, applies],
+  },
   ...['stacked-3+1@services', 'external-3+2+1'].flatMap((text): Found[] => [
     {
       what: `expired, and cp-0 gets another address: ${text}`,

@@ -45,7 +45,9 @@ export function careFirst(view: View, add: Add): Care | null {
   const cleared = [...forgotten, ...issued];
   const mustWait = api === 'silent' || (change !== null && !hasBegun(view, change));
   if (mustWait && able.some(({ host }) => hasExpiredServer(view, host))) {
-    add(apiServersBack, OPERATOR, renew([], cleared), 'the checks of an upgrade need an API server');
+    // The renewal of a kubeconfig restarts its component, which is refused beside a lost member. The next plan names that member.
+    const renewed = members.some(({ host }) => lossOf(view, host) !== null) ? cleared : renew([], cleared);
+    add(apiServersBack, OPERATOR, renewed, 'the checks of an upgrade need an API server');
     return null;
   }
   return {
