@@ -25,7 +25,8 @@ export const companyImageCase: Case = {
     // A third one may be ending: CoreDNS has just been spread over both machines.
     expect(addresses.length).toBeGreaterThanOrEqual(2);
     for (const address of addresses) expect(address).toMatch(/^10\.244\./);
-    for (const machine of cluster.machines()) {
+    // The kubelet of an external etcd connects to no API server, so it may keep the proxy.
+    for (const machine of ['cp-0', 'worker-0'].map(cluster.machine)) {
       const { stdout } = await machine.exec(['sh', '-c', 'tr "\\0" "\\n" <"/proc/$(pidof -s kubelet)/environ"']);
       expect(stdout).toContain('PATH=');
       expect(stdout).not.toMatch(/https?_proxy/i);
