@@ -18,7 +18,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/adopt-old.matrix.e2e.test.ts': 15,
   'test/e2e/upgrade-path.matrix.e2e.test.ts': 22,
   'test/e2e/etcd-version.matrix.e2e.test.ts': 15,
-  'test/journeys/released-version.release.e2e.test.ts': 20,
+  'test/journeys/released-version.release.e2e.test.ts': 28,
   'test/e2e/upgrade-ha.release.e2e.test.ts': 15,
   'test/journeys/upgrade.e2e.test.ts': 13,
   'test/journeys/tutorials.release.e2e.test.ts': 20,
