@@ -27,7 +27,7 @@ import { lacksSpace } from '../../state/etcd/etcd-disk-space.ts';
 import { founds, isStaticPod, memberHealth } from '../../state/etcd/member-health.ts';
 import { cannotVote } from '../../state/etcd/moved-member.ts';
 import { voters } from '../../state/etcd/new-member.ts';
-import { factOf, fileExists } from '../../state/fact.ts';
+import { factIfKnown, factOf, fileExists } from '../../state/fact.ts';
 import { damageElsewhere, knowsFormerCa } from '../../state/keys/certificates.ts';
 import { memberLags } from '../../state/keys/rotation.ts';
 import { formerKubelet } from '../../state/nodes/former-kubelet.ts';
@@ -279,6 +279,13 @@ function startsAsAdopted(view: View, on: HostId, manifest: string, wanted: strin
   if (view.facts.kube.is !== 'known' || view.facts.kube.value.cluster !== null) return false;
   const bare = (text: string): string => withoutOmitted(text, 'etcd', withOmissions('', 'etcd', BOOTSTRAP_FLAGS));
   return factOf(view, on, 'etcdData').is === 'data' && sameManifest(bare(manifest), bare(wanted));
+}
+
+/** Whether `startsAsAdopted` holds for this member. False if its manifests could not be read. */
+export function keepsAdoptedManifest(view: View, on: HostId): boolean {
+  const present = factIfKnown(view.facts, on, 'files')?.text.get(paths.manifest);
+  const wanted = factIfKnown(view.facts, on, 'manifests')?.running;
+  return present !== undefined && wanted?.is === 'made' && startsAsAdopted(view, on, present, wanted.text);
 }
 
 /** Whether the replacement of a manifest was interrupted, for example by a power cut: the staged copy of the new manifest still exists. */

@@ -10,6 +10,7 @@ import { isKnown } from '../../../state/last-applied.ts';
 import { endpointChange } from '../../../state/network/endpoint-change.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { etcdHandover } from '../../../steps/etcd/etcd-cluster.ts';
+import { keepsAdoptedManifest } from '../../../steps/etcd/etcd-member.ts';
 import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-servers-back.ts';
 import { superAdminRemoved } from '../../../steps/kubernetes/control-plane/super-admin.ts';
 import { kubeadmConfigExisting } from '../../../steps/kubernetes/kubeadm/kubeadm-config-existing.ts';
@@ -134,8 +135,10 @@ function untilOneAnswers(site: Site, begun: readonly string[]): string {
   const { view, add, stacked, upkeep } = site;
   const known = view.desired.members.filter(({ host }: { host: HostId }) => isKnown(view, host));
   // All API servers get their certificates before anything restarts. A kubelet that has not reached its API server since its start stops no static pod.
-  const issued = upkeep.issue(begun);
-  const hard = stacked ? hardenMembers(site, known, issued) : issued;
+  // An adopted member is the exception: it keeps its manifest only until an API server answers, so a later step would restart it unplanned.
+  const hardensFirst = known.some(({ host }) => keepsAdoptedManifest(view, host));
+  const harden = (after: readonly string[]) => (stacked ? hardenMembers(site, known, after) : after);
+  const hard = hardensFirst ? upkeep.issue(harden(begun)) : harden(upkeep.issue(begun));
   // A leaving member keeps its expired certificates, and no component may restart beside it. The next plan removes that member first.
   const onlyIssues = situationOf(view).etcd === 'stopped' && known.some(({ host }) => hasExpiredServer(view, host));
   const kept = onlyIssues ? hard : upkeep.keep(hard);
