@@ -278,10 +278,10 @@ function startsAsAdopted(view: View, on: HostId, manifest: string, wanted: strin
   if (cluster.adoptedAt === undefined || config.spec.etcd.topology !== 'stacked') return false;
   if (view.facts.kube.is !== 'known' || view.facts.kube.value.cluster !== null) return false;
   const bare = (text: string): string => withoutOmitted(text, 'etcd', withOmissions('', 'etcd', BOOTSTRAP_FLAGS));
-  return factOf(view, on, 'etcdData').is === 'data' && sameManifest(bare(manifest), bare(wanted));
+  return factIfKnown(view.facts, on, 'etcdData')?.is === 'data' && sameManifest(bare(manifest), bare(wanted));
 }
 
-/** Whether `startsAsAdopted` holds for this member. False if its manifests could not be read. */
+/** Whether `startsAsAdopted` holds for this member. False if its manifests or data could not be read. */
 export function keepsAdoptedManifest(view: View, on: HostId): boolean {
   const present = factIfKnown(view.facts, on, 'files')?.text.get(paths.manifest);
   const wanted = factIfKnown(view.facts, on, 'manifests')?.running;
