@@ -215,6 +215,14 @@ describe('keelson adopt', () => {
     expect(await planIn(sim, file)).toMatchObject({ plan: { steps: [] } });
   });
 
+  it('names the machine of an expired cluster whose data directory cannot be read', async () => {
+    const sim = await byHand();
+    await age(sim, 400);
+    const file = await adopted(sim, ['cp-0', 'worker-0']);
+    machineIn(sim, 'cp-0').fail('disk-space', 'no-fork');
+    expect(await applyIn(sim, file)).toMatch(/^safety.unknown-fact: etcdData of cp-0 could not be read/);
+  });
+
   it('changes etcd’s manifest only once an API server answers, because a new kubelet stops no pod before', async () => {
     const sim = await byHand();
     const file = await adopted(sim);
