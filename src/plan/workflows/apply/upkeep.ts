@@ -3,6 +3,7 @@ import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { unhealthyInstances } from '../../../state/control-plane/component-health.ts';
+import { factIfKnown } from '../../../state/fact.ts';
 import { isClosedForKubelet } from '../../../state/nodes/cordoned.ts';
 import { workersBehind } from '../../../state/software/workers-behind.ts';
 import { apiServerCertificate } from '../../../steps/kubernetes/control-plane/api-server-certificate.ts';
@@ -29,6 +30,8 @@ export interface ControlPlaneUpkeep {
    * waits for them. Returns the keys of the last steps, or `after` if nothing needs a repair.
    */
   readonly restore: (after: readonly string[]) => readonly string[];
+  /** Starts the API servers that have no manifest. Restarts nothing. */
+  readonly start: (after: readonly string[]) => readonly string[];
   /** Updates all remaining components, one machine at a time. Machines whose API server is down come first. */
   readonly keep: (after: readonly string[]) => readonly string[];
   /** Issues missing certificates and kubeconfigs, and renews API server certificates that need renewal. Restarts nothing. */
@@ -86,6 +89,15 @@ export function controlPlaneUpkeep(
     return previous;
   }
 
+  function start(after: readonly string[]): readonly string[] {
+    const missing = hosts.filter(
+      (on) => factIfKnown(view.facts, on, 'node')?.manifests.has('kube-apiserver') === false,
+    );
+    let previous = after;
+    for (const on of missing) previous = run(on, 'kube-apiserver', [...previous, ...filesOf(on, previous)]);
+    return previous;
+  }
+
   function keep(after: readonly string[]): readonly string[] {
     let previous = restore(after);
     const rank = (on: HostId): number => (isDown(on, 'kube-apiserver') ? 0 : 1);
@@ -107,6 +119,7 @@ export function controlPlaneUpkeep(
 
   return {
     restore,
+    start,
     keep,
     issue: (after) => [...after, ...hosts.flatMap((on) => filesOf(on, after))],
     renew: (after) => hosts.reduce(renewOn, after),
