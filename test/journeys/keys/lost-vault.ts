@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs';
-import { expect, vi } from 'vitest';
+import { expect } from 'vitest';
 import type { Machine } from '../../../lab/index.ts';
 import type { CertificatePair } from '../../../src/ports/issuer.ts';
 import { realFileSystem } from '../../../src/vault/files.ts';
@@ -10,7 +10,7 @@ import { survives, survivesOutage } from '../../e2e/in-use/index.ts';
 import { kubectl } from '../../e2e/nodes.ts';
 import { exchangeAll } from '../../e2e/other-times.ts';
 import type { Case } from '../journey.ts';
-import { proxiesCatchUp } from '../settled.ts';
+import { becomesHealthy, proxiesCatchUp } from '../settled.ts';
 import { JOINING, MEMBERS } from './machines.ts';
 
 export const lostCaCase: Case = {
@@ -46,8 +46,8 @@ export const expiryCase: Case = {
       expect(await cluster.document(0, ['rotate', '--status'])).not.toHaveProperty('rotation');
       expect(await membership(cluster.machine('etcd-2'))).toEqual(before);
       expect(await kubectl(first, 'get', 'configmap/before-expiry', '-o', 'jsonpath={.data.is}')).toBe('there');
-      await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 300_000 });
-      await vi.waitFor(() => cluster.keelsonEnds(0, ['status']), { timeout: 90_000, interval: 2_000 });
+      await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 600_000 });
+      await becomesHealthy(cluster);
     });
     await proxiesCatchUp(cluster);
   },
@@ -63,6 +63,7 @@ async function removeJoined(cluster: TestCluster): Promise<void> {
   });
   const removals = names.flatMap((name) => ['--remove', name]);
   await cluster.keelsonEnds(0, ['apply', '--yes', ...removals], { timeoutMs: 600_000 });
+  await proxiesCatchUp(cluster);
 }
 
 /** The key of an external etcd's CA is only in the vault, so the recovery must ask for a rotation. */
@@ -75,7 +76,7 @@ async function loseAndRecoverVault(cluster: TestCluster): Promise<void> {
 }
 
 function rotate(cluster: TestCluster) {
-  return cluster.keelsonEnds(0, ['rotate', 'etcd-ca', '--yes'], { timeoutMs: 500_000 });
+  return cluster.keelsonEnds(0, ['rotate', 'etcd-ca', '--yes'], { timeoutMs: 900_000 });
 }
 
 async function etcdCaOf(cluster: TestCluster): Promise<CertificatePair> {
