@@ -576,13 +576,11 @@ it('one apply renews expired certificates, and then restarts the API servers wit
   expect(await applyOnce(sim, { ...shape, changed: ['an argument of the API server'] })).toBe('done');
 });
 
-it.each<[string, string[], Shape]>([
-  ['before another one restarts', ['cp-1'], { ...of('stacked-3+1'), changed: ['an argument of the API server'] }],
-  ['although only the leaving one runs', ['cp-0', 'cp-1'], of('stacked-3+1-cp-2')],
-])('one apply renews expired certificates, and starts a missing API server %s', async (_when, missing, wanted) => {
+it('one apply renews expired certificates, although only the leaving control plane has an API server', async () => {
   const sim = await runningCluster(of('stacked-3+1'), 1);
   await age(sim, 370);
-  for (const host of missing) sim.machines.get(hostId(host))?.remove(paths.apiServerManifest);
+  for (const host of ['cp-0', 'cp-1']) sim.machines.get(hostId(host))?.remove(paths.apiServerManifest);
+  const wanted = of('stacked-3+1-cp-2');
   await sim.clock.advance(60_000);
   expect([await applyOnce(sim, wanted), await applyOnce(sim, wanted)]).toEqual(['done', 'nothing-to-do']);
 });

@@ -139,12 +139,9 @@ function untilOneAnswers(site: Site, begun: readonly string[]): string {
   const hardensFirst = known.some(({ host }) => keepsAdoptedManifest(view, host));
   const harden = (after: readonly string[]) => (stacked ? hardenMembers(site, known, after) : after);
   const hard = hardensFirst ? upkeep.issue(harden(begun)) : harden(upkeep.issue(begun));
-  // Expired API servers answer again with their new certificates. A missing one must run before any of them restarts.
-  const isExpired = site.standing.some(({ host }) => hasExpiredServer(view, host));
-  const started = isExpired ? upkeep.start(hard) : hard;
   // A leaving member keeps its expired certificates, and no component may restart beside it. The next plan removes that member first.
   const onlyIssues = situationOf(view).etcd === 'stopped' && known.some(({ host }) => hasExpiredServer(view, host));
-  const kept = onlyIssues ? started : upkeep.keep(started);
+  const kept = onlyIssues ? upkeep.start(hard) : upkeep.keep(hard);
   return add(apiServersBack, OPERATOR, kept, 'the cluster’s objects cannot be read until then');
 }
 

@@ -30,7 +30,7 @@ export interface ControlPlaneUpkeep {
    * waits for them. Returns the keys of the last steps, or `after` if nothing needs a repair.
    */
   readonly restore: (after: readonly string[]) => readonly string[];
-  /** Starts the API servers that have no manifest. Restarts nothing. */
+  /** Starts one API server if no control plane that stays has its manifest. Restarts nothing. */
   readonly start: (after: readonly string[]) => readonly string[];
   /** Updates all remaining components, one machine at a time. Machines whose API server is down come first. */
   readonly keep: (after: readonly string[]) => readonly string[];
@@ -90,12 +90,10 @@ export function controlPlaneUpkeep(
   }
 
   function start(after: readonly string[]): readonly string[] {
-    const missing = hosts.filter(
-      (on) => factIfKnown(view.facts, on, 'node')?.manifests.has('kube-apiserver') === false,
-    );
-    let previous = after;
-    for (const on of missing) previous = run(on, 'kube-apiserver', [...previous, ...filesOf(on, previous)]);
-    return previous;
+    const hasServer = (on: HostId) => factIfKnown(view.facts, on, 'node')?.manifests.has('kube-apiserver') !== false;
+    const [first] = hosts;
+    if (first === undefined || hosts.some(hasServer)) return after;
+    return run(first, 'kube-apiserver', [...after, ...filesOf(first, after)]);
   }
 
   function keep(after: readonly string[]): readonly string[] {
