@@ -51,6 +51,8 @@ export const addressCase: Case = {
     await cluster.keelsonEnds(0, ['hosts', 'trust', 'worker-0', '--yes']);
     await cluster.keelsonEnds(0, ['apply', '--yes'], LONG);
     expect(await ctl(cluster, 'get', 'node', 'worker-0', '-o', 'wide')).toContain(other);
+    const proxies = ['logs', '--namespace=kube-system', '--selector=k8s-app=kube-proxy', '--tail=-1'];
+    expect(await ctl(cluster, ...proxies)).toContain(`retrieved NodeIPs" NodeIPs=["${other}"`);
     expect(readFileSync(join(cluster.vault, 'known_hosts'), 'utf8')).not.toContain(`${address} `);
     await becomesHealthy(cluster);
   },

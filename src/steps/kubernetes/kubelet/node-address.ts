@@ -24,7 +24,8 @@ import { restartKubelet } from './restart-kubelet.ts';
 const POD = { apiVersion: 'v1', kind: 'Pod' } as const;
 
 /**
- * Makes a node use its machine's new address: first the kubelet, then the flannel pod. kube-proxy picks up the new address from the Node object by itself.
+ * Makes a node use its machine's new address: first the kubelet, then kube-proxy and the flannel pod. kube-proxy would follow the Node by itself, but
+ * it needs up to 45 s to notice that its connection from the old address is dead. Its Service rules are stale for that long.
  */
 export const nodeAddress = defineStep({
   kind: 'node-address',
@@ -52,9 +53,11 @@ export const nodeAddress = defineStep({
     const written = file === null ? [] : [file];
     if (file !== null) await placeFiles(world, view, on, written);
     if (missedEndpoint(view, on)) await must(world, setServer(endpointUrl(view), [paths.kubeletKubeconfig]));
-    if (kubeletChanges(view, on).length > 0) await restartKubelet(world, view, on, runningConfig(view, on), written);
-    if (missedEndpoint(view, on))
-      await must(world, restartNetworkPods(clusterOf(view)?.kubeProxy?.server ?? '', ['kube-proxy']));
+    if (kubeletChanges(view, on).length > 0) {
+      await restartKubelet(world, view, on, runningConfig(view, on), written);
+      const server = missedEndpoint(view, on) ? clusterOf(view)?.kubeProxy?.server : undefined;
+      if (hasProxy(view)) await must(world, restartNetworkPods(server ?? '', ['kube-proxy']));
+    }
     if (!isFlannelBehind(view, on)) return;
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
@@ -81,10 +84,15 @@ function kubeletChanges(view: View, on: HostId): readonly Change[] {
   return [
     ...(file === null ? [] : fileChanges(files, file)),
     ...(missedEndpoint(view, on)
-      ? [{ summary: `set the server in ${paths.kubeletKubeconfig} to ${endpointUrl(view)}, and restart kube-proxy` }]
+      ? [{ summary: `set the server in ${paths.kubeletKubeconfig} to ${endpointUrl(view)}` }]
       : []),
     { summary: `restart ${KUBELET} (containers keep running)` },
+    ...(hasProxy(view) ? [{ summary: 'restart the node’s kube-proxy' }] : []),
   ];
+}
+
+function hasProxy(view: View): boolean {
+  return clusterOf(view)?.kubeProxy !== null;
 }
 
 /** Whether the node was down while the others got a new endpoint. The old one may be dead, and flannel starts only if the node reaches the API. */
