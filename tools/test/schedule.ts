@@ -25,7 +25,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/journeys/installation.release.e2e.test.ts': 10,
   'test/journeys/relocation.release.e2e.test.ts': 12,
   'test/journeys/kubespray.release.e2e.test.ts': 35,
-  'test/e2e/adopted.release.e2e.test.ts': 15,
+  'test/journeys/adoption.e2e.test.ts': 15,
   'test/e2e/adopt-shapes.release.e2e.test.ts': 30,
   'test/journeys/incidents.release.e2e.test.ts': 45,
   'test/journeys/maintenance.release.e2e.test.ts': 40,
