@@ -2,9 +2,7 @@ import { parseEndpoint } from '../../config/fields/address.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import { CLUSTER_INFO, FORMER_SERVER, KUBEADM_CONFIG, SERVER_LINE } from '../../facts/kube-trust.ts';
 import type { View } from '../../facts/types.ts';
-import type { HostId } from '../../model/ids.ts';
 import { parseIp } from '../../model/ip.ts';
-import type { KubeObject } from '../../model/kube-object.ts';
 import { forwardEndpoint, restartNetworkPods } from '../../ports/commands/relocation/relocation.ts';
 import type { World } from '../../ports/world.ts';
 import { withFields } from '../../render/fields.ts';
@@ -18,7 +16,7 @@ import { changeConfigMap } from '../lib/config-map.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
-import { waitUntil } from '../lib/wait.ts';
+import { awaitNode } from './await-node.ts';
 import { flannelPeerChanges, notifyFlannelPeers } from './flannel-peers.ts';
 
 /** Replaces a dead server in kubeadm's ConfigMaps. cluster-info records the old one, as for any new endpoint, because workers that are down still use it. */
@@ -122,15 +120,4 @@ async function forwardForFlannel(world: World, view: View): Promise<void> {
     .findLast(({ host }) => parseIp(host) !== null && host !== now?.host);
   if (view.desired.podNetwork.isFlannel && old !== undefined && now !== null)
     await must(world, forwardEndpoint(old, now));
-}
-
-/** A timeout is no error, because only the next plan can repair a broken node. That plan also tests the nodes. */
-async function awaitNode(world: World, view: View, on: HostId, who: string, isBehind: (node: KubeObject) => boolean) {
-  const call = { on: clusterOf(view)?.through ?? on, signal: world.signal };
-  const wait = { within: view.desired.config.spec.timeouts.nodeReady, everyMs: 2_000, mayStop: true, tells: true };
-  await waitUntil(world, wait, async () => {
-    const got = await world.kube.get(call, { apiVersion: 'v1', kind: 'Node', name: nodeOf(view, on).name });
-    const isDone = got.is === 'absent' || (got.is === 'ok' && !isBehind(got.object));
-    return isDone ? null : `${who} has not reported the new address yet`;
-  });
 }

@@ -52,7 +52,9 @@ export const addressCase: Case = {
     await cluster.keelsonEnds(0, ['apply', '--yes'], LONG);
     expect(await ctl(cluster, 'get', 'node', 'worker-0', '-o', 'wide')).toContain(other);
     const proxies = ['logs', '--namespace=kube-system', '--selector=k8s-app=kube-proxy', '--tail=-1'];
-    expect(await ctl(cluster, ...proxies)).toContain(`retrieved NodeIPs" NodeIPs=["${other}"`);
+    await expect
+      .poll(() => ctl(cluster, ...proxies), { timeout: 20_000, interval: 1_000 })
+      .toContain(`retrieved NodeIPs" NodeIPs=["${other}"`);
     expect(readFileSync(join(cluster.vault, 'known_hosts'), 'utf8')).not.toContain(`${address} `);
     await becomesHealthy(cluster);
   },

@@ -9,7 +9,7 @@ import { filesFact } from '../../../testing/views/facts.ts';
 import { joinedNode, kubeNode } from '../../../testing/views/nodes.ts';
 import { openVault } from '../../../testing/views/scene.ts';
 import { nodesView, stackedConfig } from '../../../testing/views/stacked.ts';
-import { worldWith } from '../../../testing/world.ts';
+import { done, worldWith } from '../../../testing/world.ts';
 import { nodeAddress } from './node-address.ts';
 
 const on = hostId('worker-0');
@@ -20,14 +20,14 @@ const config = stackedConfig({
 });
 const [SECOND, LOST] = ['192.168.0.5', '10.77.0.97'];
 
-function viewOf(nodeIp: string, flannel: string, tunnels = {}) {
+function viewOf(nodeIp: string, flannel: string, tunnels = {}, cluster = {}) {
   const content = `KUBELET_KUBEADM_ARGS="--node-ip=${nodeIp}"\n`;
   const files = filesFact({ [paths.kubeletFlags]: { content, mode: '644' } });
   const annotations = { 'flannel.alpha.coreos.com/public-ip': flannel, ...tunnels };
   return nodesView(config, {
     vault: openVault('handed-over'),
     hosts: { [on]: { files, node: joinedNode({ addresses: new Set([ADDRESS, SECOND]) }), units: new Map() } },
-    kube: { cluster: { nodes: new Map([[on, kubeNode({ annotations })]]) } },
+    kube: { cluster: { nodes: new Map([[on, kubeNode({ annotations })]]), ...cluster } },
   });
 }
 
@@ -53,6 +53,39 @@ it('a refused deletion of the flannel pod ends the step with the API server’s 
     code: 'kube.refused',
     message: 'the API server refused to delete the flannel pod of worker-0: a webhook denied it',
   });
+});
+
+it('kube-proxy restarts once the Node has its new address, also if the kubelet has chosen that address itself', async () => {
+  const reports = [LOST, LOST, ADDRESS];
+  const seen: string[] = [];
+  const world = worldWith({
+    clock: { monotonicMs: () => 0, sleep: async () => {} },
+    host: {
+      run: async ({ builder }) => {
+        seen.push(builder);
+        return done();
+      },
+    },
+    kube: {
+      get: async () => {
+        const address = reports.shift() ?? ADDRESS;
+        seen.push(address);
+        const addresses = [
+          { type: 'InternalIP', address },
+          { type: 'ExternalIP', address: '203.0.113.7' },
+        ];
+        return { is: 'ok', object: { apiVersion: 'v1', kind: 'Node', metadata: { name: on }, status: { addresses } } };
+      },
+      list: async () => ({ is: 'ok', objects: [], resourceVersion: '1', continue: null }),
+    },
+  });
+  const view = viewOf(ADDRESS, LOST, {}, { kubeProxy: { config: '', changed: '', rolled: '', runs: '' } });
+  const step = nodeAddress.bind({}, on);
+  expect(step.judge(view)).toMatchObject({
+    changes: [{ summary: 'restart the node’s flannel pod' }, { summary: 'restart the node’s kube-proxy' }],
+  });
+  await step.apply(world, view);
+  expect(seen).toEqual([LOST, LOST, ADDRESS, 'restart-network-pods']);
 });
 
 const V4 = { 'flannel.alpha.coreos.com/backend-data': '{"VNI":1,"VtepMAC":"8e:11:15:48:2c:50"}' };

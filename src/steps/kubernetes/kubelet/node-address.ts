@@ -6,6 +6,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { setServer } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import { restartNetworkPods } from '../../../ports/commands/relocation/relocation.ts';
 import { listAll } from '../../../ports/kube-list.ts';
+import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeOf } from '../../../state/cluster-view.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { endpointChange, endpointUrl, isToMove } from '../../../state/network/endpoint-change.ts';
@@ -16,6 +17,7 @@ import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
+import { awaitNode } from '../../relocation/await-node.ts';
 import { flannelPeerChanges, notifyFlannelPeers } from '../../relocation/flannel-peers.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 import { runningConfig } from './node-kubelet.ts';
@@ -43,6 +45,7 @@ export const nodeAddress = defineStep({
       ...(isFlannelBehind(view, on) ? [{ summary: 'restart the node’s flannel pod' }] : []),
     ];
     if (changes.length === 0) return { is: 'satisfied' };
+    if (hasProxy(view)) changes.push({ summary: 'restart the node’s kube-proxy' });
     if (view.desired.podNetwork.isFlannel) return needed([...flannelPeerChanges(view, on), ...changes]);
     const effect = 'If your pod network does not follow the Node’s address, restart its pod on this node afterwards.';
     return { is: 'needed', changes, effect };
@@ -53,11 +56,8 @@ export const nodeAddress = defineStep({
     const written = file === null ? [] : [file];
     if (file !== null) await placeFiles(world, view, on, written);
     if (missedEndpoint(view, on)) await must(world, setServer(endpointUrl(view), [paths.kubeletKubeconfig]));
-    if (kubeletChanges(view, on).length > 0) {
-      await restartKubelet(world, view, on, runningConfig(view, on), written);
-      const server = missedEndpoint(view, on) ? clusterOf(view)?.kubeProxy?.server : undefined;
-      if (hasProxy(view)) await must(world, restartNetworkPods(server ?? '', ['kube-proxy']));
-    }
+    if (kubeletChanges(view, on).length > 0) await restartKubelet(world, view, on, runningConfig(view, on), written);
+    if (hasProxy(view)) await restartProxy(world, view, on);
     if (!isFlannelBehind(view, on)) return;
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
@@ -87,12 +87,24 @@ function kubeletChanges(view: View, on: HostId): readonly Change[] {
       ? [{ summary: `set the server in ${paths.kubeletKubeconfig} to ${endpointUrl(view)}` }]
       : []),
     { summary: `restart ${KUBELET} (containers keep running)` },
-    ...(hasProxy(view) ? [{ summary: 'restart the node’s kube-proxy' }] : []),
   ];
 }
 
+/** Without an API server, only cluster.yaml can tell. */
 function hasProxy(view: View): boolean {
-  return clusterOf(view)?.kubeProxy !== null;
+  const cluster = clusterOf(view);
+  return cluster === null ? view.desired.config.spec.network.withoutKubeProxy !== true : cluster.kubeProxy !== null;
+}
+
+/** kube-proxy takes its address from the Node at its start, so the Node must first show no address that the machine has lost. */
+async function restartProxy(world: World, view: View, on: HostId): Promise<void> {
+  const cluster = clusterOf(view);
+  const isLost = ({ type, address }: { type: string; address: string }) =>
+    type === 'InternalIP' && factOf(view, on, 'node')?.addresses?.has(address) === false;
+  if (cluster !== null)
+    await awaitNode(world, view, on, 'the kubelet', ({ status }) => Object(status).addresses?.some(isLost));
+  const server = missedEndpoint(view, on) ? cluster?.kubeProxy?.server : undefined;
+  await must(world, restartNetworkPods(server ?? '', ['kube-proxy']));
 }
 
 /** Whether the node was down while the others got a new endpoint. The old one may be dead, and flannel starts only if the node reaches the API. */
