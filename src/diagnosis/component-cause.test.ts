@@ -59,3 +59,15 @@ manifest|E0102 05:00:20.000000 7 file.go:187] "Could not process manifest file" 
     "the kubelet on cp-0 cannot read kube-apiserver.yaml: couldn't parse as pod(yaml: line 14: did not find expected key)",
   );
 });
+
+// The log of etcd 3.6 after its fourth ordered restart within ten minutes.
+it('an etcd that was told to stop, and waits for the kubelet’s back-off, has not crashed', () => {
+  const log = [
+    '{"level":"info","caller":"osutil/interrupt_unix.go:65","msg":"received signal; shutting down","signal":"terminated"}',
+    '{"level":"error","caller":"embed/etcd.go:912","msg":"setting up serving from embedded etcd failed.","error":"accept tcp 10.78.0.10:2380: use of closed network connection"}',
+    '{"level":"info","caller":"embed/etcd.go:428","msg":"closed etcd server","name":"cp-0"}',
+  ].map((line) => `log|etcd|3|${line}\n`);
+  const backOff =
+    'pods|E0104 09:55:44.088216 2027 pod_workers.go:1338] "Error syncing pod, skipping" err="failed to \\"StartContainer\\" for \\"etcd\\" with CrashLoopBackOff: \\"back-off 40s restarting failed container=etcd\\""\n';
+  expect(causeIn(nodeLogsIn([...log, backOff].join('')), 'cp-0', '', ['etcd'])).toBeNull();
+});

@@ -98,12 +98,20 @@ function componentCause(words: NodeLogs, component: Component, host: string): Ca
       message: `the container ${component} on ${host} cannot be started (${start.reason}): ${start.said}`,
       action: `Fix what the container runtime names (mounts are in ${FIELDS[component]}), ${AGAIN}.`,
     };
-  const said = ended === undefined ? '' : exitReason(ended.lines);
+  const said = ended === undefined || wasStopped(ended.lines) ? '' : exitReason(ended.lines);
   if (said === '') return null;
   return {
     message: `${component} on ${host} exits as soon as it starts: ${said}`,
     action: advice(component, host, said),
   };
+}
+
+/**
+ * Whether etcd was told to stop. The errors of its shutdown are then no cause. A pod whose manifest comes back unchanged keeps its restart count and its
+ * back-off, so the kubelet treats an ordered restart like a crash.
+ */
+function wasStopped(lines: readonly string[]): boolean {
+  return lines.some((line) => line.includes('"msg":"received signal; shutting down"'));
 }
 
 /** Returns the advice for a component's last log lines. */

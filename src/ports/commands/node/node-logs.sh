@@ -22,8 +22,8 @@ for container do
       {
         # The first line is included too, because etcd reports a problem first, and then prints all of its flags.
         [ "$(wc -l <"$file")" -le 25 ] || head -n 1 -- "$file"
-        # The reason for a panic stands above its stack trace.
-        head -n -25 -- "$file" | grep -a -m 1 -E '^[^ ]+ stderr F (panic|fatal error): '
+        # The reason for a panic stands above its stack trace, and the signal that has stopped etcd stands above the lines of its shutdown.
+        head -n -25 -- "$file" | grep -a -m 1 -E '^[^ ]+ stderr F ((panic|fatal error): |.*"msg":"received signal; shutting down")'
         # An API server quotes the whole of a file that lacks `kind` or `apiVersion`, and the file may hold secrets.
         tail -n 2000 -- "$file" | sed "/ is missing in '/{s/ is missing in '.*/ is missing in the file\"/;q;}" | tail -n 25
       } | cut -c 1-2000 | sed "s/^/log|$container|${instance%.log}|/"

@@ -27,13 +27,16 @@ it('gives the first line of a long log, too: etcd prints all of its flags after 
   ]);
 });
 
-it('gives the reason for a panic, however long the stack trace below it is', () => {
-  const lines = ['started', 'panic: cannot parse', ...Array.from({ length: 40 }, (_, n) => `frame ${n}`)];
+it.each([
+  ['the reason for a panic', 'panic: cannot parse'],
+  ['the signal that has stopped etcd', '{"level":"info","msg":"received signal; shutting down","signal":"terminated"}'],
+])('gives %s, however many lines follow it', (_case, said) => {
+  const lines = ['started', said, ...Array.from({ length: 40 }, (_, n) => `frame ${n}`)];
   writeFileSync(join(folder, '0.log'), lines.map((line) => `2026-11-21T23:00:00Z stderr F ${line}\n`).join(''));
   program('find', `case $* in */etcd/*) echo "1.5 ${folder}/0.log";; esac`);
   const [name, ...args] = nodeLogs(10).argv;
   const { stdout } = spawnSync(name, args, { env: { PATH: `${folder}:/usr/bin:/bin` }, encoding: 'utf8' });
-  expect(stdout).toContain('log|etcd|0|2026-11-21T23:00:00Z stderr F panic: cannot parse\n');
+  expect(stdout).toContain(`log|etcd|0|2026-11-21T23:00:00Z stderr F ${said}\n`);
 });
 
 it('gives the newest containers’ last lines, and the kubelet’s words by what they are about', () => {
