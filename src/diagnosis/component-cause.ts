@@ -53,6 +53,23 @@ export function endsAgainAndAgain({ running, logs }: NodeLogs, component: Compon
   return !running.has(component) && (logs.get(component)?.[0]?.instance ?? 0) >= MANY;
 }
 
+/** A container that has this restart count, and does not run, ends a wait for it. */
+const ENDED_TIMES = 2;
+
+/**
+ * Whether a wait for the component is in vain, because it exits after each start. `stoppedMs` is the time since keelson has stopped a running container;
+ * null if none ran. A pod whose manifest comes back unchanged may keep its restart count and its back-off. Then only a later container's exit counts.
+ */
+export function failsToStart(
+  { running, logs, silentFor }: NodeLogs,
+  component: Component,
+  stoppedMs: number | null,
+): boolean {
+  if (running.has(component) || (logs.get(component)?.[0]?.instance ?? 0) < ENDED_TIMES) return false;
+  // The margin covers the rounding to whole seconds.
+  return stoppedMs === null || (silentFor.get(component) ?? 0) + 2 < stoppedMs / 1000;
+}
+
 /** Returns the newest error that a running component has logged; null when it has logged none. */
 export function complaintOf({ logs }: NodeLogs, component: Component): string | null {
   const lines = logs.get(component)?.[0]?.lines ?? [];
@@ -106,10 +123,7 @@ function componentCause(words: NodeLogs, component: Component, host: string): Ca
   };
 }
 
-/**
- * Whether etcd was told to stop. The errors of its shutdown are then no cause. A pod whose manifest comes back unchanged keeps its restart count and its
- * back-off, so the kubelet treats an ordered restart like a crash.
- */
+/** Whether etcd was told to stop. The errors of its shutdown are then no cause. */
 function wasStopped(lines: readonly string[]): boolean {
   return lines.some((line) => line.includes('"msg":"received signal; shutting down"'));
 }

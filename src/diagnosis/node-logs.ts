@@ -6,6 +6,8 @@ export interface NodeLogs {
   running: ReadonlySet<string>;
   /** The containers of each component, newest first. Each entry has the container's restart count and its last log lines. */
   logs: ReadonlyMap<string, readonly ContainerLog[]>;
+  /** The seconds since each component's newest container last wrote to its log. */
+  silentFor: ReadonlyMap<string, number>;
   /** The state of the kubelet's systemd unit, for example `active` or `activating`. */
   kubelet: string;
   /** The kubelet's log lines about containers and images, the oldest first. */
@@ -24,6 +26,7 @@ interface ContainerLog {
 export function nodeLogsIn(stdout: string): NodeLogs {
   const running = new Set<string>();
   const logs = new Map<string, { instance: number; lines: string[] }[]>();
+  const silentFor = new Map<string, number>();
   const pods: string[] = [];
   const complaints: string[] = [];
   const manifests: string[] = [];
@@ -35,8 +38,9 @@ export function nodeLogsIn(stdout: string): NodeLogs {
     if (kind === 'pods') pods.push(rest);
     if (kind === 'kubelet') complaints.push(rest);
     if (kind === 'manifest') manifests.push(rest);
-    if (kind !== 'log') continue;
     const component = cut(rest);
+    if (kind === 'silent' && !silentFor.has(component.kind)) silentFor.set(component.kind, Number(component.rest));
+    if (kind !== 'log') continue;
     const { kind: instance, rest: text } = cut(component.rest);
     const own = logs.get(component.kind) ?? [];
     logs.set(component.kind, own);
@@ -45,7 +49,7 @@ export function nodeLogsIn(stdout: string): NodeLogs {
     if (log !== last) own.push(log);
     log.lines.push(withoutStamp(text));
   }
-  return { running, logs, kubelet, pods, complaints, manifests };
+  return { running, logs, silentFor, kubelet, pods, complaints, manifests };
 }
 
 function cut(text: string): { kind: string; rest: string } {

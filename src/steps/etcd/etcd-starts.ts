@@ -1,5 +1,5 @@
-import { causeIn } from '../../diagnosis/component-cause.ts';
-import { type NodeLogs, nodeLogsText } from '../../diagnosis/node-logs.ts';
+import { causeIn, failsToStart } from '../../diagnosis/component-cause.ts';
+import { nodeLogsText } from '../../diagnosis/node-logs.ts';
 import { clientEndpoint } from '../../facts/etcd.ts';
 import { etcdDataProbe } from '../../facts/files.ts';
 import { askFact } from '../../facts/probe.ts';
@@ -8,26 +8,27 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { World } from '../../ports/world.ts';
 import { fullDisk } from '../../state/etcd/etcd-disk-space.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { wordsOf } from '../kubernetes/kubeadm/kubeadm.ts';
 import { waitUntil } from '../lib/wait.ts';
 
 const POLL_MS = 200;
 /**
- * The interval between two checks of the machine's logs for a crash-looping etcd. A crash loop is recognised only after two restarts (`ENDED_TIMES`), and this
+ * The interval between two checks of the machine's logs for a crash-looping etcd. A crash loop is recognised only after two restarts, and this
  * interval gives the kubelet time for them.
  */
 const LOOK_MS = 35_000;
-const ENDED_TIMES = 2;
 const STARTS_MS = 120_000;
 
 /**
  * Waits until the member answers with its new manifest. If etcd exits repeatedly, for example because of an unknown flag, rejects with an error that quotes
  * etcd's log. If the member is only slow, the wait ends without an error, and the step's own check decides.
  */
-export async function etcdStarts(world: World, { desired }: View, on: HostId): Promise<void> {
+export async function etcdStarts(world: World, { desired, facts }: View, on: HostId): Promise<void> {
   const member = desired.members.find(({ host }) => host === on);
   if (member === undefined) return;
   const begun = world.clock.monotonicMs();
+  const hasRun = factIfKnown(facts, on, 'etcdProcess')?.is === 'running';
   let looks = 1;
   await waitUntil(world, { withinMs: STARTS_MS, everyMs: POLL_MS, mayStop: false }, async () => {
     const status = await world.etcd.status(clientEndpoint(desired, member), world.signal);
@@ -35,8 +36,9 @@ export async function etcdStarts(world: World, { desired }: View, on: HostId): P
     if (world.clock.monotonicMs() - begun >= looks * LOOK_MS) {
       looks += 1;
       await mustHaveSpace(world, desired, on);
+      const stoppedMs = hasRun ? world.clock.monotonicMs() - begun : null;
       const words = await wordsOf(world, (text) => text);
-      const cause = words !== null && endsAgain(words) ? causeIn(words, on, '', ['etcd']) : null;
+      const cause = words !== null && failsToStart(words, 'etcd', stoppedMs) ? causeIn(words, on, '', ['etcd']) : null;
       if (words !== null && cause !== null)
         throw new KeelsonError('etcd.ends', cause.message, {
           host: on,
@@ -56,8 +58,4 @@ async function mustHaveSpace(world: World, desired: View['desired'], on: HostId)
   const data = await askFact(world.host, etcdDataProbe, desired, world.signal);
   const full = fullDisk(data, on);
   if (full !== null) throw new KeelsonError(full.code, full.message, { host: on, action: full.action });
-}
-
-function endsAgain({ running, logs }: NodeLogs): boolean {
-  return !running.has('etcd') && (logs.get('etcd')?.[0]?.instance ?? 0) >= ENDED_TIMES;
 }

@@ -17,8 +17,9 @@ for container do
   find /var/log/pods -path "/var/log/pods/kube-system_$container-*/$container/*.log" -mmin "-$minutes" -printf '%T@ %p\n' 2>/dev/null |
     sort -rn |
     head -n 2 |
-    while read -r _ file; do
+    while read -r written file; do
       instance=${file##*/}
+      echo "silent|$container|$(($(date +%s) - ${written%.*}))"
       {
         # The first line is included too, because etcd reports a problem first, and then prints all of its flags.
         [ "$(wc -l <"$file")" -le 25 ] || head -n 1 -- "$file"

@@ -44,6 +44,7 @@ it('gives the newest containers’ last lines, and the kubelet’s words by what
     writeFileSync(join(folder, `${n}.log`), `2026-11-21T23:00:0${n}Z stderr F Error: no ${n}\n`);
   // `find` names the oldest log first. The command has to sort by the time in front.
   program('find', `case $* in */kube-apiserver/*) for n in 0 1 2; do echo "10$n.5 ${folder}/$n.log"; done;; esac`);
+  program('date', 'echo 140');
   program('systemctl', 'echo active');
   program(
     'journalctl',
@@ -64,7 +65,9 @@ it('gives the newest containers’ last lines, and the kubelet’s words by what
     .split('\n')
     .filter((line) => !line.startsWith('runs|'));
   expect(lines).toEqual([
+    'silent|kube-apiserver|38',
     'log|kube-apiserver|2|2026-11-21T23:00:02Z stderr F Error: no 2',
+    'silent|kube-apiserver|39',
     'log|kube-apiserver|1|2026-11-21T23:00:01Z stderr F Error: no 1',
     'kubelet-is|active',
     'pods|E1121 pod_workers.go:1] "Error syncing pod, skipping" err="failed to \\"StartContainer\\" for \\"etcd\\""',

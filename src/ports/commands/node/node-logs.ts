@@ -8,6 +8,7 @@ export const STATIC_PODS = ['etcd', 'kube-apiserver', 'kube-controller-manager',
  * Prints the logs of the last `minutes` that may explain why a control plane does not start:
  * - `runs|NAME` for each running component
  * - `log|NAME|INSTANCE|LINE` for the first and the last lines of the component's two newest containers, the newest first
+ * - `silent|NAME|SECONDS` before each container's lines, with the time since it wrote the last one
  * - `kubelet-is|STATE`
  * - `pods|LINE` for the kubelet's messages about containers and images
  * - `kubelet|LINE` for the kubelet's other error messages

@@ -175,11 +175,12 @@ describe('the rule that others go on', () => {
 
 describe('an API server that has been restarted four times before', () => {
   /** Waits for a server whose process shows its arguments only after a minute. */
-  function awaited(runs: boolean): Promise<void> {
+  function awaited(runs: boolean, silentFor = 5, seen: Seen = {}): Promise<void> {
     const clock = manualClock();
     const words = [
       'runs|etcd',
       ...(runs ? ['runs|kube-apiserver'] : []),
+      `silent|kube-apiserver|${silentFor}`,
       'log|kube-apiserver|4|Error: no such flag',
       'log|kube-controller-manager|4|leaderelection lost',
     ];
@@ -192,11 +193,19 @@ describe('an API server that has been restarted four times before', () => {
       host: { id: on, run, runAll: (commands) => Promise.all(commands.map(run)) },
       kube: { readyz: async () => ({ is: 'ok', status: 200, ready: true, passing: [], failing: [] }) },
     });
-    return clock.drive(started(world, viewOf({}), on, API, digestOf(API)));
+    return clock.drive(started(world, viewOf(seen), on, API, digestOf(API)));
   }
 
   it('may take its time while it runs', async () => {
     await expect(awaited(true)).resolves.toBeUndefined();
+  });
+
+  it('may wait for the kubelet’s back-off, if no container has started since keelson stopped it', async () => {
+    await expect(awaited(false, 37)).resolves.toBeUndefined();
+  });
+
+  it('is named as the cause at the first look, if it had not run before either', async () => {
+    await expect(awaited(false, 37, { node: { componentArguments: new Map() } })).rejects.toThrow('no such flag');
   });
 
   it('is named as the cause when it does not run', async () => {

@@ -1,6 +1,6 @@
 import { type Component, componentManifests, components, nextManifest } from '../../../desired/components.ts';
 import { changedByPass } from '../../../desired/key-rotation.ts';
-import { causeIn, complaintOf } from '../../../diagnosis/component-cause.ts';
+import { causeIn, complaintOf, failsToStart } from '../../../diagnosis/component-cause.ts';
 import { errorIn } from '../../../diagnosis/kubeadm-failure.ts';
 import { type NodeLogs, nodeLogsText } from '../../../diagnosis/node-logs.ts';
 import { askComponents, componentsOf } from '../../../facts/components.ts';
@@ -19,7 +19,7 @@ import { isInUse } from '../../../state/cluster-complete.ts';
 import { argumentsDigest } from '../../../state/control-plane/arguments-digest.ts';
 import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { longShutdownDelayMs } from '../../../state/control-plane/shutdown-delay.ts';
-import { factOf, fileExists } from '../../../state/fact.ts';
+import { factIfKnown, factOf, fileExists } from '../../../state/fact.ts';
 import { getsOtherKeys } from '../../../state/keys/key-files.ts';
 import { serverLags } from '../../../state/keys/rotation.ts';
 import { fileChanges } from '../../lib/compare.ts';
@@ -41,7 +41,6 @@ const POLL_MS = 500;
  * crashing container three times. After three starts, keelson assumes that the container will not recover.
  */
 const LOOK_MS = 35_000;
-const ENDED_TIMES = 2;
 
 /**
  * Runs a static pod of the control plane with the manifest that the machine's own kubeadm generates from cluster.yaml (docs/adr/0001). The step writes the
@@ -200,7 +199,9 @@ export async function started(
   component: Component,
   digest: string,
 ): Promise<void> {
-  let looked = world.clock.monotonicMs();
+  const begun = world.clock.monotonicMs();
+  const hasRun = (factIfKnown(view.facts, on, 'node')?.componentArguments.get(component) ?? []).length > 0;
+  let looked = begun;
   world.note(`waiting for ${component}`);
   const late = await waitUntil(world, { withinMs: START_MS, everyMs: POLL_MS, mayStop: false }, async () => {
     const state = await stateOf(world, view, on, component, digest);
@@ -208,10 +209,8 @@ export async function started(
     if (state === null || now < looked + LOOK_MS) return state;
     looked = now;
     const words = await wordsOf(world, (text) => text);
-    const ended = words?.logs.get(component)?.[0]?.instance ?? 0;
-    // `ended` is the container's restart count, which may include exits from before this wait. So fail only if the component is also not running now. A running
-    // component may just be slow.
-    if (ended >= ENDED_TIMES && words?.running.has(component) === false) throw down(on, component, state, words);
+    if (words !== null && failsToStart(words, component, hasRun ? now - begun : null))
+      throw down(on, component, state, words);
     return state;
   });
   if (late !== null) throw down(on, component, late, await wordsOf(world, (text) => text));
