@@ -24,6 +24,14 @@ async function expectAllKept(cluster: TestCluster): Promise<void> {
   await expectEdits(cluster.lab);
 }
 
+async function expectRoutesToAll(cluster: TestCluster): Promise<void> {
+  const machines = cluster.machines();
+  for (const machine of machines) {
+    const { stdout } = await machine.exec(['ip', '-4', 'route', 'show', 'dev', 'flannel.1']);
+    expect(stdout.match(/ via /g), machine.name).toHaveLength(machines.length - 1);
+  }
+}
+
 journey(create, [
   {
     name: 'the adoption restarts nothing, and the first apply keeps the edits',
@@ -87,6 +95,8 @@ journey(create, [
       cluster.editConfig(({ spec }) => spec.hosts.push({ name, address, roles: ['worker'] }));
       await cluster.install();
       await ask(cluster, 'wait node/worker-1 --for=condition=Ready');
+      // The restore has ended flannel's watches, and they return after a back-off of up to two minutes.
+      await vi.waitFor(() => expectRoutesToAll(cluster), { timeout: 180_000, interval: 2_000 });
       await expectAllKept(cluster);
     },
   },
