@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { recorder } from '../../src/cli/io.ts';
 import { tour } from './tour.ts';
 
@@ -23,7 +23,12 @@ it('tells its story briefly, without the permission to write a file or to start 
 
 it('closes the live view of the killed run before the story goes on', async () => {
   const output = recorder(100, true);
-  await tour({ output, env: {}, pause: async () => {} });
+  // A timer draws the view, and a fast computer could end the run before its first frame.
+  const pause = async () => {
+    if (output.text().includes('$ keelson apply'))
+      await vi.waitFor(() => expect(output.text()).toContain('\u001b[?25l'), { timeout: 30_000 });
+  };
+  await tour({ output, env: {}, pause });
   const [before = ''] = output.text().split('Killed, as by');
   const [hidden, shown] = [before.lastIndexOf('\u001b[?25l'), before.lastIndexOf('\u001b[?25h')];
   expect(hidden).toBeGreaterThan(0);
