@@ -7,7 +7,7 @@ import { waitUntil } from '../lib/wait.ts';
 
 /**
  * Waits until the Node shows its machine's new address. A timeout is no error, because only the next plan can repair a broken node.
- * That plan also tests the nodes.
+ * The pod test runs after that plan.
  */
 export async function awaitNode(
   world: World,

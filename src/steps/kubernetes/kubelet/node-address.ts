@@ -90,7 +90,7 @@ function kubeletChanges(view: View, on: HostId): readonly Change[] {
   ];
 }
 
-/** Without an API server, only cluster.yaml can tell. */
+/** The cluster tells whether it has kube-proxy. cluster.yaml decides if no API server answers. */
 function hasProxy(view: View): boolean {
   const cluster = clusterOf(view);
   return cluster === null ? view.desired.config.spec.network.withoutKubeProxy !== true : cluster.kubeProxy !== null;
