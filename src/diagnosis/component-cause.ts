@@ -70,6 +70,11 @@ export function failsToStart(
   return stoppedMs === null || (silentFor.get(component) ?? 0) + 2 < stoppedMs / 1000;
 }
 
+/** Whether the kubelet delays the next start of the component's container. */
+export function isInBackOff(words: NodeLogs, component: Component): boolean {
+  return !words.running.has(component) && startProblem(words, component)?.reason === 'CrashLoopBackOff';
+}
+
 /** Returns the newest error that a running component has logged; null when it has logged none. */
 export function complaintOf({ logs }: NodeLogs, component: Component): string | null {
   const lines = logs.get(component)?.[0]?.lines ?? [];

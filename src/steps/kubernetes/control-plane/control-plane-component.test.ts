@@ -174,8 +174,15 @@ describe('the rule that others go on', () => {
 });
 
 describe('an API server that has been restarted four times before', () => {
-  /** Waits for a server whose process shows its arguments only after a minute. */
-  function awaited(runs: boolean, silentFor = 5, seen: Seen = {}): Promise<void> {
+  const BACK_OFF = String.raw`pods|E0104 09:57:01.000000 812 pod_workers.go:1324] "Error syncing pod, skipping" err="failed to \"StartContainer\" for \"kube-apiserver\" with CrashLoopBackOff: \"back-off 5m0s restarting failed container=kube-apiserver\"" pod="kube-system/kube-apiserver-cp-1"`;
+
+  /** Waits for a server whose process shows its arguments only after `startMs`. */
+  function awaited(
+    runs: boolean,
+    silentFor = 5,
+    seen: Seen = {},
+    { startMs = 60_000, kubeletSays = '' } = {},
+  ): Promise<void> {
     const clock = manualClock();
     const words = [
       'runs|etcd',
@@ -183,9 +190,10 @@ describe('an API server that has been restarted four times before', () => {
       `silent|kube-apiserver|${silentFor}`,
       'log|kube-apiserver|4|Error: no such flag',
       'log|kube-controller-manager|4|leaderelection lost',
+      kubeletSays,
     ];
     const run = async ({ builder }: { builder: string }) => {
-      const state = clock.monotonicMs() > 60_000 ? `process=1|${API}\narguments=1|${digestOf(API)}\n` : '';
+      const state = clock.monotonicMs() > startMs ? `process=1|${API}\narguments=1|${digestOf(API)}\n` : '';
       return { ...done(), stdout: builder === 'node-words' ? words.join('\n') : builder === 'node-state' ? state : '' };
     };
     const world = worldWith({
@@ -202,6 +210,13 @@ describe('an API server that has been restarted four times before', () => {
 
   it('may wait for the kubelet’s back-off, if no container has started since keelson stopped it', async () => {
     await expect(awaited(false, 37)).resolves.toBeUndefined();
+  });
+
+  it('may wait for the longest back-off, but only if the kubelet reports one, and not for ever', async () => {
+    const late = (startMs: number, kubeletSays: string) => awaited(false, 900, {}, { startMs, kubeletSays });
+    await expect(late(310_000, BACK_OFF)).resolves.toBeUndefined();
+    await expect(late(310_000, '')).rejects.toMatchObject({ code: 'kube.component-down' });
+    await expect(late(500_000, BACK_OFF)).rejects.toMatchObject({ code: 'kube.component-down' });
   });
 
   it('is named as the cause at the first look, if it had not run before either', async () => {

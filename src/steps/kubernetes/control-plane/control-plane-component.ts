@@ -1,6 +1,6 @@
 import { type Component, componentManifests, components, nextManifest } from '../../../desired/components.ts';
 import { changedByPass } from '../../../desired/key-rotation.ts';
-import { causeIn, complaintOf, failsToStart } from '../../../diagnosis/component-cause.ts';
+import { causeIn, complaintOf, failsToStart, isInBackOff } from '../../../diagnosis/component-cause.ts';
 import { errorIn } from '../../../diagnosis/kubeadm-failure.ts';
 import { type NodeLogs, nodeLogsText } from '../../../diagnosis/node-logs.ts';
 import { askComponents, componentsOf } from '../../../facts/components.ts';
@@ -35,6 +35,8 @@ import { mustAccept } from './must-accept.ts';
 
 /** How long keelson waits for a component. This is enough for a slow machine to start a container, and for an API server to become ready. */
 const START_MS = 180_000;
+/** The kubelet's back-off doubles up to this time. A wait that meets it is longer by as much. */
+const LONGEST_BACK_OFF_MS = 300_000;
 const POLL_MS = 500;
 /**
  * While keelson waits for a component, it checks the machine's logs for a crash loop at this interval. One interval is long enough for the kubelet to start a
@@ -202,17 +204,25 @@ export async function started(
   const begun = world.clock.monotonicMs();
   const hasRun = (factIfKnown(view.facts, on, 'node')?.componentArguments.get(component) ?? []).length > 0;
   let looked = begun;
-  world.note(`waiting for ${component}`);
-  const late = await waitUntil(world, { withinMs: START_MS, everyMs: POLL_MS, mayStop: false }, async () => {
+  let isDelayed = false;
+  const look = async (): Promise<string | null> => {
     const state = await stateOf(world, view, on, component, digest);
     const now = world.clock.monotonicMs();
     if (state === null || now < looked + LOOK_MS) return state;
     looked = now;
     const words = await wordsOf(world, (text) => text);
-    if (words !== null && failsToStart(words, component, hasRun ? now - begun : null))
-      throw down(on, component, state, words);
+    if (words === null) return state;
+    if (failsToStart(words, component, hasRun ? now - begun : null)) throw down(on, component, state, words);
+    if (!isDelayed && isInBackOff(words, component)) {
+      isDelayed = true;
+      world.note(`the kubelet delays ${component} by up to five minutes, because it has restarted several times`);
+    }
     return state;
-  });
+  };
+  const wait = (withinMs: number) => waitUntil(world, { withinMs, everyMs: POLL_MS, mayStop: false }, look);
+  world.note(`waiting for ${component}`);
+  let late = await wait(START_MS);
+  if (late !== null && isDelayed) late = await wait(LONGEST_BACK_OFF_MS);
   if (late !== null) throw down(on, component, late, await wordsOf(world, (text) => text));
 }
 
