@@ -33,7 +33,7 @@ export async function metricsServerImage(reference: string): Promise<Image> {
 async function programEntry(name: string, path: string, version: string, below = ''): Promise<TarEntry> {
   const module = { path, version, versionVariables: [] };
   const build = { module, package: `${path}${below}`, architecture: ownArchitecture() };
-  const program = await cachedProgram(join(cacheDir(), 'programs'), name, build, async (workDir, output) => {
+  const program = await cachedProgram(join(cacheDir(), 'ecosystem'), name, build, async (workDir, output) => {
     await buildGoProgram(build, workDir, output);
     return version;
   });

@@ -21,7 +21,7 @@ export async function ensureTestPrograms(release: string, progress: (line: strin
   const paths: Record<string, string> = {};
   for (const [name, row] of Object.entries(PROGRAMS)) {
     const build = { module, ...row, architecture: ownArchitecture() };
-    const program = await cachedProgram(join(cacheDir(), 'programs'), name, build, async (workDir, output) => {
+    const program = await cachedProgram(join(cacheDir(), 'ecosystem'), name, build, async (workDir, output) => {
       progress(`${name} ${release}: building`);
       await buildGoProgram(build, workDir, output);
       return release;
