@@ -30,6 +30,12 @@ const WITH_HISTORY = 2;
  * overwrite parts of the cluster that keelson does not own.
  */
 const ADOPTED = 3;
+/** The format version of a cluster.age that has the chain of a company's CA. */
+const WITH_CHAINS = 4;
+/** The format version of inventory.json while machines change their addresses. */
+const MOVING = 2;
+/** The newest format version of each kind of file that has more than one. */
+const NEWEST: Readonly<Record<string, number>> = { cluster: WITH_CHAINS, inventory: MOVING };
 
 const time = z.iso.datetime();
 
@@ -146,9 +152,14 @@ const inventorySchema = z.strictObject({
 });
 
 export function encodeIdentity(identity: ClusterIdentity): Secret {
-  const ofHistory = identity.history === undefined ? VERSION : WITH_HISTORY;
-  const version = (identity.adopted ?? identity.releasedAt) === undefined ? ofHistory : ADOPTED;
-  return new Secret(encode('cluster', identitySchema.parse(identity), version));
+  return new Secret(encode('cluster', identitySchema.parse(identity), versionOf(identity)));
+}
+
+/** Returns the lowest format version that holds this identity. */
+function versionOf({ chains, adopted, releasedAt, history }: ClusterIdentity): number {
+  if (chains !== undefined) return WITH_CHAINS;
+  if ((adopted ?? releasedAt) !== undefined) return ADOPTED;
+  return history === undefined ? VERSION : WITH_HISTORY;
 }
 
 export function decodeIdentity(text: Secret, where: string): ClusterIdentity {
@@ -156,7 +167,8 @@ export function decodeIdentity(text: Secret, where: string): ClusterIdentity {
 }
 
 export function encodeInventory(inventory: Inventory): string {
-  return encode('inventory', inventorySchema.parse(inventory));
+  const isMoving = inventory.hosts.some(({ movedFrom }) => movedFrom !== undefined);
+  return encode('inventory', inventorySchema.parse(inventory), isMoving ? MOVING : VERSION);
 }
 
 export function decodeInventory(text: string, where: string): Inventory {
@@ -349,7 +361,7 @@ function encode(kind: string, content: object, version = VERSION): string {
 function decode<T>(kind: string, schema: z.ZodType<T>, text: string, where: string): T {
   const { keelson, version, ...content } = decodeHeader(text, where);
   if (keelson !== kind) throw damaged(where, `it is not a keelson ${kind} file`);
-  checkVersion(version, where, kind === 'cluster' ? ADOPTED : VERSION);
+  checkVersion(version, where, NEWEST[kind]);
   const result = schema.safeParse(content, { jitless: true });
   if (result.success) return result.data;
   const issue = result.error.issues[0];

@@ -439,10 +439,27 @@ describe('damage', () => {
     });
   });
 
+  it('has a higher version with a company’s chain, and only while a machine moves, so that 0.1.0 does not call it damaged', async () => {
+    const made = await filled();
+    const versions = async () => [
+      JSON.parse(reveal(await made.unseal(readFileSync(file('cluster.age'), 'utf8')))).version,
+      JSON.parse(readFileSync(file('inventory.json'), 'utf8')).version,
+    ];
+    const chains = [{ chain: ca.certificate, anchor: otherCa.certificate }];
+    const hosts = inventory().hosts.map((host) => ({ ...host, movedFrom: ['10.76.0.10'] }));
+    expect(await versions()).toEqual([1, 1]);
+    await made.storeChains(chains);
+    await made.saveInventory({ ...inventory(), hosts });
+    expect(await versions()).toEqual([4, 2]);
+    expect(await made.read()).toMatchObject({ identity: { chains }, inventory: { hosts } });
+    await made.saveInventory(inventory());
+    expect(await versions()).toEqual([4, 1]);
+  });
+
   it('is told from a newer version', async () => {
     const made = await filled();
     const text = readFileSync(file('inventory.json'), 'utf8');
-    writeFileSync(file('inventory.json'), text.replace('"version": 1', '"version": 2'));
+    writeFileSync(file('inventory.json'), text.replace('"version": 1', '"version": 3'));
     await expect(made.read()).rejects.toMatchObject({ code: 'vault.version' });
     writeFileSync(file('inventory.json'), text.replace('"version": 1', '"version": 0'));
     await expect(made.read()).rejects.toMatchObject({ code: 'vault.unreadable' });
