@@ -1,5 +1,5 @@
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { parseEtcdCluster } from '../../src/config/parse.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { Secret } from '../../src/model/secret.ts';
@@ -10,6 +10,7 @@ import { renderEtcdCluster } from '../../src/operations/etcd-cluster/render.ts';
 import { planDocument } from '../../src/operations/reports/plan-document.ts';
 import { planReport } from '../../src/operations/reports/plan-report.ts';
 import { writeSavedPlan } from '../../src/operations/run/saved-plan.ts';
+import { LAST_CA, sign } from '../company.ts';
 import { type Applied, describeApplied } from '../scenarios/sim/apply.ts';
 import { restoreWith } from '../scenarios/sim/restoring.ts';
 import { adoptStored } from './adopt-stored.ts';
@@ -36,11 +37,13 @@ for (const cluster of ['adopted', ...readdirSync(inputs)]) {
     process.stdout.write(`${folder}\n`);
     continue;
   }
+  if (cluster === 'company-ca') signCompanyCa();
   const stored = await (cluster === 'adopted' ? adoptStored('.') : bareMachines());
   const { sim } = stored;
   if (cluster === 'groups') extendKernels(stored);
   await (cluster === 'half-made' ? makeHalf(stored) : expectEnd('done', applyStored(stored, 'cluster.yaml')));
   if (cluster === 'half-restored') await restoreHalf(stored);
+  if (cluster === 'half-moved') await moveHalf(stored);
   if (cluster === 'kept') await backUp(stored);
   const rotation = pausedRotations[cluster];
   for (let pass = 1; rotation !== undefined && pass <= 2; pass += 1)
@@ -85,16 +88,42 @@ async function makeHalf(stored: StoredCluster): Promise<void> {
   sim.whenKubeadm(first, 'certificates', killed);
   await expectEnd('failed', applyStored(stored, 'cluster.yaml'));
   sim.whenKubeadm(first, 'certificates', () => {});
-  const joins = (): boolean => {
+  await killAt(stored, 'control-plane-join');
+}
+
+/** Gives all machines other addresses, and kills the run that follows them. */
+async function moveHalf(stored: StoredCluster): Promise<void> {
+  renameSync('moved.yaml', 'cluster.yaml');
+  const { sim } = stored;
+  await using context = await stored.open('cluster.yaml');
+  for (const id of sim.machines.keys()) sim.powerOff(id, 5_000);
+  sim.reconfigure(context.subject.config);
+  await sim.clock.advance(30_000);
+  await killAt(stored, 'server-moved');
+}
+
+/** Runs `apply`, and kills it when a step of this kind begins. */
+async function killAt(stored: StoredCluster, wanted: string): Promise<void> {
+  const { sim } = stored;
+  const hasBegun = (): boolean => {
     const events = [...sim.journals.values()].flat();
     const steps = events.flatMap((event) => (event.type === 'run.started' ? event.plan.steps : []));
-    const join = steps.find(({ kind }) => kind === 'control-plane-join');
-    return events.some((event) => event.type === 'step.started' && event.step === join?.id);
+    const step = steps.find(({ kind }) => kind === wanted);
+    return events.some((event) => event.type === 'step.started' && event.step === step?.id);
   };
   const onCall = (): void => {
-    if (joins()) sim.killOperators();
+    if (hasBegun()) sim.killOperators();
   };
   await expectEnd('died', applyStored(stored, 'cluster.yaml', { onCall }));
+}
+
+/** Writes an intermediate CA with its chain beside cluster.yaml. */
+function signCompanyCa(): void {
+  const pki = resolve('pki');
+  const { certificate, key } = sign(pki, 'Kubernetes', { by: sign(pki, 'Root'), extensions: [LAST_CA] });
+  renameSync(certificate, 'kubernetes-ca.crt');
+  renameSync(key, 'kubernetes-ca.key');
+  rmSync(pki, { recursive: true });
 }
 
 /** Restores a backup, and leaves out the `apply` that follows. */
