@@ -32,10 +32,10 @@ const WITH_HISTORY = 2;
 const ADOPTED = 3;
 /** The format version of a cluster.age that has the chain of a company's CA. */
 const WITH_CHAINS = 4;
-/** The format version of inventory.json while machines change their addresses. */
+/** The format version of inventory.json and joining.json while machines change their addresses. */
 const MOVING = 2;
 /** The newest format version of each kind of file that has more than one. */
-const NEWEST: Readonly<Record<string, number>> = { cluster: WITH_CHAINS, inventory: MOVING };
+const NEWEST: Readonly<Record<string, number>> = { cluster: WITH_CHAINS, inventory: MOVING, joining: MOVING };
 
 const time = z.iso.datetime();
 
@@ -167,8 +167,11 @@ export function decodeIdentity(text: Secret, where: string): ClusterIdentity {
 }
 
 export function encodeInventory(inventory: Inventory): string {
-  const isMoving = inventory.hosts.some(({ movedFrom }) => movedFrom !== undefined);
-  return encode('inventory', inventorySchema.parse(inventory), isMoving ? MOVING : VERSION);
+  return encode('inventory', inventorySchema.parse(inventory), versionOfHosts(inventory.hosts));
+}
+
+function versionOfHosts(hosts: readonly InventoryHost[]): number {
+  return hosts.some(({ movedFrom }) => movedFrom !== undefined) ? MOVING : VERSION;
 }
 
 export function decodeInventory(text: string, where: string): Inventory {
@@ -176,7 +179,7 @@ export function decodeInventory(text: string, where: string): Inventory {
 }
 
 export function encodeJoining(hosts: readonly InventoryHost[]): string {
-  return encode('joining', joiningSchema.parse({ hosts }));
+  return encode('joining', joiningSchema.parse({ hosts }), versionOfHosts(hosts));
 }
 
 export function decodeJoining(text: string, where: string): readonly InventoryHost[] {

@@ -454,6 +454,9 @@ describe('damage', () => {
     expect(await made.read()).toMatchObject({ identity: { chains }, inventory: { hosts } });
     await made.saveInventory(inventory());
     expect(await versions()).toEqual([4, 1]);
+    await made.saveJoining(hosts);
+    expect(JSON.parse(readFileSync(file('joining.json'), 'utf8')).version).toBe(2);
+    expect(await made.read()).toMatchObject({ joining: hosts });
   });
 
   it('is told from a newer version', async () => {
