@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { causeIn, complaintOf } from './component-cause.ts';
+import { causeIn, complaintOf, failsToStart } from './component-cause.ts';
 import { nodeLogsIn } from './node-logs.ts';
 
 // The output of etcd 3.6.8, with a part of the usage that follows.
@@ -70,4 +70,17 @@ it('an etcd that was told to stop, and waits for the kubelet’s back-off, has n
   const backOff =
     'pods|E0104 09:55:44.088216 2027 pod_workers.go:1338] "Error syncing pod, skipping" err="failed to \\"StartContainer\\" for \\"etcd\\" with CrashLoopBackOff: \\"back-off 40s restarting failed container=etcd\\""\n';
   expect(causeIn(nodeLogsIn([...log, backOff].join('')), 'cp-0', '', ['etcd'])).toBeNull();
+});
+
+// The messages of kubelet 1.37.3, for an image that lacks the binary.
+it('a container that the runtime cannot start is a crash loop, and its back-off does not hide the cause', () => {
+  const words = nodeLogsIn(String.raw`silent|kube-apiserver|20
+log|kube-apiserver|3|
+pods|E0104 14:01:11.838960   77673 pod_workers.go:1338] "Error syncing pod, skipping" err="failed to \"StartContainer\" for \"kube-apiserver\" with RunContainerError: \"failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec: \\\"kube-apiserver\\\": executable file not found in $PATH\"" pod="kube-system/kube-apiserver-cp-0" podUID="dd4af2c9989e0a8720c30711ef74b94f"
+pods|E0104 14:01:21.658325   77673 pod_workers.go:1338] "Error syncing pod, skipping" err="failed to \"StartContainer\" for \"kube-apiserver\" with CrashLoopBackOff: \"back-off 1m20s restarting failed container=kube-apiserver pod=kube-apiserver-cp-0_kube-system(dd4af2c9989e0a8720c30711ef74b94f)\"" pod="kube-system/kube-apiserver-cp-0" podUID="dd4af2c9989e0a8720c30711ef74b94f"
+`);
+  expect(failsToStart(words, 'kube-apiserver', 35_000)).toBe(true);
+  expect(causeIn(words, 'cp-0', '', ['kube-apiserver'])?.message).toMatch(
+    /^the container kube-apiserver on cp-0 cannot be started \(RunContainerError\): .*executable file not found/,
+  );
 });

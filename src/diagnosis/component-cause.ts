@@ -21,6 +21,7 @@ const FIELDS: Readonly<Record<Component, string>> = {
 const AGAIN = 'then run the same command again';
 /** Matches the kubelet's reasons for an image that it cannot pull. */
 const IMAGE_REASONS = /^(?:ErrImage\w*|ImagePullBackOff|ImageInspectError|InvalidImageName|RegistryUnavailable)$/;
+const BACK_OFF = 'CrashLoopBackOff';
 /** A container that was restarted this many times counts as crash-looping, even if it is running at the moment. */
 const MANY = 3;
 
@@ -72,7 +73,7 @@ export function failsToStart(
 
 /** Whether the kubelet delays the next start of the component's container. */
 export function isInBackOff(words: NodeLogs, component: Component): boolean {
-  return !words.running.has(component) && startProblem(words, component)?.reason === 'CrashLoopBackOff';
+  return !words.running.has(component) && startProblem(words, component)?.reason === BACK_OFF;
 }
 
 /** Returns the newest error that a running component has logged; null when it has logged none. */
@@ -112,10 +113,11 @@ function componentCause(words: NodeLogs, component: Component, host: string): Ca
       message: `the kubelet on ${host} cannot read ${component}.yaml: ${refused.replace(/^\S+\.yaml: |, please check config file$/g, '')}`,
       action: `Correct /etc/kubernetes/manifests/${component}.yaml on ${host}, or move it out of that directory; ${AGAIN}.`,
     };
-  const start = startProblem(words, component);
-  if (start !== null && IMAGE_REASONS.test(start.reason)) return imageCause(words, component, host, start.said);
   const ended = words.running.has(component) ? words.logs.get(component)?.[1] : words.logs.get(component)?.[0];
-  if (start !== null && start.reason !== 'CrashLoopBackOff')
+  // The runtime may have failed to start a container that has no log. The kubelet names that cause once, and then repeats only the back-off.
+  const start = startProblem(words, component, ended?.lines.join('') === '' ? BACK_OFF : null);
+  if (start !== null && IMAGE_REASONS.test(start.reason)) return imageCause(words, component, host, start.said);
+  if (start !== null && start.reason !== BACK_OFF)
     return {
       message: `the container ${component} on ${host} cannot be started (${start.reason}): ${start.said}`,
       action: `Fix what the container runtime names (mounts are in ${FIELDS[component]}), ${AGAIN}.`,
@@ -187,11 +189,15 @@ function kubeletCause({ complaints, kubelet }: NodeLogs, host: string): Cause {
   };
 }
 
-/** Returns the kubelet's newest message about starting the container. */
-function startProblem({ pods }: NodeLogs, component: string): { reason: string; said: string } | null {
+/** Returns the kubelet's newest message about starting the container. Messages with the reason `ignored` do not count. */
+function startProblem(
+  { pods }: NodeLogs,
+  component: string,
+  ignored: string | null = null,
+): { reason: string; said: string } | null {
   for (const line of [...pods].reverse().map(plainQuotes)) {
     const found = startIn(line, component);
-    if (found !== null) return found;
+    if (found !== null && found.reason !== ignored) return found;
   }
   return null;
 }

@@ -4,23 +4,17 @@
 minutes=$1
 shift
 
-# The kernel truncates process names to 15 characters, hence `kube-controller`.
-for process in /proc/[0-9]*; do
-  read -r name <"$process/comm" && [ "$process/ns/net" -ef /proc/self/ns/net ] || continue
-  case $name in
-    etcd | kube-apiserver | kube-scheduler) echo "runs|$name" ;;
-    kube-controller) echo 'runs|kube-controller-manager' ;;
-  esac
-done 2>/dev/null
-
 for container do
   find /var/log/pods -path "/var/log/pods/kube-system_$container-*/$container/*.log" -mmin "-$minutes" -printf '%T@ %p\n' 2>/dev/null |
     sort -rn |
     head -n 2 |
     while read -r written file; do
       instance=${file##*/}
-      echo "silent|$container|$(($(date +%s) - ${written%.*}))"
+      silent=$(($(date +%s) - ${written%.*}))
+      echo "silent|$container|$silent"
       {
+        # A container that the runtime cannot start leaves an empty log, and gets one empty line. A newer empty log may be of a container that is starting.
+        [ -s "$file" ] || [ "$silent" -lt 10 ] || echo
         # The first line is included too, because etcd reports a problem first, and then prints all of its flags.
         [ "$(wc -l <"$file")" -le 25 ] || head -n 1 -- "$file"
         # The reason for a panic stands above its stack trace, and the signal that has stopped etcd stands above the lines of its shutdown.
@@ -30,6 +24,16 @@ for container do
       } | cut -c 1-2000 | sed "s/^/log|$container|${instance%.log}|/"
     done
 done
+
+# Processes are read after the logs, so that a container which starts meanwhile does not look as if it had exited.
+# The kernel truncates process names to 15 characters, hence `kube-controller`.
+for process in /proc/[0-9]*; do
+  read -r name <"$process/comm" && [ "$process/ns/net" -ef /proc/self/ns/net ] || continue
+  case $name in
+    etcd | kube-apiserver | kube-scheduler) echo "runs|$name" ;;
+    kube-controller) echo 'runs|kube-controller-manager' ;;
+  esac
+done 2>/dev/null
 
 echo "kubelet-is|$(systemctl show --property=ActiveState --value kubelet.service 2>/dev/null)"
 journal=$(journalctl -u kubelet.service -o cat --no-pager -S "-${minutes}min" -n 3000 2>/dev/null | cut -c 1-2000)

@@ -85,3 +85,15 @@ it('leaves out a file that the API server quotes, however long it is', () => {
   expect(stdout).toContain("Object 'Kind' is missing in the file");
   expect(stdout).not.toContain('secret');
 });
+
+it.each([
+  [10, ['log|kube-apiserver|3|']],
+  [9, []],
+])('counts a container whose log has been empty for %i s only if it cannot still be starting', (seconds, wanted) => {
+  writeFileSync(join(folder, '3.log'), '');
+  program('find', `case $* in */kube-apiserver/*) echo "100.5 ${folder}/3.log";; esac`);
+  program('date', `echo ${100 + seconds}`);
+  const [name, ...args] = nodeLogs(10).argv;
+  const { stdout } = spawnSync(name, args, { env: { PATH: `${folder}:/usr/bin:/bin` }, encoding: 'utf8' });
+  expect(stdout.split('\n').filter((line) => line.startsWith('log|'))).toEqual(wanted);
+});
