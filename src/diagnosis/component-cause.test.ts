@@ -74,13 +74,21 @@ it('an etcd that was told to stop, and waits for the kubelet’s back-off, has n
 
 // The messages of kubelet 1.37.3, for an image that lacks the binary.
 it('a container that the runtime cannot start is a crash loop, and its back-off does not hide the cause', () => {
-  const words = nodeLogsIn(String.raw`silent|kube-apiserver|20
-log|kube-apiserver|3|
-pods|E0104 14:01:11.838960   77673 pod_workers.go:1338] "Error syncing pod, skipping" err="failed to \"StartContainer\" for \"kube-apiserver\" with RunContainerError: \"failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec: \\\"kube-apiserver\\\": executable file not found in $PATH\"" pod="kube-system/kube-apiserver-cp-0" podUID="dd4af2c9989e0a8720c30711ef74b94f"
+  const kubelet = String.raw`pods|E0104 14:01:11.838960   77673 pod_workers.go:1338] "Error syncing pod, skipping" err="failed to \"StartContainer\" for \"kube-apiserver\" with RunContainerError: \"failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec: \\\"kube-apiserver\\\": executable file not found in $PATH\"" pod="kube-system/kube-apiserver-cp-0" podUID="dd4af2c9989e0a8720c30711ef74b94f"
 pods|E0104 14:01:21.658325   77673 pod_workers.go:1338] "Error syncing pod, skipping" err="failed to \"StartContainer\" for \"kube-apiserver\" with CrashLoopBackOff: \"back-off 1m20s restarting failed container=kube-apiserver pod=kube-apiserver-cp-0_kube-system(dd4af2c9989e0a8720c30711ef74b94f)\"" pod="kube-system/kube-apiserver-cp-0" podUID="dd4af2c9989e0a8720c30711ef74b94f"
-`);
-  expect(failsToStart(words, 'kube-apiserver', 35_000)).toBe(true);
-  expect(causeIn(words, 'cp-0', '', ['kube-apiserver'])?.message).toMatch(
-    /^the container kube-apiserver on cp-0 cannot be started \(RunContainerError\): .*executable file not found/,
-  );
+`;
+  const causeAfter = (text: string) =>
+    causeIn(nodeLogsIn(`${text}${kubelet}`), 'cp-0', '', ['kube-apiserver'])?.message;
+  const empty = 'silent|kube-apiserver|20\nlog|kube-apiserver|3|\n';
+  expect(failsToStart(nodeLogsIn(`${empty}${kubelet}`), 'kube-apiserver', 35_000)).toBe(true);
+  for (const logs of [empty, ''])
+    expect(causeAfter(logs)).toMatch(
+      /^the container kube-apiserver on cp-0 cannot be started \(RunContainerError\): .*executable file not found/,
+    );
+  expect(causeAfter(`runs|kube-apiserver\nlog|kube-apiserver|4|serving\n${empty}`), 'after a repair').toBeUndefined();
+});
+
+it('an etcd that runs and logs nothing is not blamed for the errors of its last shutdown', () => {
+  const words = nodeLogsIn('runs|etcd\nlog|etcd|4|\nlog|etcd|3|{"level":"error","msg":"setting up serving failed"}\n');
+  expect(causeIn(words, 'etcd-0', '', ['etcd'])).toBeNull();
 });

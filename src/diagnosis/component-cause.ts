@@ -113,16 +113,19 @@ function componentCause(words: NodeLogs, component: Component, host: string): Ca
       message: `the kubelet on ${host} cannot read ${component}.yaml: ${refused.replace(/^\S+\.yaml: |, please check config file$/g, '')}`,
       action: `Correct /etc/kubernetes/manifests/${component}.yaml on ${host}, or move it out of that directory; ${AGAIN}.`,
     };
-  const ended = words.running.has(component) ? words.logs.get(component)?.[1] : words.logs.get(component)?.[0];
+  const [newest, previous] = words.logs.get(component) ?? [];
+  const runs = words.running.has(component);
+  const hasLogged = newest !== undefined && newest.lines.join('') !== '';
   // The runtime may have failed to start a container that has no log. The kubelet names that cause once, and then repeats only the back-off.
-  const start = startProblem(words, component, ended?.lines.join('') === '' ? BACK_OFF : null);
+  const start = startProblem(words, component, runs || hasLogged ? null : BACK_OFF);
   if (start !== null && IMAGE_REASONS.test(start.reason)) return imageCause(words, component, host, start.said);
   if (start !== null && start.reason !== BACK_OFF)
     return {
       message: `the container ${component} on ${host} cannot be started (${start.reason}): ${start.said}`,
       action: `Fix what the container runtime names (mounts are in ${FIELDS[component]}), ${AGAIN}.`,
     };
-  const said = ended === undefined || wasStopped(ended.lines) ? '' : exitReason(ended.lines);
+  const ended = runs ? previous : newest;
+  const said = !hasLogged || ended === undefined || wasStopped(ended.lines) ? '' : exitReason(ended.lines);
   if (said === '') return null;
   return {
     message: `${component} on ${host} exits as soon as it starts: ${said}`,

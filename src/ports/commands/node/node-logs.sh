@@ -11,10 +11,12 @@ for container do
     while read -r written file; do
       instance=${file##*/}
       silent=$(($(date +%s) - ${written%.*}))
+      # A new log that is still empty may belong to a container that is starting.
+      [ -s "$file" ] || [ "$silent" -ge 10 ] || continue
       echo "silent|$container|$silent"
       {
-        # A container that the runtime cannot start leaves an empty log, and gets one empty line. A newer empty log may be of a container that is starting.
-        [ -s "$file" ] || [ "$silent" -lt 10 ] || echo
+        # A container that the runtime cannot start leaves an empty log, and gets one empty line.
+        [ -s "$file" ] || echo
         # The first line is included too, because etcd reports a problem first, and then prints all of its flags.
         [ "$(wc -l <"$file")" -le 25 ] || head -n 1 -- "$file"
         # The reason for a panic stands above its stack trace, and the signal that has stopped etcd stands above the lines of its shutdown.

@@ -87,7 +87,7 @@ it('leaves out a file that the API server quotes, however long it is', () => {
 });
 
 it.each([
-  [10, ['log|kube-apiserver|3|']],
+  [10, ['silent|kube-apiserver|10', 'log|kube-apiserver|3|']],
   [9, []],
 ])('counts a container whose log has been empty for %i s only if it cannot still be starting', (seconds, wanted) => {
   writeFileSync(join(folder, '3.log'), '');
@@ -95,5 +95,5 @@ it.each([
   program('date', `echo ${100 + seconds}`);
   const [name, ...args] = nodeLogs(10).argv;
   const { stdout } = spawnSync(name, args, { env: { PATH: `${folder}:/usr/bin:/bin` }, encoding: 'utf8' });
-  expect(stdout.split('\n').filter((line) => line.startsWith('log|'))).toEqual(wanted);
+  expect(stdout.split('\n').filter((line) => /^(?:log|silent)\|/.test(line))).toEqual(wanted);
 });

@@ -216,11 +216,12 @@ describe('an API server that has been restarted four times before', () => {
     const late = (startMs: number, kubeletSays: string) => awaited(false, 900, {}, { startMs, kubeletSays });
     await expect(late(310_000, BACK_OFF)).resolves.toBeUndefined();
     await expect(late(310_000, '')).rejects.toMatchObject({ code: 'kube.component-down' });
+    await expect(awaited(true, 900, {}, { startMs: 310_000, kubeletSays: BACK_OFF })).rejects.toThrow();
     await expect(late(500_000, BACK_OFF)).rejects.toMatchObject({ code: 'kube.component-down' });
   });
 
-  it('is named as the cause at the first look, if it had not run before either', async () => {
-    await expect(awaited(false, 37, { node: { componentArguments: new Map() } })).rejects.toThrow('no such flag');
+  it('may wait for the back-off in a repeated run too, which finds it stopped', async () => {
+    await expect(awaited(false, 37, { node: { componentArguments: new Map() } })).resolves.toBeUndefined();
   });
 
   it('is named as the cause when it does not run', async () => {

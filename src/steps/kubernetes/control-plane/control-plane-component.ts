@@ -19,7 +19,7 @@ import { isInUse } from '../../../state/cluster-complete.ts';
 import { argumentsDigest } from '../../../state/control-plane/arguments-digest.ts';
 import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { longShutdownDelayMs } from '../../../state/control-plane/shutdown-delay.ts';
-import { factIfKnown, factOf, fileExists } from '../../../state/fact.ts';
+import { factOf, fileExists } from '../../../state/fact.ts';
 import { getsOtherKeys } from '../../../state/keys/key-files.ts';
 import { serverLags } from '../../../state/keys/rotation.ts';
 import { fileChanges } from '../../lib/compare.ts';
@@ -35,7 +35,7 @@ import { mustAccept } from './must-accept.ts';
 
 /** How long keelson waits for a component. This is enough for a slow machine to start a container, and for an API server to become ready. */
 const START_MS = 180_000;
-/** The kubelet's back-off doubles up to this time. A wait that meets it is longer by as much. */
+/** The kubelet's back-off doubles up to this time. It does not count for `START_MS`. */
 const LONGEST_BACK_OFF_MS = 300_000;
 const POLL_MS = 500;
 /**
@@ -202,27 +202,26 @@ export async function started(
   digest: string,
 ): Promise<void> {
   const begun = world.clock.monotonicMs();
-  const hasRun = (factIfKnown(view.facts, on, 'node')?.componentArguments.get(component) ?? []).length > 0;
   let looked = begun;
-  let isDelayed = false;
-  const look = async (): Promise<string | null> => {
+  let delayedAt: number | null = null;
+  world.note(`waiting for ${component}`);
+  const wait = { withinMs: LONGEST_BACK_OFF_MS + START_MS, everyMs: POLL_MS, mayStop: false };
+  const late = await waitUntil(world, wait, async () => {
     const state = await stateOf(world, view, on, component, digest);
     const now = world.clock.monotonicMs();
-    if (state === null || now < looked + LOOK_MS) return state;
+    const isLate = now >= (delayedAt ?? begun) + START_MS * (world.patience ?? 1);
+    if (state === null || (!isLate && now < looked + LOOK_MS)) return state;
     looked = now;
     const words = await wordsOf(world, (text) => text);
-    if (words === null) return state;
-    if (failsToStart(words, component, hasRun ? now - begun : null)) throw down(on, component, state, words);
-    if (!isDelayed && isInBackOff(words, component)) {
-      isDelayed = true;
-      world.note(`the kubelet delays ${component} by up to five minutes, because it has restarted several times`);
+    if (isLate || (words !== null && failsToStart(words, component, now - begun)))
+      throw down(on, component, state, words);
+    if (words !== null && isInBackOff(words, component)) {
+      if (delayedAt === null)
+        world.note(`the kubelet delays ${component} by up to five minutes, because it has restarted several times`);
+      delayedAt = now;
     }
     return state;
-  };
-  const wait = (withinMs: number) => waitUntil(world, { withinMs, everyMs: POLL_MS, mayStop: false }, look);
-  world.note(`waiting for ${component}`);
-  let late = await wait(START_MS);
-  if (late !== null && isDelayed) late = await wait(LONGEST_BACK_OFF_MS);
+  });
   if (late !== null) throw down(on, component, late, await wordsOf(world, (text) => text));
 }
 
