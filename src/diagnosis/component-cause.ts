@@ -58,22 +58,26 @@ export function endsAgainAndAgain({ running, logs }: NodeLogs, component: Compon
 const ENDED_TIMES = 2;
 
 /**
- * Whether a wait for the component is in vain, because it exits after each start. `stoppedMs` is the time since keelson has stopped a running container;
- * null if none ran. A pod whose manifest comes back unchanged may keep its restart count and its back-off. Then only a later container's exit counts.
+ * Whether a wait for the component is in vain, because it exits after each start. A pod whose manifest is unchanged keeps its restart count and its back-off,
+ * also after a repair. So only an exit within the last `waitedMs` counts.
  */
-export function failsToStart(
-  { running, logs, silentFor }: NodeLogs,
-  component: Component,
-  stoppedMs: number | null,
-): boolean {
+export function failsToStart({ running, logs, silentFor }: NodeLogs, component: Component, waitedMs: number): boolean {
   if (running.has(component) || (logs.get(component)?.[0]?.instance ?? 0) < ENDED_TIMES) return false;
   // The margin covers the rounding to whole seconds.
-  return stoppedMs === null || (silentFor.get(component) ?? 0) + 2 < stoppedMs / 1000;
+  return (silentFor.get(component) ?? 0) + 2 < waitedMs / 1000;
 }
 
 /** Whether the kubelet delays the next start of the component's container. */
 export function isInBackOff(words: NodeLogs, component: Component): boolean {
   return !words.running.has(component) && startProblem(words, component)?.reason === BACK_OFF;
+}
+
+/** The kubelet's back-off doubles up to this time. */
+export const LONGEST_BACK_OFF_MS = 300_000;
+
+/** Returns the note that explains a wait for the back-off. */
+export function backOffNote(component: Component): string {
+  return `the kubelet delays ${component} by up to five minutes, because it has restarted several times`;
 }
 
 /** Returns the newest error that a running component has logged; null when it has logged none. */

@@ -56,6 +56,16 @@ etcdJourney(create, [
       await cluster.keelsonEnds(0, ['apply', '--yes']);
     },
   },
+  {
+    name: 'one apply repairs a member that crashes without its key, although the kubelet delays its next start',
+    run: async (cluster) => {
+      const machine = cluster.machine('etcd-1');
+      await machine.exec(['sh', '-ec', 'rm /etc/kubernetes/pki/etcd/server.key; pkill -KILL -x etcd']);
+      const said = async () => (await machine.exec(['journalctl', '-u', 'kubelet', '-o', 'cat', '-n', '20'])).stdout;
+      await expect.poll(said, { timeout: 240_000 }).toMatch(/back-off \dm\w+ restarting failed container=etcd/);
+      await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 480_000 });
+    },
+  },
   // This case comes before the restore and the repair, which keep old data in the data directory.
   {
     name: 'the data moves when cluster.yaml names another directory',

@@ -1,4 +1,10 @@
-import { causeIn, failsToStart } from '../../diagnosis/component-cause.ts';
+import {
+  backOffNote,
+  causeIn,
+  failsToStart,
+  isInBackOff,
+  LONGEST_BACK_OFF_MS,
+} from '../../diagnosis/component-cause.ts';
 import { nodeLogsText } from '../../diagnosis/node-logs.ts';
 import { clientEndpoint } from '../../facts/etcd.ts';
 import { etcdDataProbe } from '../../facts/files.ts';
@@ -8,7 +14,6 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { World } from '../../ports/world.ts';
 import { fullDisk } from '../../state/etcd/etcd-disk-space.ts';
-import { factIfKnown } from '../../state/fact.ts';
 import { wordsOf } from '../kubernetes/kubeadm/kubeadm.ts';
 import { waitUntil } from '../lib/wait.ts';
 
@@ -18,35 +23,40 @@ const POLL_MS = 200;
  * interval gives the kubelet time for them.
  */
 const LOOK_MS = 35_000;
+/** The kubelet's back-off does not count for this time. */
 const STARTS_MS = 120_000;
 
 /**
  * Waits until the member answers with its new manifest. If etcd exits repeatedly, for example because of an unknown flag, rejects with an error that quotes
  * etcd's log. If the member is only slow, the wait ends without an error, and the step's own check decides.
  */
-export async function etcdStarts(world: World, { desired, facts }: View, on: HostId): Promise<void> {
+export async function etcdStarts(world: World, { desired }: View, on: HostId): Promise<void> {
   const member = desired.members.find(({ host }) => host === on);
   if (member === undefined) return;
   const begun = world.clock.monotonicMs();
-  const hasRun = factIfKnown(facts, on, 'etcdProcess')?.is === 'running';
   let looks = 1;
-  await waitUntil(world, { withinMs: STARTS_MS, everyMs: POLL_MS, mayStop: false }, async () => {
+  let delayedMs = 0;
+  await waitUntil(world, { withinMs: LONGEST_BACK_OFF_MS + STARTS_MS, everyMs: POLL_MS, mayStop: false }, async () => {
     const status = await world.etcd.status(clientEndpoint(desired, member), world.signal);
     if (status.is === 'ok') return null;
-    if (world.clock.monotonicMs() - begun >= looks * LOOK_MS) {
+    const waitedMs = world.clock.monotonicMs() - begun;
+    if (waitedMs >= looks * LOOK_MS) {
       looks += 1;
       await mustHaveSpace(world, desired, on);
-      const stoppedMs = hasRun ? world.clock.monotonicMs() - begun : null;
       const words = await wordsOf(world, (text) => text);
-      const cause = words !== null && failsToStart(words, 'etcd', stoppedMs) ? causeIn(words, on, '', ['etcd']) : null;
+      const cause = words !== null && failsToStart(words, 'etcd', waitedMs) ? causeIn(words, on, '', ['etcd']) : null;
       if (words !== null && cause !== null)
         throw new KeelsonError('etcd.ends', cause.message, {
           host: on,
           action: cause.action,
           output: nodeLogsText(words),
         });
+      if (words !== null && isInBackOff(words, 'etcd')) {
+        if (delayedMs === 0) world.note(backOffNote('etcd'));
+        delayedMs = waitedMs;
+      }
     }
-    return status.message;
+    return waitedMs < delayedMs + STARTS_MS * (world.patience ?? 1) ? status.message : null;
   });
 }
 

@@ -1,6 +1,13 @@
 import { type Component, componentManifests, components, nextManifest } from '../../../desired/components.ts';
 import { changedByPass } from '../../../desired/key-rotation.ts';
-import { causeIn, complaintOf, failsToStart, isInBackOff } from '../../../diagnosis/component-cause.ts';
+import {
+  backOffNote,
+  causeIn,
+  complaintOf,
+  failsToStart,
+  isInBackOff,
+  LONGEST_BACK_OFF_MS,
+} from '../../../diagnosis/component-cause.ts';
 import { errorIn } from '../../../diagnosis/kubeadm-failure.ts';
 import { type NodeLogs, nodeLogsText } from '../../../diagnosis/node-logs.ts';
 import { askComponents, componentsOf } from '../../../facts/components.ts';
@@ -33,10 +40,8 @@ import { balancerNotices } from './balancer-notices.ts';
 import { kubeletsHeard } from './kubelets-heard.ts';
 import { mustAccept } from './must-accept.ts';
 
-/** How long keelson waits for a component. This is enough for a slow machine to start a container, and for an API server to become ready. */
+/** This time is enough for a slow machine to start a container, and for an API server to become ready. The kubelet's back-off does not count for it. */
 const START_MS = 180_000;
-/** The kubelet's back-off doubles up to this time. It does not count for `START_MS`. */
-const LONGEST_BACK_OFF_MS = 300_000;
 const POLL_MS = 500;
 /**
  * While keelson waits for a component, it checks the machine's logs for a crash loop at this interval. One interval is long enough for the kubelet to start a
@@ -216,8 +221,7 @@ export async function started(
     if (isLate || (words !== null && failsToStart(words, component, now - begun)))
       throw down(on, component, state, words);
     if (words !== null && isInBackOff(words, component)) {
-      if (delayedAt === null)
-        world.note(`the kubelet delays ${component} by up to five minutes, because it has restarted several times`);
+      if (delayedAt === null) world.note(backOffNote(component));
       delayedAt = now;
     }
     return state;
