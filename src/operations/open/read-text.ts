@@ -1,9 +1,16 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { readTextFile } from '../../files/read-text.ts';
+import { KeelsonError } from '../../model/errors.ts';
 
-/** Reads the configuration, or a file that it names. */
-export function readText(file: string): Promise<string> {
-  return readTextFile(file, 'config.unreadable');
+/** Reads the configuration. Most commands read it twice, and a pipe is empty the second time. */
+export async function readText(file: string): Promise<string> {
+  const text = await readTextFile(file, 'config.unreadable');
+  if (text === '' && (await stat(file)).isFIFO())
+    throw new KeelsonError('config.unreadable', `${file} is a pipe, which this command cannot read by its name`, {
+      where: file,
+      action: 'Send the configuration to standard input, and give -f -.',
+    });
+  return text;
 }
 
 /** Reads a file that another program has written. It may be UTF-16, as after `>` in Windows PowerShell, and may begin with a byte order mark. */
