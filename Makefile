@@ -41,7 +41,7 @@ test-long: install ## the second half of CI: the long tests, and the other journ
 journey: install ## one journey on machines, or one of its cases (NAME=stacked CASE='power cut')
 	@$(node) tools/test.ts journey '$(SOFTWARE)' '$(NAME)' '$(CASE)'
 
-test-release: install ## before a release: all tests on machines that have not passed for this version (ONLY='stacked|restore' runs these again; PART=2/4)
+test-release: install ## before a release: all tests on machines that have not passed for this version (ONLY='stacked|restore' runs these again; PART=2/3)
 	@$(node) tools/test.ts release source '$(ONLY)' '$(or $(PART),1/1)'
 
 test-matrix: install ## when versions change: old and coming Kubernetes, a machine with its own kernel, 200 nodes, conformance (ONLY= as above)
