@@ -73,6 +73,7 @@ const announced: Readonly<Record<string, Readonly<Record<string, Announced>>>> =
     },
   },
   caff0fb0: {},
+  '0.2.0': {},
 };
 
 function announcedSteps({ release, cluster }: { release: string; cluster: string }): readonly string[] {
@@ -227,6 +228,8 @@ it.each([
   ['caff0fb0/stacked', 1],
   ['caff0fb0/paused-keys', 2],
   ['caff0fb0/adopted', 3],
+  ['0.2.0/stacked', 1],
+  ['0.2.0/company-ca', 4],
 ])('%s has a cluster.age of format %i', async (cluster, version) => {
   const read = (name: string): string => readFileSync(join(import.meta.dirname, cluster, name), 'utf8');
   const age = new Decrypter();
