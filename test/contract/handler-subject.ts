@@ -1,7 +1,6 @@
 import type { Machine } from '../../lab/index.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { Secret } from '../../src/model/secret.ts';
-import { createIssuer } from '../../src/pki/issuer.ts';
 import { answerOf } from '../../src/ports/answer.ts';
 import type { ReadCommand, WriteCommand } from '../../src/ports/command.ts';
 import type { CommandResult } from '../../src/ports/host.ts';
@@ -57,13 +56,12 @@ export function simulatedSubject(sim: SimCluster, name: string): ContractSubject
   if (machine === undefined) throw new Error(`there is no machine ${name}`);
   const wallMs = (): number => sim.clock.now().getTime();
   const { etcd, kube, clock } = sim;
-  const { issue } = createIssuer({ clock });
   const world = {
     nowMs: clock.monotonicMs,
     wallMs,
     etcd,
     kube,
-    issue,
+    issue: sim.issuer.issue,
     reaches: () => true,
     away: () => false,
     reboot: () => {},

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Makes a control plane node for kubeadm, with a real etcd, API server and containerd, but without a kubelet.
 # The caller provides new mount, network and process namespaces. The script prints `ready`, and ends with its stdin.
+# With the argument `empty`, it leaves the node without kubeadm's files, and starts no server.
 work=/mnt
 mount -t tmpfs none "$work" || exit 1
 for folder in /etc /var/lib; do
@@ -25,6 +26,11 @@ done
 exec "$@"
 END
 chmod +x "$work"/bin/*
+
+if [ "${1:-}" = empty ]; then
+  echo ready
+  exec cat >/dev/null
+fi
 
 # The preflight checks of kubeadm 1.34 need a runtime that answers. One test names it by another path.
 printf 'version = 3\ndisabled_plugins = ["io.containerd.internal.v1.opt"]\n' >"$work/containerd.toml"

@@ -22,13 +22,16 @@ export interface KubeadmNode {
   stop: () => void;
 }
 
-/** Starts the node. `folders` contain kubeadm, kubelet, kubectl, containerd, etcd and kube-apiserver. Needs root. */
-export async function startKubeadmNode(folders: readonly string[]): Promise<KubeadmNode> {
+/** Starts the node. `folders` contain kubeadm, kubelet, kubectl, containerd, etcd and kube-apiserver. An `empty` node needs only kubeadm, which has not run there yet. Needs root. */
+export async function startKubeadmNode(
+  folders: readonly string[],
+  state: 'made' | 'empty' = 'made',
+): Promise<KubeadmNode> {
   const PATH = ['/mnt/bin', ...folders, '/usr/sbin:/usr/bin:/sbin:/bin'].join(':');
   const env = { PATH, HOME: '/mnt', KUBECONFIG: '/etc/kubernetes/admin.conf' };
   const apart = ['--mount', '--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
   const script = join(import.meta.dirname, 'kubeadm-node.sh');
-  const holder = spawn('unshare', [...apart, 'sh', script], { env, stdio: ['pipe', 'pipe', 'inherit'] });
+  const holder = spawn('unshare', [...apart, 'sh', script, state], { env, stdio: ['pipe', 'pipe', 'inherit'] });
   const [first] = await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')]);
   if (String(first) !== 'ready\n') throw new Error(`the node did not start: ${first}`);
   const ns = `/proc/${holder.pid}/ns`;

@@ -32,6 +32,7 @@ export function expiryIfRenewalDue(
   const life = goDurationSeconds(desired.config.spec.pki.leafValidity) * 1000;
   const window = renewalWindow(desired.config, { notBefore, notAfter });
   const { issuedBefore = '', hosts = [] } = desired.renewal ?? {};
+  // `notBefore` may be years before the time of issue, but never after it. All that keelson issues begins at that time, so it is renewed only once.
   const isWanted = begin < Date.parse(issuedBefore) && (hosts.length === 0 || hosts.includes(on));
   if (isWanted && end > atMs) return notAfter.slice(0, 10);
   if (end - atMs > window) return null;

@@ -5,8 +5,8 @@ export interface DatedLeaf extends LeafSpec {
   issuedOn?: string;
 }
 
-/** A cache of generated keys, shared by all simulations. The cache key is the request, and how often one cluster has made that request. */
-const made = new Map<string, Promise<unknown>>();
+/** A cache of generated keys, shared by all simulations with the same issuer. The cache key is the request, and how often one cluster has made that request. */
+const caches = new WeakMap<Issuer, Map<string, Promise<unknown>>>();
 
 /**
  * Returns an issuer that caches its keys across simulations, because generating a key takes longer than a whole simulated run. Within one cluster no key is
@@ -18,6 +18,8 @@ export function fixtureIssuer(
   laterDay: () => string | undefined = () => undefined,
   isCopy = false,
 ): Issuer {
+  const made = caches.get(real) ?? new Map<string, Promise<unknown>>();
+  caches.set(real, made);
   const times = new Map<string, number>();
 
   function numbered<T>(wanted: string, make: () => Promise<T>): Promise<T> {

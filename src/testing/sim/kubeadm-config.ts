@@ -56,8 +56,9 @@ export interface ClusterDocument {
   proxy?: { disabled?: boolean };
   clusterName?: string;
   controlPlaneEndpoint?: string;
+  certificateValidityPeriod?: string;
   networking?: { podSubnet?: string; serviceSubnet?: string; dnsDomain?: string };
-  apiServer?: Partial<ControlPlaneComponent>;
+  apiServer?: Partial<ControlPlaneComponent> & { certSANs?: readonly string[] };
   controllerManager?: Partial<ControlPlaneComponent>;
   scheduler?: Partial<ControlPlaneComponent>;
   etcd?: {

@@ -1,11 +1,8 @@
 import { createDecipheriv } from 'node:crypto';
 import { stringify } from 'yaml';
 import { parseEndpoint } from '../../config/fields/address.ts';
-import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { certificatesFor } from '../../desired/certificates.ts';
-import { isIntermediate } from '../../model/ca-chain.ts';
 import { parseIp } from '../../model/ip.ts';
-import { readPem, writePem } from '../../model/pem.ts';
 import { Secret } from '../../model/secret.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
@@ -22,6 +19,7 @@ import {
   readKubeadmConfig,
 } from './kubeadm-config.ts';
 import { hasLocalSocket, INSTANCE_CONFIG, instanceConfig, kubeletConfigOf } from './kubeadm-kubelet.ts';
+import { authorityOn, leafTerms, sinceBeginOf } from './kubeadm-signing.ts';
 import { KUBELET_CERTIFICATE, KUBELET_CONFIG, kubeconfigText } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
 import { control, KUBELET_FLAGS } from './systemd.ts';
@@ -53,21 +51,8 @@ export const LEAVES = [
   ['apiserver-kubelet-client', 'ca'],
   ['front-proxy-client', 'front-proxy-ca'],
 ] as const;
-const YEAR_S = 365 * 86_400;
 
-/**
- * Returns a CA's certificate with a far expiry date, for signing only. kubeadm lets a leaf outlive its CA, but keelson's issuer, which signs for it here, does
- * not. The issuer does not verify the CA's own signature.
- */
-function withoutExpiry(ca: string): string {
-  const [block, notAfter] = [readPem(ca)?.[0], tryParseCertificate(ca)?.notAfter];
-  if (block === undefined || notAfter === undefined || notAfter >= '2050') return ca;
-  const utcTime = notAfter.slice(2).replaceAll(/[-:T]|\.\d+/g, '');
-  const der = Buffer.from(block.bytes).toString('latin1').replace(utcTime, '491231235959Z');
-  return writePem('CERTIFICATE', Buffer.from(der, 'latin1'));
-}
-
-/** Writes one of `LEAVES`. A self-signed CA stands for its own leaves. Only an intermediate needs a real one, for which a promise is returned. */
+/** Writes one of `LEAVES`. If the CA is a fake, so is the leaf, and no promise is returned. */
 export function issueLeaf(
   at: Place,
   cluster: ClusterDocument | undefined,
@@ -75,34 +60,33 @@ export function issueLeaf(
   ca: string,
   chain = '',
 ): Promise<void> | null {
-  const [certificate = '', key = ''] = ['crt', 'key'].map((half) => at.m.files.get(`${PKI}/${ca}.${half}`)?.content);
-  if (!isIntermediate(certificate)) {
+  const authority = authorityOn(at.m, `${PKI}/${ca}`);
+  if (authority === null) {
+    const certificate = at.m.files.get(`${PKI}/${ca}.crt`)?.content ?? '';
     at.world.kube.issue(at.m, `${PKI}/${base}`, certificate, seconds(at.world), chain);
     return null;
   }
-  const { apiServer, controlPlaneEndpoint = '', certificateValidityPeriod = '8760h' } = Object(cluster);
-  const names = [
-    at.m.id,
-    at.m.address,
-    parseEndpoint(controlPlaneEndpoint)?.host ?? [],
-    apiServer?.certSANs ?? [],
-  ].flat();
+  const names = base === 'apiserver' ? serverNames(at, cluster) : [];
   const ips = names.filter((name) => parseIp(name) !== null);
   const leaf = {
     commonName: base,
     ekus: [base === 'apiserver' ? 'serverAuth' : 'clientAuth'],
     dns: names.filter((name) => !ips.includes(name)),
     ips,
-    algorithm: 'ecdsa-p256',
-    validitySeconds: goDurationSeconds(certificateValidityPeriod),
+    ...leafTerms(cluster),
   } as const;
-  return at.world.issue(leaf, { certificate: withoutExpiry(certificate), key: new Secret(key) }).then((pair) => {
+  return at.world.issue(leaf, authority).then((pair) => {
     put(at, `${PKI}/${base}.key`, Secret.valueOf(pair.key));
     put(at, `${PKI}/${base}.crt`, `${pair.certificate}${chain}`, '644');
   });
 }
 
-/** Creates the missing leaf certificates. The certificates for etcd are real X.509, because keelson parses them; the others are fakes. */
+function serverNames({ m }: Place, cluster: ClusterDocument | undefined): string[] {
+  const endpoint = parseEndpoint(cluster?.controlPlaneEndpoint ?? '')?.host ?? [];
+  return [...new Set([m.id, m.address, endpoint, cluster?.apiServer?.certSANs ?? []].flat())];
+}
+
+/** Creates the missing leaf certificates. */
 export function* leaves(
   at: Place,
   cluster: ClusterDocument,
@@ -118,12 +102,11 @@ export function* leaves(
   const { etcd } = cluster;
   if (etcd?.external !== undefined) return;
   const { serverCertSANs: server = [], peerCertSANs: peer = [] } = etcd?.local ?? {};
-  const [certificate, key] = ['crt', 'key'].map((half) => files.get(`${PKI}/etcd/ca.${half}`)?.content ?? '');
-  const ca = { certificate: withoutExpiry(certificate ?? ''), key: new Secret(key ?? '') };
+  const ca = authorityOn(at.m, `${PKI}/etcd/ca`);
   for (const { certPath, keyPath, ...spec } of certificatesFor({ name, address }, { server, peer })) {
     if (files.has(certPath) && files.has(keyPath)) continue;
-    const leaf = { ...spec, algorithm: 'ecdsa-p256', validitySeconds: YEAR_S } as const;
-    yield at.world.issue(leaf, ca).then((pair) => {
+    if (ca === null) throw new Error(`${at.m.id} has no CA that can sign ${certPath}`);
+    yield at.world.issue({ ...spec, ...leafTerms(cluster) }, ca).then((pair) => {
       put(at, keyPath, Secret.valueOf(pair.key));
       put(at, certPath, pair.certificate, '644');
     });
@@ -141,14 +124,18 @@ export function lackingSan({ m }: Place, { etcd }: ClusterDocument, name: string
   return null;
 }
 
-/** Writes the kubeconfigs that are missing. kubeadm writes only the first CA of the machine into them, unless `trusted` replaces it. Those of administrators name the endpoint. */
-export function kubeconfigs(
+/**
+ * Writes the kubeconfigs that are missing. kubeadm writes only the first CA of the machine into them, unless `trusted` replaces it. Those of administrators name
+ * the endpoint. `renewed` lists those for which `kubeadm certs renew` follows.
+ */
+export async function kubeconfigs(
   at: Place,
+  cluster: ClusterDocument | undefined,
   name: string,
   server: string,
   first: boolean | 'only super-admin',
-  { trusted = '', endpoint = server } = {},
-): void {
+  { trusted = '', endpoint = server, renewed = [] as readonly string[] } = {},
+): Promise<void> {
   const cas = at.m.files.get(KUBERNETES_CA)?.content ?? '';
   const ca = trusted || (certificatesIn(cas)[0] ?? cas);
   const files: readonly (readonly [file: string, user: string])[] = [
@@ -158,10 +145,23 @@ export function kubeconfigs(
     ['controller-manager', 'system:kube-controller-manager'],
     ['scheduler', 'system:kube-scheduler'],
   ];
-  for (const [file, user] of files)
-    if (!at.m.files.has(`/etc/kubernetes/${file}.conf`))
-      put(at, `/etc/kubernetes/${file}.conf`, kubeconfigText(user, file.endsWith('admin') ? endpoint : server, ca));
+  const missing = files.filter(([file]) => !at.m.files.has(`/etc/kubernetes/${file}.conf`));
+  for (const [file, user] of missing)
+    put(at, `/etc/kubernetes/${file}.conf`, kubeconfigText(user, file.endsWith('admin') ? endpoint : server, ca));
   if (first === true) put(at, KUBELET_CERTIFICATE, `of system:node:${name}\n`);
+  const authority = authorityOn(at.m, `${PKI}/ca`);
+  if (authority === null) return;
+  const signed = missing
+    .filter(([file]) => file !== 'kubelet')
+    .map(async ([file, commonName]) => {
+      const begin = renewed.includes(file) ? {} : { backdateSeconds: sinceBeginOf(cas, at.world.wallMs()) };
+      const leaf = { commonName, ekus: ['clientAuth'], dns: [], ips: [], ...leafTerms(cluster), ...begin } as const;
+      const { certificate } = await at.world.issue(leaf, authority);
+      const path = `/etc/kubernetes/${file}.conf`;
+      const text = at.m.files.get(path)?.content;
+      if (text !== undefined) put(at, path, `${text}  user:\n    client-certificate-data: ${btoa(certificate)}\n`);
+    });
+  await Promise.all(signed);
 }
 
 export function startKubelet(

@@ -93,7 +93,7 @@ function* init(at: Place, config: KubeadmConfig): Work {
   yield after(at, 'certificates', 300);
   const given = cluster.controlPlaneEndpoint ?? server;
   const endpoint = /:\d+$/.test(given) ? given : `${given}:${bindPort}`;
-  kubeconfigs(at, nameOf(at, registration), server, true, { endpoint });
+  yield kubeconfigs(at, cluster, nameOf(at, registration), server, true, { endpoint });
   yield after(at, 'kubeconfigs', 100);
   if (cluster.etcd?.external === undefined) {
     const patches = patchesFor(at, own.patches, 'etcd');
@@ -215,7 +215,7 @@ function* prepareNode(joining: Joining, token: string): Generator<Pause, Command
     const invalid = lackingSan(at, cluster, name, controlPlane.localAPIEndpoint?.advertiseAddress);
     if (invalid !== null) return said(1, invalid);
     yield* leaves(at, cluster, name, controlPlane.localAPIEndpoint?.advertiseAddress);
-    kubeconfigs(at, name, server, false, { endpoint });
+    yield kubeconfigs(at, cluster, name, server, false, { endpoint });
     yield after(at, 'certificates', 200);
   }
   const node = store.find({ apiVersion: 'v1', kind: 'Node', name });

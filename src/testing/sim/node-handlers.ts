@@ -177,14 +177,17 @@ export const nodeHandlers = {
     const own = config?.of('InitConfiguration');
     if (own === undefined) return fail(1, 'error: no InitConfiguration');
     const { advertiseAddress = m.address, bindPort = 6443 } = own.localAPIEndpoint ?? {};
-    const endpoint = config?.of('ClusterConfiguration')?.controlPlaneEndpoint;
+    const cluster = config?.of('ClusterConfiguration');
+    const endpoint = cluster?.controlPlaneEndpoint;
     const at = { m, world };
-    kubeconfigs(
+    // The simulated clock waits for a real signature, so the next command finds the certificates.
+    void kubeconfigs(
       at,
+      cluster,
       nameOf(at, own.nodeRegistration ?? {}),
       `${urlHost(advertiseAddress)}:${bindPort}`,
       args(c).includes('super-admin') && 'only super-admin',
-      { trusted: atob(args(c)[0] ?? ''), ...(endpoint !== undefined && { endpoint }) },
+      { trusted: atob(args(c)[0] ?? ''), renewed: args(c).slice(1), ...(endpoint !== undefined && { endpoint }) },
     );
     return ok();
   },

@@ -4,6 +4,7 @@ import { Secret } from '../../../src/model/secret.ts';
 import type { LeafSpec } from '../../../src/ports/issuer.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { ClusterDocument } from '../../../src/testing/sim/kubeadm-config.ts';
+import { sinceBeginOf } from '../../../src/testing/sim/kubeadm-signing.ts';
 import { kubeconfigText } from '../../../src/testing/sim/kubelet.ts';
 import type { SimMachine } from '../../../src/testing/sim/machine.ts';
 
@@ -102,6 +103,7 @@ export async function issueAsKubeadm(
     put(`${PKI}/${file}.crt`, certificate, '644');
     put(`${PKI}/${file}.key`, key, '600');
   }
+  const backdateSeconds = sinceBeginOf(text(paths.kubernetesCa), sim.clock.wallMs());
   const local = `${machine.address}:6443`;
   for (const [file, commonName, to] of [
     ['admin', 'kubernetes-admin', endpoint ?? local],
@@ -109,7 +111,7 @@ export async function issueAsKubeadm(
     ['controller-manager', 'system:kube-controller-manager', local],
     ['scheduler', 'system:kube-scheduler', local],
   ] as const) {
-    const [certificate, key] = await issue('ca', { commonName });
+    const [certificate, key] = await issue('ca', { commonName, backdateSeconds });
     const user = `  user:\n    client-key-data: ${btoa(key)}\n    client-certificate-data: ${btoa(certificate)}\n`;
     put(`/etc/kubernetes/${file}.conf`, `${kubeconfigText(commonName, to, text(paths.kubernetesCa))}${user}`, '600');
   }

@@ -12,13 +12,12 @@ import { applyEtcdCluster, planEtcdCluster, type SetIntent } from '../../../src/
 import { readEtcdClusterStatus } from '../../../src/operations/etcd-cluster/status.ts';
 import { setTarget } from '../../../src/operations/etcd-cluster/target.ts';
 import type { RunReport } from '../../../src/operations/reports/run-report.ts';
-import { createIssuer } from '../../../src/pki/issuer.ts';
 import type { Plan } from '../../../src/plan/types.ts';
 import type { LockHolder } from '../../../src/ports/host.ts';
 import type { RunStore } from '../../../src/ports/run-store.ts';
-import { manualClock } from '../../../src/testing/manual-clock.ts';
 import { type SimProcess, type SimSet, simSet } from '../../../src/testing/sim/etcd-set.ts';
 import { portWith } from '../../../src/testing/world.ts';
+import { issuer } from '../sim/world.ts';
 
 const signal = new AbortController().signal;
 
@@ -54,7 +53,6 @@ const owner: Omit<LockHolder, 'run' | 'fence' | 'since'> = {
 /** Members get another issuer in three runs. One before them ends what an interrupted run has left. */
 const MOST_RUNS = 5;
 
-const issuer = createIssuer({ clock: manualClock() });
 const authorities = await Promise.all(
   Array.from({ length: 8 }, async (_, n) => {
     const ca = { commonName: `ca-${n}`, algorithm: 'ecdsa-p256', validitySeconds: 86_400 } as const;

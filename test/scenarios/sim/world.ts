@@ -1,6 +1,8 @@
 import { configDigest } from '../../../src/config/digest.ts';
 import { ClusterConfig } from '../../../src/config/schema.ts';
 import { isOfRuntime } from '../../../src/desired/bundle.ts';
+import { etcdCa } from '../../../src/desired/certificates.ts';
+import { clusterKeyFiles } from '../../../src/desired/cluster-keys.ts';
 import { desire } from '../../../src/desired/desire.ts';
 import { nodesOf } from '../../../src/desired/nodes.ts';
 import { noFiles } from '../../../src/desired/operator-files.ts';
@@ -257,9 +259,20 @@ const issuerOn = (day: string): Issuer =>
 
 const firstIssuer = issuerOn(START);
 
-/** The issuer of test certificates, which begin when the simulation does, or on the day that they name. */
+/** The age of a cluster's first CAs when the simulation begins. */
+const CA_AGE_S = 400 * 86_400;
+const oldIssuer = issuerOn(new Date(Date.parse(START) - CA_AGE_S * 1000).toISOString());
+
+/**
+ * The issuer of test certificates, which begin when the simulation does, or on the day that they name. A cluster's first CAs are over a year old, as most
+ * users' are, and expire as if they were new. The CAs of a rotation have other names, and are new.
+ */
 export const issuer: Issuer = {
   ...firstIssuer,
+  createCa: (spec) =>
+    [etcdCa, ...clusterKeyFiles].some(({ commonName }) => commonName === spec.commonName)
+      ? oldIssuer.createCa({ ...spec, validitySeconds: spec.validitySeconds + CA_AGE_S })
+      : firstIssuer.createCa(spec),
   issue: ({ issuedOn, ...spec }: DatedLeaf, ca) =>
     (issuedOn === undefined ? firstIssuer : issuerOn(issuedOn)).issue(spec, ca),
   certify: ({ issuedOn, ...spec }: DatedLeaf, holder, ca) =>

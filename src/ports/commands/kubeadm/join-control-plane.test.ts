@@ -82,7 +82,7 @@ it('leaves the configuration of another kubeadm alone, and takes away what a kil
   // Each kubeadm reads its configuration only when both have begun.
   program(
     'kubeadm',
-    `for f; do :; done; echo >${folder}/began.$$; until set -- ${folder}/began.* && [ $# = 2 ]; do /bin/sleep 0.01; done; cat "$f"`,
+    `[ $1 = init ] || exit 0; for f; do :; done; echo >${folder}/began.$$; until set -- ${folder}/began.* && [ $# = 2 ]; do /bin/sleep 0.01; done; cat "$f"`,
   );
   const left = join(folder, 'run/kubeadm/999999999');
   mkdirSync(join(folder, 'run/kubeadm'), { recursive: true, mode: 0o700 });

@@ -73,7 +73,7 @@ function joinCommand(config: Secret | string, text: string, args: readonly strin
 
 /**
  * Creates missing kubeconfigs. An empty file counts as missing, because a container's mount creates an empty file where none exists. If `trusted` is set, its
- * CAs replace the single CA that kubeadm writes into each kubeconfig.
+ * CAs replace the single CA that kubeadm writes into each kubeconfig. Unlike those of `kubeadm init`, the certificates begin when they are issued.
  */
 export function kubeadmKubeconfigs(names: readonly string[], config: string, trusted = ''): WriteCommand {
   const text = shellFile(import.meta.url, './kubeadm-kubeconfigs.sh');
