@@ -22,18 +22,16 @@ export async function baseEntries(base: string, architecture: Architecture, file
     taken.set(path, { type: 'file', path, mode: 0o755, from: join(base, from) });
   };
   // Debian's /bin, /sbin and /lib are links into /usr.
-  const sources = files.programs.map((path) => ({
-    path: path.slice(1),
-    from: path.replace(/^\/(s?bin)\//, 'usr/$1/'),
-  }));
+  const inBase = (path: string): string => (files.from?.[path] ?? path).replace(/^\/(s?bin)\//, 'usr/$1/');
+  const sources = files.programs.map((path) => ({ path: path.slice(1), from: inBase(path) }));
   for (const folder of files.plugins) {
     const names = await readdir(join(base, libraries, folder));
     sources.push(
       ...names.map((name) => ({ path: join(libraries, folder, name), from: join(libraries, folder, name) })),
     );
   }
-  for (const { path, from } of sources) {
-    take(path, from);
+  for (const { path, from } of sources) take(path, from);
+  for (const from of [...sources.map((one) => one.from), ...(files.librariesOf ?? []).map(inBase)]) {
     for (const library of await librariesOf(join(base, libraries, loader), join(base, libraries), join(base, from))) {
       take(join(libraries, library), join(libraries, library));
       take(join(loaderFolder, loader), join(libraries, loader));

@@ -6,6 +6,7 @@ import { baseEntries } from './base-entries.ts';
 import type { Builds, BuildsRequest } from './builds.ts';
 import { startBuilds } from './builds.ts';
 import { writeImageArchive } from './image-archive.ts';
+import { imageContent } from './image-content.ts';
 import type { Architecture, Bundle, BundleFile, BundleImage } from './manifest.ts';
 import { writeManifest } from './manifest.ts';
 import type { CachedProgram } from './program-cache.ts';
@@ -84,19 +85,19 @@ async function addImage(
   base: string,
 ): Promise<BundleImage> {
   const reference = imageReference(await builds.references, image.name, image.reference);
+  const content = imageContent(image, reference);
   const programs = await Promise.all(
-    Object.entries(image.programs).map(async ([name, path]) => ({ path, program: await builds.program(name) })),
+    content.programs.map(async ({ name, path }) => ({ path, program: await builds.program(name) })),
   );
-  const entries: TarEntry[] = image.system ? [...systemEntries] : [];
+  const entries: TarEntry[] = [...(image.system ? systemEntries : []), ...content.scripts];
   for (const { path, program } of programs) {
     entries.push({ type: 'file', path: path.slice(1), mode: programMode, from: program.path });
   }
-  if (image.base !== undefined) {
-    entries.push(...(await baseEntries(base, architecture, image.base)));
+  if (content.base !== undefined) {
+    entries.push(...(await baseEntries(base, architecture, content.base)));
   }
   const path = `images/${image.name}.tar`;
-  const { entrypoint, user } = image;
-  const spec = { reference, architecture, entrypoint, entries, ...(user === undefined ? {} : { user }) };
+  const spec = { reference, architecture, entries, ...content.start };
   const digest = await writeImageArchive(join(workDir, path), spec);
   // The version of the first program inside, which is not always the one that the tag names.
   const version = programs[0]?.program.version.replace(/^v/, '') ?? versionOfReference(reference);

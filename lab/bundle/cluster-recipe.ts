@@ -60,7 +60,7 @@ const iptablesNames = ['iptables', 'ip6tables'].flatMap((name) => [name, `${name
 
 /** The programs with which kube-proxy and flannel change packet filters. */
 const packetFilter: BaseFiles = {
-  programs: [iptables, '/usr/sbin/conntrack', '/usr/sbin/nft'],
+  programs: [iptables, '/usr/sbin/conntrack', '/usr/sbin/ipset', '/usr/sbin/nft'],
   plugins: ['xtables'],
   links: Object.fromEntries(iptablesNames.map((name) => [`/usr/sbin/${name}`, iptables])),
 };
@@ -75,7 +75,7 @@ const testTools: BaseFiles = {
   links: Object.fromEntries(applets.split(' ').map((name) => [`/bin/${name}`, busybox])),
 };
 
-/** flannel's images have the names, and inside the paths, that flannel's own manifest expects. */
+/** flannel's images have the names that flannel's own manifest expects. */
 const flannelImage = `ghcr.io/flannel-io/flannel:${goModules.flannel.version}`;
 const flannelPluginImage = 'ghcr.io/flannel-io/flannel-cni-plugin:v1.6.2-flannel1';
 
@@ -85,12 +85,12 @@ const images: readonly ImageRecipe[] = [
   controlPlane('kube-controller-manager'),
   controlPlane('kube-scheduler'),
   { ...controlPlane('kube-proxy'), base: packetFilter },
-  { name: 'coredns', programs: { coredns: '/coredns' }, entrypoint: ['/coredns'], system: true },
+  // Upstream's program may bind port 53 through a file capability, which the lab's archives cannot hold.
+  { name: 'coredns', programs: { coredns: 'coredns' }, asRoot: true, system: true },
   {
     name: 'flannel',
     reference: flannelImage,
-    programs: { flanneld: '/opt/bin/flanneld' },
-    entrypoint: ['/opt/bin/flanneld'],
+    programs: { flanneld: 'flanneld' },
     system: true,
     base: {
       programs: [...copying.programs, ...packetFilter.programs],
@@ -101,8 +101,7 @@ const images: readonly ImageRecipe[] = [
   {
     name: 'flannel-cni-plugin',
     reference: flannelPluginImage,
-    programs: { flannel: '/flannel' },
-    entrypoint: [],
+    programs: { flannel: 'flannel' },
     system: true,
     base: copying,
   },
@@ -110,36 +109,35 @@ const images: readonly ImageRecipe[] = [
     name: 'busybox',
     reference: 'keelson.dev/lab/busybox:1.35.0',
     programs: {},
-    entrypoint: ['/bin/sh'],
+    ownEntrypoint: ['/bin/sh'],
     system: true,
     base: testTools,
   },
-  // The load balancers are programs of the base file system, at the paths that the usual images have.
+  // The load balancers are programs of the base file system. Their scripts start them as upstream's entry points do.
   {
     name: 'haproxy',
     reference: 'keelson.dev/lab/haproxy:2.6.12',
     programs: {},
-    entrypoint: ['/usr/sbin/haproxy', '-W', '-db', '-f', '/usr/local/etc/haproxy/haproxy.cfg'],
-    user: '99:99',
+    scripts: { 'docker-entrypoint.sh': '[ "$1" != haproxy ] || { shift && set -- haproxy -W -db "$@"; }\nexec "$@"' },
     system: true,
-    base: { programs: ['/usr/sbin/haproxy'], plugins: [], links: {} },
+    base: {
+      programs: ['/usr/local/sbin/haproxy', '/bin/sh'],
+      from: { '/usr/local/sbin/haproxy': '/usr/sbin/haproxy', '/bin/sh': '/bin/dash' },
+      plugins: [],
+      links: {},
+    },
   },
   {
     name: 'keepalived',
     reference: 'keelson.dev/lab/keepalived:2.2.7',
     programs: {},
-    entrypoint: [
-      '/usr/sbin/keepalived',
-      '--dont-fork',
-      '--log-console',
-      '--vrrp',
-      '--pid=/tmp/keepalived.pid',
-      '--vrrp_pid=/tmp/vrrp.pid',
-      '--use-file=/usr/local/etc/keepalived/keepalived.conf',
-    ],
+    scripts: {
+      run: 'exec /usr/local/sbin/keepalived -f /usr/local/etc/keepalived/keepalived.conf --dont-fork --log-console --vrrp --pid=/tmp/keepalived.pid --vrrp_pid=/tmp/vrrp.pid',
+    },
     system: true,
     base: {
-      programs: ['/usr/sbin/keepalived', busybox, '/usr/bin/curl'],
+      programs: ['/usr/local/sbin/keepalived', busybox, '/usr/bin/curl'],
+      from: { '/usr/local/sbin/keepalived': '/usr/sbin/keepalived' },
       plugins: [],
       links: { '/bin/sh': busybox },
     },
@@ -153,8 +151,6 @@ export const clusterRecipe = {
   images,
 } satisfies Recipe;
 
-/** The image of one of Kubernetes' own programs. The program is in a directory of PATH, because kubeadm's manifests start it by its name. */
 function controlPlane(name: (typeof kubernetesPrograms)[number]): ImageRecipe {
-  const path = `/usr/local/bin/${name}`;
-  return { name, programs: { [name]: path }, entrypoint: [path], system: true };
+  return { name, programs: { [name]: name }, system: true };
 }

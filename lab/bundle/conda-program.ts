@@ -9,7 +9,7 @@ export const condaReleases: readonly string[] = ['v1.31.4', 'v1.32.2', 'v1.33.4'
 
 /** Adds the dynamic loader to the images of Kubernetes' components, because some of conda-forge's builds need it. It comes with any program of Debian. */
 export function withLoader(recipe: Recipe): Recipe {
-  const base = { programs: ['/usr/bin/true'], plugins: [], links: {} };
+  const base = { programs: [], librariesOf: ['/usr/bin/true'], plugins: [], links: {} };
   return { ...recipe, images: recipe.images.map((one) => (one.name.startsWith('kube-') ? { base, ...one } : one)) };
 }
 

@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { withoutCandidate } from '../../src/model/version.ts';
+import { upstreamImages } from '../../src/testing/upstream-images.ts';
 import { baseDirectory, ensureBase } from '../base-image.ts';
 import { buildBundle, linkOrCopy } from './build.ts';
 import { pauseSource, startBuilds } from './builds.ts';
@@ -148,7 +149,16 @@ async function placesFor(request: BundleRequest): Promise<Places> {
   const software = softwareFor(release, wanted);
   const tables = software === 'conda' ? withLoader(recipes[content]) : recipes[content];
   const recipe = request.withoutUpgrade === true ? tables : withEtcdStop(tables, kubernetesVersion);
-  const key = { format, software, recipe, systemEntries, pause, graph: graphDigest(), base: basename(baseDirectory()) };
+  const key = {
+    format,
+    software,
+    recipe,
+    upstreamImages,
+    systemEntries,
+    pause,
+    graph: graphDigest(),
+    base: basename(baseDirectory()),
+  };
   const id = [release, architecture, content, shortDigest(key)].join('-');
   const cache = cacheDir();
   return {

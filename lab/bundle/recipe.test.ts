@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { componentVersions } from '../../src/model/components.ts';
 import { clusterRecipe } from './cluster-recipe.ts';
+import { imageContent } from './image-content.ts';
 import {
   etcdRecipe,
   imageReference,
@@ -55,7 +56,7 @@ const recipes: readonly [string, Recipe][] = [
 
 test.each(recipes)('the tables of %s fit together: all are needed, and no two share a name or a place', (_, recipe) => {
   const { goModules, goPrograms, debianPrograms, images } = recipe;
-  const inImages = images.flatMap((image) => Object.keys(image.programs));
+  const inImages = images.flatMap((image) => Object.values(image.programs));
   const rows = [...goPrograms, ...debianPrograms];
   const names = rows.map((row) => row.name);
   expect(new Set(names).size).toBe(names.length);
@@ -80,4 +81,32 @@ test('each link of an image leads to a program of the same image', () => {
     const targets = Object.values(base?.links ?? {});
     expect(targets.filter((target) => !base?.programs.includes(target))).toEqual([]);
   }
+});
+
+function filesOf(name: string, reference: string): readonly string[] {
+  const recipe = clusterRecipe.images.find((image) => image.name === name);
+  if (recipe === undefined) throw new Error(`no recipe for ${name}`);
+  const { programs, base } = imageContent(recipe, reference);
+  return [...programs.map(({ path }) => path), ...(base?.programs ?? []), ...Object.keys(base?.links ?? {})];
+}
+
+test.each([
+  ['3.5.15-0', false],
+  ['3.5.21-0', false],
+  ['3.5.24-0', true],
+  ['v3.5.21', true],
+  ['3.6.4-0', false],
+  ['3.6.5-0', true],
+  ['3.7.0-0', true],
+])('the image etcd:%s has etcdutl only if upstream’s has: %s', (tag, has) => {
+  const files = filesOf('etcd', `registry.k8s.io/etcd:${tag}`);
+  expect(files).toContain('/usr/local/bin/etcdctl');
+  expect(files.includes('/usr/local/bin/etcdutl')).toBe(has);
+});
+
+test('kube-proxy has ipset for IPVS, and flannel gets no tool that its real image lacks', () => {
+  expect(filesOf('kube-proxy', 'registry.k8s.io/kube-proxy:v1.34.3')).toContain('/usr/sbin/ipset');
+  const ofFlannel = filesOf('flannel', 'ghcr.io/flannel-io/flannel:v0.26.7');
+  expect(ofFlannel).toContain('/usr/sbin/iptables');
+  expect(ofFlannel.filter((path) => /ipset|conntrack/.test(path))).toEqual([]);
 });

@@ -82,15 +82,20 @@ export interface DebianProgram {
   readonly install: string;
 }
 
+/** What the lab can put into an image. `imageContent` takes from it what upstream's image has. */
 export interface ImageRecipe {
   /** The last part of the image's name in `kubeadm config images list`, unless the whole name is given. */
   readonly name: string;
   /** The whole name of an image that kubeadm does not know. */
   readonly reference?: string;
-  /** Program names and their paths in the image. `pause` is this project's own program. */
+  /** File names in the image, and the recipe's program for each. `pause` is this project's own program. */
   readonly programs: Readonly<Record<string, string>>;
-  readonly entrypoint: readonly string[];
-  readonly user?: string;
+  /** File names in the image, and the shell commands that stand in for each. */
+  readonly scripts?: Readonly<Record<string, string>>;
+  /** The entry point of an image that has no upstream. */
+  readonly ownEntrypoint?: readonly string[];
+  /** Runs as root, although upstream's image does not. */
+  readonly asRoot?: true;
   /** The empty directories and small files that a program expects of a system. */
   readonly system?: true;
   /** Files from the lab's base file system, which come with all their libraries. */
@@ -98,8 +103,12 @@ export interface ImageRecipe {
 }
 
 export interface BaseFiles {
-  /** Absolute paths, which are the same in the image. */
+  /** Absolute paths in the image. */
   readonly programs: readonly string[];
+  /** The path in the base file system, for each program that has another one there. */
+  readonly from?: Readonly<Record<string, string>>;
+  /** Programs of which the image gets only the libraries. */
+  readonly librariesOf?: readonly string[];
   /** Directories of plug-ins below the directory of the libraries: programs load these when they need them. */
   readonly plugins: readonly string[];
   /** Symbolic links: the absolute path of each, and its target. */
@@ -107,11 +116,10 @@ export interface BaseFiles {
 }
 
 const images: readonly ImageRecipe[] = [
-  { name: 'pause', programs: { pause: '/pause' }, entrypoint: ['/pause'], user: '65535:65535' },
+  { name: 'pause', programs: { pause: 'pause' } },
   {
     name: 'etcd',
-    programs: { etcd: '/usr/local/bin/etcd', etcdctl: '/usr/local/bin/etcdctl', etcdutl: '/usr/local/bin/etcdutl' },
-    entrypoint: ['/usr/local/bin/etcd'],
+    programs: { etcd: 'etcd', etcdctl: 'etcdctl', etcdutl: 'etcdutl' },
     system: true,
   },
 ];
@@ -154,8 +162,7 @@ export function withEtcdStop(recipe: Recipe, kubernetesVersion: string): Recipe 
   const image: ImageRecipe = {
     name: ofStop('etcd'),
     reference: etcdImageOf('registry.k8s.io/etcd', stop),
-    programs: Object.fromEntries(rows.map(({ name }) => [ofStop(name), `/usr/local/bin/${name}`])),
-    entrypoint: ['/usr/local/bin/etcd'],
+    programs: Object.fromEntries(rows.map(({ name }) => [name, ofStop(name)])),
     system: true,
   };
   return {

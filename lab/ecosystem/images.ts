@@ -10,7 +10,7 @@ import { cachedProgram } from '../bundle/program-cache.ts';
 import { systemEntries } from '../bundle/system-entries.ts';
 import { ensureProgram, modules, type ProgramName } from './programs.ts';
 
-export type Image = Pick<ImageSpec, 'reference' | 'entrypoint' | 'entries'>;
+export type Image = Omit<ImageSpec, 'architecture'>;
 
 export async function programAt(path: string, name = basename(path) as ProgramName): Promise<TarEntry> {
   return { type: 'file', path: path.slice(1), mode: 0o755, from: await ensureProgram(name) };

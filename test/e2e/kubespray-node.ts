@@ -151,7 +151,7 @@ ${servers.map(({ name, address }) => `  server ${name} ${address}:6443\n`).join(
         {
           name: 'nginx-proxy',
           image: 'keelson.dev/lab/haproxy:2.6.12',
-          command: ['/usr/sbin/haproxy', '-W', '-db', '-f', '/etc/nginx/nginx.conf'],
+          command: ['haproxy', '-W', '-db', '-f', '/etc/nginx/nginx.conf'],
           resources: { requests: { cpu: '25m', memory: '32M' } },
           livenessProbe: probe(),
           readinessProbe: probe(),
