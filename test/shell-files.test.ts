@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { TAG_WITH_ETCDUTL } from '../src/model/restore-tool.ts';
 import { shellFile } from '../src/model/shell-file.ts';
 import { BEFORE_RESTORE, INSTEAD_OF, RESTORED } from '../src/ports/commands/etcd/restore.ts';
 import { ISSUED } from '../src/ports/commands/kubeadm/kubeadm.ts';
@@ -72,5 +73,9 @@ describe('shell files', () => {
     [`${DNF_REPOSITORY}.excludepkgs`, ['software/dnf']],
   ])('have the name %s as modules have it', (name, files) => {
     for (const file of files) expect(sent(`src/ports/commands/${file}.sh`)).toContain(name);
+  });
+
+  it('name the same further image of etcd as modules do', () => {
+    expect(sent('src/render/jobs/backup-job.sh')).toContain(`:${TAG_WITH_ETCDUTL}`);
   });
 });

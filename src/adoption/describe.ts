@@ -19,6 +19,7 @@ import { at, sameValue } from '../render/fields.ts';
 import { manifestImage } from '../render/manifest.ts';
 import { merge } from '../render/merge.ts';
 import { yamlText } from '../render/yaml.ts';
+import { restoreImageWarnings } from '../state/etcd/restore-image.ts';
 import { fieldsOfPatch, type OwnFlag, ownFlags, ownVolumes, patchBetween } from './differences.ts';
 import { type Draft, type DraftOptions, draftOf, imageOf, kubeadmConfigIn, listedIn } from './draft.ts';
 import { validated } from './file.ts';
@@ -190,6 +191,12 @@ function warningsOf(config: ClusterConfig, pairs: readonly Pair[]): readonly Fin
         const message = `the first keelson apply restarts ${pod} on ${id} with --${RESET}=true`;
         return finding('check.setting', 'warning', message, { action, host: id });
       }),
+    ...restoreImageWarnings(
+      pairs
+        .filter(({ pod }) => pod === 'etcd')
+        .map(({ machine, running }) => ({ host: machine.id, image: manifestImage(running) })),
+      () => 'The first keelson apply pulls it, unless the machines have it. If they use a mirror, copy it there.',
+    ),
   ];
 }
 

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import {
@@ -19,6 +19,7 @@ import {
   removeMachine,
   target,
 } from '../../test/backup-machine.ts';
+import { etcdTools } from '../../test/backup-stand-ins.ts';
 import { isRunning } from '../files/local-process.ts';
 
 beforeEach(makeMachine);
@@ -28,6 +29,15 @@ it('a backup is named after its cluster and its uid', () => {
   expect(backUp().status).toBe(0);
   expect(onTarget()).toEqual([expect.stringMatching(/^lab-\d{8}T\d{6}Z-1a2b3c4d\.backup$/)]);
   expect(record()).toMatchObject({ name: onTarget()[0], targets: [{ target, ok: true }] });
+});
+
+it('an image of etcd 3.5 without etcdutl gives a backup, which its etcdctl has proven', () => {
+  rmSync(join(folder, 'tools/usr/local/bin/etcdutl'));
+  const restoring =
+    'case "$*" in "snapshot status"*) echo \'{"revision":7}\' ;; "snapshot restore"*) : >"$STAND/proven" ;; esac';
+  put('tools/usr/local/bin/etcdctl', `${etcdTools.etcdctl.replace('3.6.8', '3.5.21')}${restoring}\n`, 0o755);
+  expect(backUp()).toMatchObject({ status: 0 });
+  expect([onTarget().length, existsSync(join(folder, 'proven'))]).toEqual([1, true]);
 });
 
 it('a backup from a clock that was ahead keeps nobody from making the next ones', () => {

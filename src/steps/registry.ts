@@ -31,6 +31,7 @@ import { kubeletService } from './etcd/kubelet-service.ts';
 import { oldDataBack, oldDataRemoved } from './etcd/old-data.ts';
 import { bootstrapClear, bootstrapRestart, bootstrapStop } from './etcd/restart-founding.ts';
 import { etcdRestored, restoreStop } from './etcd/restore.ts';
+import { restoreImage } from './etcd/restore-image.ts';
 import { etcdDataBrought } from './etcd/restored-data.ts';
 import { etcdSurvivor } from './etcd/survivor.ts';
 import { apiServerCertificate } from './kubernetes/control-plane/api-server-certificate.ts';
@@ -261,6 +262,7 @@ export const stepKinds: readonly Step[] = [
   etcdDataBrought,
   restoreStop,
   etcdRestored,
+  restoreImage,
   oldDataBack,
   oldDataRemoved,
   backupKey,

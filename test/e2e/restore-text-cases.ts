@@ -21,13 +21,10 @@ const MARK = '# edited by hand';
 export function restoreTextCases(): void {
   describe('RESTORE.txt, followed word for word, brings back a cluster made by hand', () => {
     let cluster: TestCluster;
-    let etcdutl: Buffer;
     beforeAll(async () => {
       cluster = await createByHand('e2e-by-text', 'single', { inUse: false });
       const first = cluster.machine('cp-0');
       await addWhatNewMachinesLack(first);
-      await sh(first, 'cp /proc/$(pidof etcd)/root/usr/local/bin/etcdutl /root/etcdutl');
-      etcdutl = readFileSync(join(first.rootDir, 'root/etcdutl'));
     }, LONG.timeout);
     afterAll(() => cluster?.[Symbol.asyncDispose]());
 
@@ -35,7 +32,7 @@ export function restoreTextCases(): void {
       const opened = await backUpAndChange(cluster);
       const first = cluster.machine('cp-0');
       await sh(first, 'cp /bin/sleep /root/etcd; systemd-run --unit application /root/etcd infinity');
-      await follow(cluster, opened, etcdutl, [2, 3, 4]);
+      await follow(cluster, opened, [2, 3, 4]);
       expect(await sh(first, 'systemctl is-active application && systemctl stop application')).toBe('active');
       await expectRestored(cluster);
     });
@@ -43,7 +40,7 @@ export function restoreTextCases(): void {
     it('on the same machine, whose keys were deleted while its pods run', LONG, async () => {
       const opened = await backUpAndChange(cluster);
       await sh(cluster.machine('cp-0'), `rm -r /etc/kubernetes/pki /etc/kubernetes/*.conf ${edits.encryptionFile}`);
-      await follow(cluster, opened, etcdutl, [1, 2, 3, 4]);
+      await follow(cluster, opened, [1, 2, 3, 4]);
       await expectRestored(cluster);
     });
 
@@ -53,7 +50,7 @@ export function restoreTextCases(): void {
       // The text asks for a machine that is prepared as for kubeadm.
       await sh(fresh, 'test ! -e /etc/kubernetes/pki; sysctl -w net.ipv4.ip_forward=1; systemctl start containerd');
       await sh(fresh, `mkdir -p /etc/containerd; printf '\\n# of the new machine\\n' >>${CONTAINERD}`);
-      await follow(cluster, opened, etcdutl, [1, 2, 3, 4]);
+      await follow(cluster, opened, [1, 2, 3, 4]);
       await expectRestored(cluster);
       expect(await fresh.readFile(CONTAINERD)).toContain(MARK);
       expect(await sh(fresh, `cat ${CONTAINERD}.before-restore-*`)).toContain('# of the new machine');
@@ -102,13 +99,14 @@ async function backUpAndChange(cluster: TestCluster): Promise<string> {
 }
 
 /** Copies what the text asks for to the control plane, and runs all commands of these steps. Each command must succeed. */
-async function follow(cluster: TestCluster, opened: string, etcdutl: Buffer, steps: readonly number[]): Promise<void> {
+async function follow(cluster: TestCluster, opened: string, steps: readonly number[]): Promise<void> {
   const first = cluster.machine('cp-0');
   const archive = execFileSync('tar', ['-cf', '-', 'etcd.db', 'machines/cp-0'], { cwd: opened, maxBuffer: 2 ** 28 });
   await first.writeFile('/root/copy.tar', archive, 0o600);
-  await first.writeFile('/usr/bin/etcdutl', etcdutl, 0o755);
   await sh(first, 'rm -rf /root/copy; mkdir /root/copy; tar -xf /root/copy.tar -C /root/copy');
-  const blocks = restoreBlocks(readFileSync(join(opened, 'RESTORE.txt'), 'utf8'));
+  const text = readFileSync(join(opened, 'RESTORE.txt'), 'utf8');
+  await sh(first, /^This installs it: `(.+)`$/m.exec(text)?.[1] ?? 'false');
+  const blocks = restoreBlocks(text);
   expect(blocks.map(({ step, on }) => `${step} ${on}`)).toEqual([
     '1 cp-0',
     '2 cp-0',

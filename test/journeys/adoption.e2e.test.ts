@@ -11,6 +11,7 @@ import { kubectl } from '../e2e/nodes.ts';
 import { upgradeWithKubeadm } from '../e2e/plain-kubeadm.ts';
 import { expectRotationOver, halvesIn } from '../e2e/rotation-cases.ts';
 import { NEWEST } from '../e2e/upgrade-cases.ts';
+import { expectBackupsWithoutEtcdutl } from '../e2e/without-etcdutl.ts';
 import { journey } from './journey.ts';
 
 // Somebody has made a control plane and a worker with plain kubeadm, and has edited them by hand.
@@ -61,6 +62,11 @@ journey(create, [
       await expect(late.status().finally(late.close)).rejects.toThrow(/alert|certificate|socket|ECONNRESET|EPIPE/i);
       await expectEdits(cluster.lab);
     },
+  },
+  {
+    name: 'backups and a restore work with an image of etcd that has no etcdutl',
+    further: true,
+    run: expectBackupsWithoutEtcdutl,
   },
   { name: 'the cluster is put to use', needed: true, further: true, run: putToUse },
   {

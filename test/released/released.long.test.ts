@@ -38,6 +38,10 @@ const NEW_BACKUPS: Announced = {
   ],
 };
 
+const WITHOUT_ETCDUTL: Announced = {
+  'Machines get a backup job that works without `etcdutl`': onEach('backup-schedule', MEMBERS),
+};
+
 /** Steps that today's plan has for a cluster that an older version left as it should be, by release and cluster. */
 const announced: Readonly<Record<string, Readonly<Record<string, Announced>>>> = {
   c6ae39d: { external: DNS_SIZED, stacked: DNS_SIZED },
@@ -72,8 +76,8 @@ const announced: Readonly<Record<string, Readonly<Record<string, Announced>>>> =
       'The pod network restarts when a new service account key signs': [],
     },
   },
-  caff0fb0: {},
-  '0.2.0': {},
+  caff0fb0: { kept: WITHOUT_ETCDUTL },
+  '0.2.0': { kept: WITHOUT_ETCDUTL },
 };
 
 function announcedSteps({ release, cluster }: { release: string; cluster: string }): readonly string[] {

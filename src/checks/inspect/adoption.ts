@@ -24,7 +24,8 @@ export function adoption({ survey, managed, login }: InspectInput): Answer {
   return {
     summary: `no obstacle found; ${taken}${holds.length === 0 ? '' : `, with ${plural(holds.length, 'hold')}`}`,
     findings: [
-      ...verdict.warnings,
+      // The topic Backups names the image for restores.
+      ...verdict.warnings.filter(({ code }) => code !== 'backup.restore-image'),
       ...holds.map(({ name, hosts: on, what, blocks, lift }) => ({
         ...finding('inspect.adoption', 'info', `hold ${name}${on.length === 0 ? '' : ` on ${list(on)}`}: ${what}`, {
           action: lift,

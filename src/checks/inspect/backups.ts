@@ -1,5 +1,9 @@
+import { paths } from '../../desired/paths.ts';
 import { seenIn } from '../../facts/survey/cluster.ts';
-import { finding } from '../../model/finding.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { manifestImage } from '../../render/manifest.ts';
+import { furtherImage, restoreImageWarnings } from '../../state/etcd/restore-image.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { list, sanitizedLine } from '../text.ts';
 import { hostsOf, unseenIn } from './common.ts';
 import type { Answer, InspectInput } from './types.ts';
@@ -10,7 +14,8 @@ const TRY = 'Find the job’s newest backup file, check that a copy is on anothe
  * Lists the cron jobs, timers and CronJobs that seem to save etcd's data. Such a job does not prove that a backup exists. keelson cannot see jobs that run
  * outside the cluster and its machines.
  */
-export function backups({ survey, cronJobs, login }: InspectInput): Answer {
+export function backups(input: InspectInput): Answer {
+  const { survey, cronJobs, login } = input;
   const onMachines = Map.groupBy(
     seenIn(survey).flatMap(({ id, seen }) => seen.jobs.flatMap((job) => (job.does === 'backup' ? { id, ...job } : []))),
     ({ name }) => sanitizedLine(name),
@@ -29,6 +34,7 @@ export function backups({ survey, cronJobs, login }: InspectInput): Answer {
     summary: names.length === 0 ? 'none found' : `found ${list(names, 3)}`,
     findings: [
       ...(names.length === 0 ? [none] : []),
+      ...restoreImages(input),
       ...[...onMachines].map(([name, on]) =>
         finding(
           'inspect.job',
@@ -50,4 +56,16 @@ export function backups({ survey, cronJobs, login }: InspectInput): Answer {
       ...(cronJobs.is === 'unknown' ? [`CronJobs: ${sanitizedLine(cronJobs.because)}`] : []),
     ],
   };
+}
+
+function restoreImages({ survey, status }: InspectInput): readonly Finding[] {
+  const members = seenIn(survey).flatMap(({ id: host, seen }) => {
+    const image = manifestImage(seen.manifests.get(paths.manifest) ?? '');
+    const present = 'unread' in status ? undefined : factIfKnown(status.view.facts, host, 'images');
+    return present?.includes(furtherImage(image) ?? '') ? [] : [{ host, image }];
+  });
+  return restoreImageWarnings(
+    members,
+    (further) => `Pull it now on each of these machines: ctr -n k8s.io images pull ${further}`,
+  );
 }

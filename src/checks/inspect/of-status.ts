@@ -39,6 +39,7 @@ const LEFT_OUT: Readonly<Record<string, readonly Name[]>> = {
   etcdFromSurvey: ['quorum', 'membersDown', 'learners', 'alarms', 'databaseSize', 'versionSkew'],
   kubernetesFromSurvey: ['apiServers', 'staticPods', 'manifestCopies', 'standbys', 'nodes'],
   inTopicCertificates: ['certificateAges', 'authorityEndsFirst', 'certificatesServed'],
+  inTopicBackups: ['restoreImages'],
   inTopicAccess: ['openAccess', 'credentials', 'networkPolicies'],
 };
 

@@ -69,6 +69,9 @@ const ofNodes: readonly ErrorCode[] = [
 /** The checks that test/scenarios/machines/needs.test.ts covers. */
 const ofPackages: readonly ErrorCode[] = ['software.no-package', 'software.repository', 'backup.program'];
 
+/** The check that test/scenarios/restore/without-etcdutl.long.test.ts covers. */
+const ofRestores: ErrorCode = 'backup.restore-image';
+
 interface Case {
   code: ErrorCode;
   /** The condition, for the test's name. */
@@ -674,7 +677,7 @@ describe('each check', () => {
   });
 
   it('has a case, here or among those of nodes', () => {
-    const tested = new Set([...cases.map((c) => c.code), ...ofNodes, ...ofPackages, 'check.unknown']);
+    const tested = new Set([...cases.map((c) => c.code), ...ofNodes, ...ofPackages, ofRestores, 'check.unknown']);
     expect(checks.map((c) => c.code).filter((code) => !tested.has(code))).toEqual([]);
   });
 });

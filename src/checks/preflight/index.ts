@@ -1,4 +1,5 @@
 import type { Finding } from '../../model/finding.ts';
+import { lackingRestoreImages } from '../../state/etcd/restore-image.ts';
 import { guarded } from '../finding.ts';
 import { containerdVersion } from './containerd-version.ts';
 import { diskSpace, fileSystem, fsync } from './disk.ts';
@@ -54,6 +55,7 @@ export const checks: readonly Check[] = [
   kubernetesSettings,
   images,
   pullable,
+  { code: 'backup.restore-image', judge: ({ view }) => lackingRestoreImages(view) },
   installable,
   signingKey,
   byHand,

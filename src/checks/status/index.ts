@@ -1,6 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import type { Finding } from '../../model/finding.ts';
+import { lackingRestoreImages } from '../../state/etcd/restore-image.ts';
 import { becauseOfLoad } from '../../state/nodes/overload.ts';
 import { heldRuntime } from '../../state/software/held-runtime.ts';
 import type { Symptom } from '../causes.ts';
@@ -75,6 +76,7 @@ export const statusChecks = {
   databaseSize,
   uncompacted,
   backups,
+  restoreImages: ({ view }) => lackingRestoreImages(view),
   selfUpkeep,
   metrics,
   leftLock,

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { metadataOf, namesOf, ports } from './names.ts';
 import { CLIENT_CERTIFICATES, clientVolume, imageOf, securityOf } from './stateful-set.ts';
 import type { TlsForm } from './tls-form.ts';
-import { toolContainer, toolMetadata } from './tool-container.ts';
+import { restoreContainer, toolContainer, toolMetadata } from './tool-container.ts';
 
 /** The user `nobody` in most images. ssh does not run for a user without an entry in the image's passwd file. */
 const USER = 65534;
@@ -114,13 +114,10 @@ function podSpec(config: EtcdClusterConfig, isTls: boolean): Record<string, unkn
         // This /etc/hosts resolves the Service's name to the member that the `choose` container has picked for the snapshot.
         volumeMounts: [work, { name: 'work', mountPath: '/etc/hosts', subPath: 'hosts', readOnly: true }, ...client],
       }),
-      etcd('restore', 'etcdutl', [
-        'snapshot',
-        'restore',
-        `${WORK}/etcd.db`,
-        `--data-dir=${WORK}/restored`,
-        ...restoredMember,
-      ]),
+      restoreContainer(config, {
+        args: ['snapshot', 'restore', `${WORK}/etcd.db`, `--data-dir=${WORK}/restored`, ...restoredMember],
+        volumeMounts: [work],
+      }),
       {
         ...etcd('restored', 'etcd', [
           `--data-dir=${WORK}/restored`,

@@ -2,9 +2,9 @@ import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { shellFile } from '../../model/shell-file.ts';
 import { metadataOf, peerUrl } from './names.ts';
-import { imageOf, membersSecurity } from './stateful-set.ts';
+import { membersSecurity } from './stateful-set.ts';
 import type { TlsMode } from './tls-form.ts';
-import { toolContainer, toolMetadata } from './tool-container.ts';
+import { restoreContainer, toolContainer, toolMetadata } from './tool-container.ts';
 
 /** The container that receives the snapshot, and the path where it expects the file. */
 export const receiver = { container: 'receive', path: '/snapshot/etcd.db' } as const;
@@ -100,7 +100,6 @@ function podWith(config: EtcdClusterConfig, { pod, hasLogVolume }: RestoredMembe
   ];
   const shell = (name: string, task: readonly string[]) =>
     toolContainer(config, name, backup?.image ?? '', ['sh', '-ec', ...task], { volumeMounts });
-  const etcdutl = { args: tasks.restore, volumeMounts };
   const claim = (name: string) => ({ name, persistentVolumeClaim: { claimName: `${name}-${pod}` } });
   return {
     apiVersion: 'v1',
@@ -118,7 +117,7 @@ function podWith(config: EtcdClusterConfig, { pod, hasLogVolume }: RestoredMembe
       securityContext: membersSecurity(config),
       initContainers: [
         shell(receiver.container, tasks.receive),
-        toolContainer(config, 'restore', imageOf(config), ['/usr/local/bin/etcdutl'], etcdutl),
+        restoreContainer(config, { args: tasks.restore, volumeMounts }),
       ],
       containers: [shell(LAST, tasks.replace)],
       volumes: [{ name: 'snapshot', emptyDir: {} }, claim('etcd-data'), ...(hasLogVolume ? [claim('etcd-wal')] : [])],

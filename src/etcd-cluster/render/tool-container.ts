@@ -1,5 +1,7 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
+import { restoreToolOf } from '../../model/restore-tool.ts';
 import { metadataOf, selector } from './names.ts';
+import { imageOf } from './stateful-set.ts';
 
 type Config = Pick<EtcdClusterConfig, 'metadata' | 'spec'>;
 
@@ -35,4 +37,13 @@ export function toolMetadata(config: EtcdClusterConfig, component: Readonly<Reco
     labels: { ...Object.fromEntries(others), ...metadataOf(config, '').labels, ...component },
     ...(annotations === undefined ? {} : { annotations }),
   };
+}
+
+/** Returns the container that runs `snapshot restore`. */
+export function restoreContainer(
+  config: EtcdClusterConfig,
+  more: Readonly<Record<string, unknown>>,
+): Record<string, unknown> {
+  const { image, program } = restoreToolOf(imageOf(config), config.spec.version);
+  return toolContainer(config, 'restore', image, [`/usr/local/bin/${program}`], more);
 }

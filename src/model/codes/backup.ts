@@ -47,6 +47,12 @@ export const backupCodes = {
     action:
       'Install the packages on the machine. A bundle can also include age. Or take spec.backup out of cluster.yaml for now.',
   },
+  'backup.restore-image': {
+    exit: 5,
+    when: 'A machine lacks the image that restores etcd. That is etcd’s own image, except for 3.6.4-0 of Kubernetes 1.34.0 and 1.34.1, which has no etcdutl: restores and scheduled backups then need the tag 3.6.5-0 of the same repository.',
+    action:
+      'Run keelson apply, which pulls the image or imports it from the bundle. Add it to a mirror or an older bundle first.',
+  },
   'backup.late': {
     exit: 0,
     when: 'A scheduled backup is overdue: according to spec.backup.schedule, there should be a newer successful backup.',

@@ -6,12 +6,14 @@ import { parseTexts } from '../../facts/files.ts';
 import type { ConnectedMachine } from '../../host/machines.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
+import { restoreToolOf } from '../../model/restore-tool.ts';
 import { plainText } from '../../model/text.ts';
 import { ask } from '../../ports/answer.ts';
 import { beginCopy } from '../../ports/commands/backup-copy/backup-copy.ts';
 import { readFiles } from '../../ports/commands/files/files.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { imageName } from '../../state/software/bundle-images.ts';
+import type { BackupContents } from '../backup/verify.ts';
 import type { Context } from '../open/context.ts';
 
 /** The control plane that serves a copy. */
@@ -32,17 +34,28 @@ export function controlPlanesOf({ config }: Context): readonly HostId[] {
 }
 
 /** Begins a copy in `folder` on the first control plane that answers, and has enough memory and disk space. */
-export async function takePlace(context: Context, folder: string, bytes: number, signal: AbortSignal): Promise<Place> {
+export async function takePlace(
+  context: Context,
+  folder: string,
+  { databaseBytes, etcdVersion }: Pick<BackupContents, 'databaseBytes' | 'etcdVersion'>,
+  signal: AbortSignal,
+): Promise<Place> {
   const socket = socketPath(context.config.spec.runtime.criSocket ?? DEFAULT_CRI_SOCKET);
   const attempt = async (machine: ConnectedMachine): Promise<Place | string> => {
     const manifest = await firstOf(machine, [paths.apiServerManifest, paths.heldApiServer], signal);
-    const serverImage = imageOf(manifest);
+    const serverImage = manifestImage(manifest);
     if (serverImage === null) return `it has no ${paths.apiServerManifest}`;
     const etcdImage = await etcdImageFor(context, machine.id, signal);
     if (etcdImage === null) return `no etcd member that answers has ${paths.manifest}, which names etcd’s image`;
-    const begun = await machine.runUnfenced(beginCopy(folder, { socket, etcdImage, serverImage }, bytes), signal);
+    // A further image has etcd too, so it serves the whole copy.
+    const tool = restoreToolOf(etcdImage, etcdVersion);
+    const etcd = { ...tool, image: fullName(tool.image) };
+    const begun = await machine.runUnfenced(
+      beginCopy(folder, { socket, etcd, serverImage: fullName(serverImage) }, databaseBytes),
+      signal,
+    );
     if (begun.exitCode !== 0) return plainText(begun.stderr);
-    return { machine, manifest, lacks: begun.stdout.includes('lacks-etcd') ? etcdImage : null };
+    return { machine, manifest, lacks: begun.stdout.includes('lacks-etcd') ? etcd.image : null };
   };
   const reasons: string[] = [];
   for (const host of controlPlanesOf(context)) {
@@ -61,18 +74,12 @@ export async function takePlace(context: Context, folder: string, bytes: number,
 async function etcdImageFor({ config, machines, subject }: Context, on: HostId, signal: AbortSignal) {
   const members = config.spec.hosts.filter(({ roles }) => roles.includes('etcd')).map(({ name }) => hostId(name));
   for (const host of [on, ...members]) {
-    const image = imageOf(await firstOf(machines.get(host), [paths.manifest], signal).catch(() => ''));
+    const image = manifestImage(await firstOf(machines.get(host), [paths.manifest], signal).catch(() => ''));
     signal.throwIfAborted();
     if (image !== null) return image;
   }
   const images = subject.software.source === 'bundle' ? subject.software.bundle.manifest.images : [];
   return images.find(({ name }) => imageName(name) === 'etcd')?.name ?? null;
-}
-
-/** containerd stores an image that is named with both tag and digest under the digest alone. */
-function imageOf(manifest: string): string | null {
-  const image = manifestImage(manifest);
-  return image === null ? null : fullName(image).replace(/:[^:/@]+@/, '@');
 }
 
 async function firstOf({ read }: ConnectedMachine, files: readonly string[], signal: AbortSignal): Promise<string> {

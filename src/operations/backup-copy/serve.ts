@@ -45,7 +45,7 @@ export async function withCopy<T>(
   const backup = await verifyBackup(request.file, context.identityFile);
   await refuseForeign(context, backup);
   const folder = `${paths.stateDirectory}/copy-${randomBytes(4).toString('hex')}`;
-  const place = await takePlace(context, folder, backup.databaseBytes, request.signal);
+  const place = await takePlace(context, folder, backup, request.signal);
   const over = new AbortController();
   const signal = AbortSignal.any([request.signal, over.signal]);
   const copy: Copy = { ...request, signal, context, place, folder };

@@ -56,6 +56,22 @@ async function manifestOf(directory = out): Promise<BundleManifest> {
 }
 
 describe('a bundle from releases', () => {
+  it('holds the image for restores beside an image of etcd that has no etcdutl, also if an older keelson made it', async () => {
+    await publish();
+    const [old, further] = ['registry.k8s.io/etcd:3.6.4-0', 'registry.k8s.io/etcd:3.6.5-0'];
+    for (const reference of [old, further]) {
+      const config = JSON.stringify({ architecture: 'amd64', reference });
+      await publishImage(published, { reference, architecture: 'amd64', config, layers: [join(folder, 'common')] });
+    }
+    await create({ images: [old] });
+    const manifest = await manifestOf();
+    const images = manifest.images.filter(({ name }) => name !== further);
+    expect(images).toHaveLength(manifest.images.length - 1);
+    await writeFile(join(out, 'bundle.json'), JSON.stringify({ ...manifest, images }));
+    await create({ images: [old] });
+    expect(await manifestOf()).toEqual(manifest);
+  });
+
   it('holds binaries and images that are what bundle.json says, and nothing else', async () => {
     await publish('amd64', 'cluster');
     const report = await create({ content: 'cluster' });

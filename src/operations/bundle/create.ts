@@ -8,7 +8,7 @@ import type { BundleProgress, Making } from './bundle-context.ts';
 import { unwritten } from './download.ts';
 import { startFetching } from './fetching.ts';
 import { httpClient } from './http.ts';
-import { allImages, stopImages } from './images.ts';
+import { allImages, stopImages, withRestoreImages } from './images.ts';
 import type { Computer } from './kubeadm-images.ts';
 import { type Mirrors, parseMirrors } from './mirrors.ts';
 import { together } from './parallel.ts';
@@ -201,10 +201,11 @@ async function makeBundle(
 function isCurrent(previous: Content, kept: Content, releases: readonly Release[], images: readonly string[]): boolean {
   const programs = releases.flatMap(({ version, programs }) => programs.map(({ name }) => `${name} ${version}`));
   const found = kept.files.map(({ name, version }) => `${name} ${version}`);
+  const present = previous.images.map(({ name }) => name);
   return (
     kept.images.length === previous.images.length &&
     found.toSorted().join() === programs.toSorted().join() &&
-    images.every((image) => previous.images.some(({ name }) => name === image))
+    withRestoreImages([...images, ...present]).every((image) => present.includes(image))
   );
 }
 

@@ -4,6 +4,8 @@ import type { BundleManifest } from '../../desired/bundle.ts';
 import { etcdImageOf, stopOnTheWayTo } from '../../desired/etcd-versions.ts';
 import { KUBEADM_IMAGES } from '../../desired/kubeadm-cluster.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import { restoreImageOf } from '../../model/restore-tool.ts';
+import { imageName } from '../../state/software/bundle-images.ts';
 import { takeBeside } from './beside.ts';
 import type { Making } from './bundle-context.ts';
 import { writeImage } from './image-archive.ts';
@@ -17,7 +19,7 @@ type Image = BundleManifest['images'][number];
 export async function allImages(making: Making): Promise<Image[]> {
   const named = await kubeadmImages(making);
   const needed = making.content === 'cluster' ? named : named.filter((image) => /\/(?:etcd|pause):/.test(image));
-  const images = [...new Set([...needed, ...stopImages(making.kubernetesVersion), ...making.further])];
+  const images = withRestoreImages([...needed, ...stopImages(making.kubernetesVersion), ...making.further]);
   const short = images.map((image) => basename(parseReference(image).repository));
   return making.together.all(
     images.map((image, n) => {
@@ -26,6 +28,12 @@ export async function allImages(making: Making): Promise<Image[]> {
       return imageOf(making, image, `images/${name}.tar`);
     }),
   );
+}
+
+/** Adds the further image that restores need, for each image of etcd that cannot restore. */
+export function withRestoreImages(images: readonly string[]): string[] {
+  const ofEtcd = images.filter((image) => imageName(image) === 'etcd');
+  return [...new Set([...images, ...ofEtcd.flatMap((image) => restoreImageOf(image) ?? [])])];
 }
 
 /** Returns the image of the intermediate etcd patch version that an upgrade to this Kubernetes version needs, if any. */

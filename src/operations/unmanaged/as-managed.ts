@@ -37,7 +37,7 @@ import type { Surveyed } from './survey.ts';
  * The facts to read from each machine, in addition to those in `survey`. Never add `manifests` or `components`. Reading them starts a dry run of kubeadm, which
  * writes to /run, and `keelson inspect` must write nothing.
  */
-const READ: readonly HostFactName[] = ['files', 'units', 'etcdData', 'traits'];
+const READ: readonly HostFactName[] = ['files', 'units', 'etcdData', 'traits', 'images'];
 const NOT_READ = { is: 'unknown', because: 'keelson inspect does not read it' } as const;
 /** Matches the API server flags that the production checks look for: encryption at rest, auditing and authentication. */
 const OF_PRODUCTION = /^(?:encryption-provider-config|audit-policy-file|oidc-issuer-url|authentication-.*config.*)$/;

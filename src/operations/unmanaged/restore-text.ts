@@ -1,13 +1,15 @@
 import { posix } from 'node:path';
+import { fullName } from '../../desired/images.ts';
 import { paths } from '../../desired/paths.ts';
 import { flagsOn, manifestPaths, type Seen } from '../../facts/survey/cluster.ts';
 import type { SurveyedMember } from '../../facts/survey/types.ts';
 import { urlHost } from '../../model/ip.ts';
+import { restoreToolOf } from '../../model/restore-tool.ts';
 import { quote } from '../../model/shell-word.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import { at, parsedFields, textAt } from '../../render/fields.ts';
 import { flagValue } from '../../render/flags.ts';
-import { hostPathIn } from '../../render/manifest.ts';
+import { hostPathIn, manifestImage } from '../../render/manifest.ts';
 import { type BackupNote, DATABASE, NOTE } from '../../vault/backup.ts';
 import { HOSTS_FILE, type MachineFiles } from './backup-files.ts';
 
@@ -25,12 +27,17 @@ export function restoreText(
 ): string {
   const each = (commands: (of: MachineFiles) => readonly string[]) =>
     machines.flatMap((of) => block(of.machine.id, commands(of)));
+  const image = machines
+    .map(({ machine }) => manifestImage(machine.seen.manifests.get(paths.manifest) ?? ''))
+    .find(Boolean);
+  const tool = image ? restoreToolOf(image, note.etcdVersion) : null;
+  const program = isAtLeast(note, '3.5.0') ? (tool?.program ?? 'etcdutl') : 'etcdctl';
   const restores = voters.flatMap((member) => {
     const host = asked.find(({ status }) => status.is === 'ok' && status.value.memberId === member.id)?.host;
     const own = machines.find(({ machine }) => machine.id === (host ?? member.name))?.machine;
     const like = own ?? machines.find(({ machine }) => flagsOn(machine.seen, 'etcd').length > 0)?.machine;
     const title = own?.id ?? `the machine of ${member.name}, which was not seen: check its data directory`;
-    return block(title, restore(note, member, voters, dataDirectory(like)));
+    return block(title, restore(note, program, member, voters, dataDirectory(like)));
   });
   const gaps = note.gaps ?? [];
   return [
@@ -42,7 +49,8 @@ export function restoreText(
     ...(gaps.length === 0 ? [] : ['', 'The backup lacks:', ...gaps.map(({ message }) => `- ${message}`)]),
     '',
     `Copy ${DATABASE} and machines/NAME, with these paths, to a directory on each machine. Run the commands there as root.`,
-    `You need ${toolOf(note)} of etcd ${note.etcdVersion}. Finish each step on all machines before the next one.`,
+    `You need ${program} of etcd ${note.etcdVersion}. Finish each step on all machines before the next one.`,
+    ...(tool === null ? [] : whereFrom(fullName(tool.image), program)),
     '',
     '1. Only on a machine that has lost its files: put them back. A new machine needs the old name and address,',
     `   the same container runtime, the kubelet ${note.kubernetesVersion}, and kubeadm's prerequisites, such as IP forwarding.`,
@@ -186,14 +194,23 @@ function isAtLeast({ etcdVersion }: BackupNote, version: string): boolean {
   return etcdVersion.localeCompare(version, 'en', { numeric: true }) >= 0;
 }
 
-function toolOf(note: BackupNote): string {
-  return isAtLeast(note, '3.5.0') ? 'etcdutl' : 'etcdctl';
+function whereFrom(image: string, program: string): readonly string[] {
+  return [
+    `The image ${image} has one that fits. If a machine lacks that image, pull it first.`,
+    `This installs it: \`mkdir -p /run/etcd-image && ctr -n k8s.io images mount ${word(image)} /run/etcd-image && install /run/etcd-image/usr/local/bin/${program} /usr/local/bin/ && ctr -n k8s.io images unmount --rm /run/etcd-image\``,
+  ];
 }
 
 /** Returns the commands for one member. The data directory itself is not renamed, because it is often a mount point. */
-function restore(note: BackupNote, member: EtcdMember, voters: readonly EtcdMember[], directory: string): string[] {
+function restore(
+  note: BackupNote,
+  tool: string,
+  member: EtcdMember,
+  voters: readonly EtcdMember[],
+  directory: string,
+): string[] {
   const all = voters.flatMap(({ id, name, peerUrls }) => peerUrls.map((url) => `${name || id}=${url}`));
-  const [data, tool] = [word(directory), toolOf(note)];
+  const data = word(directory);
   return [
     `${tool === 'etcdctl' ? 'ETCDCTL_API=3 ' : ''}${tool} snapshot restore ${DATABASE} --data-dir ${data}/.restored \\`,
     `  --name ${word(member.name || member.id)} --initial-advertise-peer-urls ${word(member.peerUrls.join(','))} \\`,

@@ -99,12 +99,13 @@ stands_for_this_one() {
 prove() {
   status=$(etcdctl endpoint status -w json 2>"$work/why") || fail "etcd does not answer: $(why)"
   version=$(printf %s "$status" | sed 's/.*"version":"\([0-9.]*\)".*/\1/')
+  find_etcdutl
   check_space
   for attempt in 1 2 3; do
     rm -rf "$work/etcd.db" "$work/proof"
     at=$(now)
     etcdctl snapshot save "$work/etcd.db" >/dev/null 2>"$work/why" || fail "etcd gives no snapshot: $(why)"
-    found=$("$tools/usr/local/bin/etcdutl" snapshot status "$work/etcd.db" -w json 2>"$work/why") ||
+    found=$("$etcdutl" snapshot status "$work/etcd.db" -w json 2>"$work/why") ||
       fail "the snapshot cannot be read: $(why)"
     revision=$(number revision "$found")
     # This fails when etcd has been compacted beyond the revision.
@@ -122,6 +123,23 @@ prove() {
   fail "etcd was compacted during each of $attempt snapshots"
 }
 
+# Sets $etcdutl. The images that Kubernetes built itself lack it. The etcdctl of 3.5 has the same commands, and 3.6 needs a further image.
+find_etcdutl() {
+  etcdutl=$tools/usr/local/bin/etcdutl
+  [ ! -x "$etcdutl" ] || return 0
+  case $version in
+    3.5.*) etcdutl=$tools/usr/local/bin/etcdctl ;;
+    *)
+      further=$(sed -n 's/^ *image: *//p' "$manifest" | head -n 1 | sed 's/@.*//; s/:[^:/]*$//'):3.6.5-0
+      # `release_tools` finds this mount by its name.
+      mkdir -p "$tools-further"
+      ctr --address "$socket" -n k8s.io images mount "$further" "$tools-further" >/dev/null 2>"$work/why" ||
+        fail "the image of etcd has no etcdutl, and the image $further cannot be opened: $(why)"
+      etcdutl=$tools-further/usr/local/bin/etcdutl
+      ;;
+  esac
+}
+
 # The snapshot, the restored data and the encrypted backup need two and a half times the size of the database.
 check_space() {
   needed_kib=$(($(number dbSize "$status") * 5 / 2 / 1024 + 65536))
@@ -135,7 +153,7 @@ check_space() {
 restore() {
   # etcd requires an advertised URL. This one is a placeholder: the temporary etcd listens only on Unix sockets.
   peer=http://127.0.0.1:1
-  "$tools/usr/local/bin/etcdutl" snapshot restore "$work/etcd.db" \
+  "$etcdutl" snapshot restore "$work/etcd.db" \
     --data-dir "$work/proof" \
     --name proof \
     --initial-cluster "proof=$peer" \

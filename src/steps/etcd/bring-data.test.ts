@@ -29,6 +29,7 @@ it('an apply that goes on with a restore says where the backup has to be, on ano
   const member = { host: 'etcd-0', name: 'etcd-0' } as View['desired']['members'][number];
   const data = {
     file: '/home/ann/lab.backup',
+    etcdVersion: '3.6.8',
     sha256: '',
     sizeBytes: 1,
     bump: 1,

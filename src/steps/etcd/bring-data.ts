@@ -1,13 +1,16 @@
+import { fullName } from '../../desired/images.ts';
 import { paths, socketPath } from '../../desired/paths.ts';
 import type { Member } from '../../desired/types.ts';
 import type { ManifestFact, View } from '../../facts/types.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { restoreToolOf } from '../../model/restore-tool.ts';
 import { restoreMember } from '../../ports/commands/etcd/restore.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestVersion } from '../../render/manifest.ts';
 import { must } from '../lib/must.ts';
+import { fetchRestoreImage } from './restore-image.ts';
 
 /** Returns a finding when the member's etcd version cannot use the backup's data. */
 export function otherVersion(manifest: ManifestFact, on: HostId, etcdVersion: string): Finding | null {
@@ -23,6 +26,7 @@ function minorOf(version: string | null): string | null {
 
 interface BroughtData {
   file: string;
+  etcdVersion: string;
   sha256: string;
   sizeBytes: number;
   bump: number;
@@ -38,18 +42,22 @@ interface BroughtData {
 /** Creates a member's data directory from a backup. The data describes a new etcd cluster that consists of `members`. */
 export async function bringData(
   world: World,
-  { desired }: View,
+  view: View,
   { member, members, image }: { member: Member; members: readonly Member[]; image: string },
-  { file, sha256, sizeBytes, ...ofCluster }: BroughtData,
+  { file, sha256, sizeBytes, etcdVersion, ...ofCluster }: BroughtData,
 ): Promise<void> {
-  world.note('copying the backup to the machine');
   const content = (): AsyncIterable<Uint8Array> => world.vault.backupDatabase(file);
   await mustBeThere(file, content());
+  const { desired } = view;
+  const named = restoreToolOf(image, etcdVersion);
+  const tool = { ...named, image: fullName(named.image) };
+  await fetchRestoreImage(world, view, member.host, tool.image);
+  world.note('copying the backup to the machine');
   const artefact = { source: file, content, path: paths.snapshot, mode: '600', sha256, sizeBytes };
   const note = (text: string): void => world.note(`backup: ${text}`);
   await world.host.putArtefact({ ...artefact, note, idle: world.idle }, world.signal);
   const { dataDir } = desired.config.spec.etcd;
-  const place = { socket: socketPath(desired.criSocket), image, dataDir, snapshot: paths.snapshot };
+  const place = { socket: socketPath(desired.criSocket), tool, dataDir, snapshot: paths.snapshot };
   const initialCluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
   const { name, peerUrl } = member;
   await must(world, restoreMember(place, { name, peerUrl, initialCluster, ...ofCluster }));

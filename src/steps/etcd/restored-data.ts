@@ -18,7 +18,10 @@ export const etcdDataBrought = defineStep<BackupParams, BackupParams>({
   settleMs: 5_000,
   parse: backupParams,
   title: ({ createdAt }, on) => `copy the backup of ${createdAt} to ${on}`,
-  reads: (_params, on) => [...(['files', 'manifests', 'etcdData'] as const).map((fact) => ({ on, fact })), 'vault'],
+  reads: (_params, on) => [
+    ...(['files', 'manifests', 'etcdData', 'images'] as const).map((fact) => ({ on, fact })),
+    'vault',
+  ],
   judge: ({ from, etcdVersion, restore }, view, on) => {
     if (view.desired.cluster.etcdClusterId !== from) return { is: 'satisfied' };
     if (factOf(view, on, 'etcdData').restored?.includes(restore) === true) return { is: 'satisfied' };
@@ -29,14 +32,14 @@ export const etcdDataBrought = defineStep<BackupParams, BackupParams>({
       { summary: `restore it to a directory of its own in ${dataDir}; nothing is stopped before that is done` },
     ]);
   },
-  apply: async ({ from, file, sha256, bytes, revision, restore }, world, view, on) => {
+  apply: async ({ from, file, sha256, bytes, revision, etcdVersion, restore }, world, view, on) => {
     const { cluster, members } = view.desired;
     const member = members.find(({ host }) => host === on);
     const image = manifestImage((await makeManifest(world, view, on, 'running')).text);
     if (member === undefined || image === null) throw new Error(`${on} can have no member of etcd`);
     const token = `${cluster.name}-${world.random.hex(8)}`;
     const bump = bumpOf(Number(revision), world.clock.now());
-    const data = { file, sha256, sizeBytes: Number(bytes), bump, token, insteadOf: from, restore };
+    const data = { file, sha256, sizeBytes: Number(bytes), etcdVersion, bump, token, insteadOf: from, restore };
     await bringData(world, view, { member, members: [member], image }, data);
   },
 });

@@ -1,6 +1,7 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeRefused } from '../../ports/kube-api.ts';
 import type { SetNodes } from './etcd-set-nodes.ts';
+import { cannotRun } from './image-programs.ts';
 import type { KubeStore } from './kube-store.ts';
 import type { SetMembers } from './set-members.ts';
 
@@ -110,10 +111,15 @@ export class SetRestores {
     this.#nodes.bind(claims, node);
     const all = [...initContainers, ...containers];
     const missing = all.find(isMissing);
+    const whyNot = ({ image, command = [], args = [] }: Container) => cannotRun(image, [...command, ...args]);
+    const broken = all.find((one) => whyNot(one) !== null);
     const waits = initContainers.find(({ command = [] }) => command.some((text) => text.includes('until [')));
     if (missing !== undefined) {
       const waiting = { reason: 'ErrImagePull', message: `${missing.image}: not found` };
       this.#show(pod, { phase: 'Pending', initContainerStatuses: [{ name: missing.name, state: { waiting } }] });
+    } else if (broken !== undefined) {
+      const terminated = { exitCode: 128, reason: 'StartError', message: whyNot(broken) };
+      this.#show(pod, { phase: 'Failed', initContainerStatuses: [{ name: broken.name, state: { terminated } }] });
     } else if (waits === undefined) this.#end(pod);
     else this.#show(pod, { phase: 'Pending', initContainerStatuses: [{ name: waits.name, state: { running: {} } }] });
   }

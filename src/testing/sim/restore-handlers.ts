@@ -1,5 +1,6 @@
 import type { BuilderName } from '../../ports/command.ts';
 import { args, fail, type Handler, ok, seconds } from './handler.ts';
+import { cannotRun } from './image-programs.ts';
 import type { SimMachine } from './machine.ts';
 
 const LOG = 'wal/0.wal';
@@ -67,8 +68,11 @@ export const restoreHandlers = {
       former = '',
       members = '',
       own = '',
+      tool = '',
     ] = args(c);
-    if (!m.images.has(image) && !m.registry) return fail(1, `ctr: image "${image}": not found`);
+    if (!m.images.has(image)) return fail(1, `ctr: image "${image}": not found`);
+    const refused = cannotRun(image, [tool, 'snapshot', 'restore']);
+    if (refused !== null) return fail(1, refused);
     const { sha256 = '', size = 0 } = m.files.get(snapshot) ?? {};
     if (m.freeBytes < size) return fail(1, `Error: write ${directory}: no space left on device`);
     const folder = `${directory}/${own === '' ? 'member' : `.etcd-restored-${own}`}`;

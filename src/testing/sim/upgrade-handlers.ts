@@ -12,6 +12,7 @@ import {
   stdin,
   type Work,
 } from './handler.ts';
+import { cannotRun } from './image-programs.ts';
 import { runKubeadmUpgrade } from './kubeadm-upgrade.ts';
 import { KUBECONFIG } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
@@ -37,7 +38,8 @@ export const upgradeHandlers = {
       return said(1, 'ctr: failed to dial "/run/containerd/containerd.sock"');
     if (!m.images.has(image)) return said(1, `ctr: image "${image}": not found`);
     const version = /:(v\d+\.\d+\.\d+)/.exec(image)?.[1] ?? '';
-    const refused = refusedByEtcd(argv) ?? refusedByComponent(version, [program, ...argv]);
+    const refused =
+      cannotRun(image, [program]) ?? refusedByEtcd(argv) ?? refusedByComponent(version, [program, ...argv]);
     return refused === null ? ok(`Kubernetes ${version}\n`) : said(1, refused);
   },
   'try-server': (m, c) => {

@@ -37,6 +37,7 @@ const goneKubeletFlags: Readonly<Record<number, readonly string[]>> = { 35: ['po
 export function etcdTagOf(kubeadm: string, kubernetes = kubeadm): string {
   // Patch releases raise the tags, so two kubeadms can disagree about the same version of Kubernetes.
   if (gitVersion(kubeadm) === 'v1.33.4') return '3.5.21-0';
+  if (gitVersion(kubeadm) === 'v1.34.1') return minorOf(kubernetes) < 34 ? '3.5.21-0' : '3.6.4-0';
   return etcdTags[Math.min(minorOf(kubeadm), minorOf(kubernetes))] ?? '3.8.0-0';
 }
 

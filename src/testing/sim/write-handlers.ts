@@ -1,6 +1,7 @@
 import { paths } from '../../desired/paths.ts';
 import type { BuilderName } from '../../ports/command.ts';
 import { args, type Command, fail, type Handler, type HandlerWorld, ok, seconds, type Work } from './handler.ts';
+import { cannotRun } from './image-programs.ts';
 import type { SimMachine } from './machine.ts';
 import { control, unitOf } from './systemd.ts';
 
@@ -36,6 +37,8 @@ export const writeHandlers = {
     if (unitOf(m, 'containerd.service').state !== 'active')
       return fail(1, 'ctr: failed to dial "/run/containerd/containerd.sock"');
     if (!m.images.has(image) && !m.registry) return fail(71, `containerd has no image ${image}, and cannot pull it`);
+    const refused = cannotRun(image, argv);
+    if (refused !== null) return fail(1, refused);
     m.founding = argv;
     m.foundingImage = image;
     world.etcd.settle();

@@ -10,6 +10,7 @@ import { manualClock } from '../../../src/testing/manual-clock.ts';
 import type { SimSet } from '../../../src/testing/sim/etcd-set.ts';
 import {
   apply,
+  BACKUP,
   begun,
   configOf,
   founded,
@@ -280,6 +281,16 @@ describe('a restore of an etcd on Kubernetes', () => {
     expect(await restored(sim, WITH_BACKUPS, sim.start(), { clusterUid: 'another' })).toBe('restore.other-cluster');
     expect(await restored(sim, WITH_BACKUPS, sim.start(), { clusterUid: own })).toBe('done');
   });
+
+  it.each(['3.5.21', '3.6.4'])(
+    'works with the image of %s that Kubernetes built, which has no etcdutl',
+    async (version) => {
+      const image = `image: { repository: registry.k8s.io/etcd, tag: ${version}-0 }`;
+      const text = textOf({ version: `v${version}`, more: `${BACKUP}, ${image}` });
+      const sim = await founded(text);
+      expect(await restored(sim, text, sim.start(), { etcdVersion: version })).toBe('done');
+    },
+  );
 
   it('takes the backup of the etcd that was reset before', async () => {
     const sim = await founded(WITH_BACKUPS);

@@ -2,22 +2,30 @@ import { BACKUP_SSH_KEY, backupTargets } from '../../../desired/backup.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
+import { furtherImage, memberImage } from '../../../state/etcd/restore-image.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { backupKey } from '../../../steps/backup/backup-key.ts';
 import { backupSchedule } from '../../../steps/backup/backup-schedule.ts';
+import { restoreImage } from '../../../steps/etcd/restore-image.ts';
 import { packages } from '../../../steps/machine/packages.ts';
 import type { Add } from '../../candidate.ts';
 
-/** Lists the steps that enable or disable scheduled backups on the etcd machines. */
+/** Lists the steps that enable or disable scheduled backups on the etcd machines, and that fetch the image for restores. */
 export function scheduleBackups(view: View, after: readonly string[], add: Add): void {
   const { members, config } = view.desired;
   const wanted = config.spec.backup !== undefined;
-  const hosts = members.map(({ host }) => host).filter((host) => wanted || hasTimer(view, host));
-
   const why = wanted ? 'spec.backup sets the schedule and the targets' : 'cluster.yaml has no spec.backup';
   const installs = wanted && view.desired.software.source === 'packages';
-  for (const on of hosts)
-    add(backupSchedule, on, installs ? [add(packages, on, after, why, { for: 'backups' })] : after, why);
+  for (const { host: on } of members) {
+    const fetched = needsPull(view, on) ? [add(restoreImage, on, after, 'etcd’s image has no etcdutl')] : [];
+    if (!wanted && !hasTimer(view, on)) continue;
+    const installed = installs ? [add(packages, on, after, why, { for: 'backups' })] : after;
+    add(backupSchedule, on, [...installed, ...fetched], why);
+  }
+}
+
+function needsPull(view: View, on: HostId): boolean {
+  return view.desired.software.source !== 'bundle' && furtherImage(memberImage(view, on)) !== null;
 }
 
 export function makeBackupKey({ desired }: View, after: readonly string[], add: Add): readonly string[] {

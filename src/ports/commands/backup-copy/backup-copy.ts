@@ -1,3 +1,4 @@
+import type { RestoreTool } from '../../../model/restore-tool.ts';
 import { Secret } from '../../../model/secret.ts';
 import { shellFile } from '../../../model/shell-file.ts';
 import { type CommandOptions, script, type WriteCommand, writeCommand } from '../../command.ts';
@@ -12,10 +13,11 @@ function control(folder: string, words: readonly string[], options: CommandOptio
 /** Checks memory, disk space and images, and starts the unit that waits for the copy's files. Prints `lacks-etcd` if etcd's image is missing. */
 export function beginCopy(
   folder: string,
-  place: { socket: string; etcdImage: string; serverImage: string },
+  place: { socket: string; etcd: RestoreTool; serverImage: string },
   databaseBytes: number,
 ): WriteCommand {
-  const words = ['begin', place.socket, place.etcdImage, place.serverImage, String(Math.ceil(databaseBytes / 2 ** 20))];
+  const { socket, etcd, serverImage } = place;
+  const words = ['begin', socket, etcd.image, serverImage, String(Math.ceil(databaseBytes / 2 ** 20)), etcd.program];
   return control(folder, words, { stdin: shellFile(import.meta.url, './serve.sh') });
 }
 

@@ -1,9 +1,9 @@
 #!/bin/sh
 # Controls a temporary copy of a backup. The copy itself is the transient unit that runs serve.sh.
 # Arguments: the copy's directory, then one of
-#   begin SOCKET ETCD_IMAGE SERVER_IMAGE DATABASE_MIB   with serve.sh as input; prints `lacks-etcd` if that image is missing
-#   put NAME SHA256                                     with the file as input
-#   state                                               prints `NAME|BASE64` for each result so far, and keeps the copy alive
+#   begin SOCKET ETCD_IMAGE SERVER_IMAGE DATABASE_MIB TOOL   with serve.sh as input; prints `lacks-etcd` if that image is missing
+#   put NAME SHA256                                          with the file as input
+#   state                                                    prints `NAME|BASE64` for each result so far, and keeps the copy alive
 #   end
 folder=$1
 verb=$2
@@ -48,7 +48,7 @@ begin() {
   }
   check_memory "$4"
   check_disk "$space"
-  mkdir -- "$folder" "$folder/data" && echo "$memory $1 $2 $3" >"$folder/settings" && printf '%s\n' "$program" >"$folder/serve" &&
+  mkdir -- "$folder" "$folder/data" && echo "$memory $1 $2 $3 $5" >"$folder/settings" && printf '%s\n' "$program" >"$folder/serve" &&
     systemd-run --quiet --collect --unit "$name" --description 'Temporary copy of a backup' -p After=containerd.service -p KillSignal=SIGKILL \
       -p "ExecStopPost=/bin/sh $folder/serve clear" --setenv "PATH=$PATH" /bin/sh "$folder/serve" run && return
   rm -rf -- "$folder"

@@ -9,7 +9,7 @@ data=$folder/data
 name=keelson-${folder##*/}
 at_boot=/etc/systemd/system/$name-clear.service
 wanted=/etc/systemd/system/multi-user.target.wants/$name-clear.service
-read -r memory socket etcd_image server_image <"$folder/settings"
+read -r memory socket etcd_image server_image tool <"$folder/settings"
 umask 077
 
 client() {
@@ -65,7 +65,7 @@ ask_etcd() {
 serve() {
   await "$data/etcd.db"
   get_image >"$folder/image.log" 2>&1 || fail image "the machine lacks the image $etcd_image, and cannot get it"
-  contain restore "$memory" "$etcd_image" "$name-restore" etcdutl snapshot restore /copy/etcd.db --data-dir /copy/etcd || ended restore etcdutl $?
+  contain restore "$memory" "$etcd_image" "$name-restore" "$tool" snapshot restore /copy/etcd.db --data-dir /copy/etcd || ended restore "$tool" $?
   rm -- "$data/etcd.db"
   {
     contain etcd $((memory / 4)) "$etcd_image" "$name-etcd" etcd --data-dir /copy/etcd --unsafe-no-fsync --quota-backend-bytes -1 --log-level error \

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Creates a member's data from a snapshot with etcdutl.
-# Arguments: containerd's socket, etcd's image, its data directory, the snapshot, the member's name and URL, the new cluster's token, the number by which the
-# revision is raised, the id of the cluster that the data replaces (or nothing), all members, and the token of the restore (or nothing).
+# Creates a member's data from a snapshot.
+# Arguments: containerd's socket, the image that restores, etcd's data directory, the snapshot, the member's name and URL, the new cluster's token, the number by which the
+# revision is raised, the id of the cluster that the data replaces (or nothing), all members, the token of the restore (or nothing), and etcdutl or etcdctl.
 . ../lib/flush.sh
 . ../lib/remove-tree.sh
 . ../lib/founding.sh
@@ -16,6 +16,7 @@ bump=$8
 former=$9
 all=${10}
 token=${11}
+tool=${12}
 new=$data/.etcd-restored
 umask 077
 if [ -n "$token" ]; then
@@ -27,7 +28,7 @@ fi
 forget
 remove "$new"* || exit 1
 client run --rm --mount "$(mount_of "$data" rw)" --mount "$(mount_of "${snapshot%/*}" ro)" "$image" "$container" \
-  etcdutl snapshot restore "$snapshot" --data-dir "$new" --name "$member" --initial-cluster "$all" \
+  "$tool" snapshot restore "$snapshot" --data-dir "$new" --name "$member" --initial-cluster "$all" \
   --initial-advertise-peer-urls "$url" --initial-cluster-token "$cluster_token" --bump-revision "$bump" --mark-compacted \
   </dev/null >&2 || {
   code=$?
@@ -36,7 +37,7 @@ client run --rm --mount "$(mount_of "$data" rw)" --mount "$(mount_of "${snapshot
   exit $code
 }
 [ -d "$new/member/wal" ] || {
-  echo 'etcdutl has made no data' >&2
+  echo "$tool has made no data" >&2
   exit 1
 }
 [ -z "$former" ] || printf %s "$token" >"$new/member/.restored-instead-of-$former" || exit 1

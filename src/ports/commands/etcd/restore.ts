@@ -1,3 +1,4 @@
+import type { RestoreTool } from '../../../model/restore-tool.ts';
 import { shellFile } from '../../../model/shell-file.ts';
 import { script, type WriteCommand, writeCommand } from '../../command.ts';
 
@@ -40,7 +41,7 @@ export function putBack(dataDir: string, clusterId: string): WriteCommand {
 }
 
 /**
- * Restores a member's data for a new cluster from a snapshot, with the `etcdutl` of etcd's image. The data is written to a temporary directory, and moved into
+ * Restores a member's data for a new cluster from a snapshot. The data is written to a temporary directory, and moved into
  * place only when it is complete.
  * - `bump` is added to the revision.
  * - `insteadOf` is the id of the cluster that the data replaces, or empty.
@@ -48,7 +49,7 @@ export function putBack(dataDir: string, clusterId: string): WriteCommand {
  *   data. {@link putAside} later swaps the two.
  */
 export function restoreMember(
-  place: { socket: string; image: string; dataDir: string; snapshot: string },
+  place: { socket: string; tool: RestoreTool; dataDir: string; snapshot: string },
   member: {
     name: string;
     peerUrl: string;
@@ -60,10 +61,10 @@ export function restoreMember(
   },
 ): WriteCommand {
   const text = shellFile(import.meta.url, './restore-member.sh');
-  const { socket, image, dataDir, snapshot } = place;
+  const { socket, tool, dataDir, snapshot } = place;
   const { name, peerUrl, initialCluster, token, bump, insteadOf, restore } = member;
   const own = [name, peerUrl, token, String(bump), insteadOf, initialCluster, restore];
-  const args = [socket, image, dataDir, snapshot, ...own];
+  const args = [socket, tool.image, dataDir, snapshot, ...own, tool.program];
   // The timeout allows for the largest database (8 GB) on a slow disk that writes 10 MB per second.
   return writeCommand('restore-member', script(text, args), { mayBeLong: true, timeoutMs: 1_800_000 });
 }

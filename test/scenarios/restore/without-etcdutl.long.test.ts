@@ -1,0 +1,89 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { paths } from '../../../src/desired/paths.ts';
+import type { Finding } from '../../../src/model/finding.ts';
+import { checkCluster } from '../../../src/operations/check.ts';
+import { inspectThrough } from '../../../src/operations/unmanaged/inspect.ts';
+import { manifestImage } from '../../../src/render/manifest.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import type { SimMachine } from '../../../src/testing/sim/machine.ts';
+import { adoptIn, applyIn, finishIn, newFile, subjectIn } from '../adoption/adopting.ts';
+import { reachOf } from '../adoption/by-hand.ts';
+import { byHand, statusOf } from '../adoption/owner.ts';
+import { codeOf, describeApplied, planOf } from '../sim/apply.ts';
+import { runningCluster } from '../sim/founded.ts';
+import { type Backups, backUp, backups, putBack, restore } from '../sim/restore.ts';
+import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
+
+// kubeadm 1.33.4 names etcd:3.5.21-0, and kubeadm 1.34.1 etcd:3.6.4-0. Neither image has etcdutl.
+
+const FURTHER = 'registry.k8s.io/etcd:3.6.5-0';
+const never = new AbortController().signal;
+
+let own: Backups;
+beforeAll(async () => {
+  own = await backups();
+});
+afterAll(() => own[Symbol.asyncDispose]());
+
+const shapeWith = (version: string, source: Shape['source']): Shape => ({ ...shapeOf('stacked-1+1', source), version });
+const holders = (sim: SimCluster) =>
+  [...sim.machines.values()].flatMap(({ id, images }) => (images.has(FURTHER) ? id : []));
+const warnings = (all: readonly Finding[] = []) => all.filter(({ code }) => code === 'backup.restore-image');
+
+/** A simulated kubelet does not store the images that it pulls. */
+function loseRegistry(machine: SimMachine): void {
+  for (const [path, { content = '' }] of machine.files)
+    if (path.startsWith(`${paths.manifestDirectory}/`)) machine.images.add(manifestImage(content) ?? '');
+  machine.registry = false;
+}
+
+it.each([
+  ['v1.33.4', 'packages', []],
+  ['v1.33.4', 'bundle', []],
+  ['v1.34.1', 'packages', ['cp-0']],
+] as const)('%s from %s is restored without a registry', async (version, source, withFurther) => {
+  const shape = shapeWith(version, source);
+  const sim = await runningCluster(shape, 1);
+  expect(holders(sim)).toEqual(withFurther);
+  const file = await backUp(sim, shape, own);
+  for (const machine of sim.machines.values()) loseRegistry(machine);
+  sim.ending = true;
+  expect(describeApplied(await restore(sim, sim.process(), shape, file, own))).toBe('done');
+  expect(await putBack(sim, shape)).toBe('nothing-to-do');
+});
+
+it('an older bundle without the further image refuses only the restore, before anything stops', async () => {
+  const shape = shapeWith('v1.34.1', 'bundle');
+  const sim = await runningCluster(shape, 1);
+  expect(await planOf(sim, shape)).toMatchObject({ plan: { steps: [] } });
+  const { findings } = await sim.clock.drive(checkCluster(subjectOf(shape), sim.process().ports, never));
+  expect(warnings(findings)).toMatchObject([
+    { severity: 'warning', action: expect.stringContaining(`--image ${FURTHER}`) },
+  ]);
+
+  const [file, members] = [await backUp(sim, shape, own), sim.etcd.serving()];
+  expect(codeOf(await restore(sim, sim.process(), shape, file, own))).toBe('backup.restore-image');
+  expect(sim.etcd.serving()).toEqual(members);
+  for (const machine of sim.machines.values()) machine.registry = true;
+  sim.ending = true;
+  expect(describeApplied(await restore(sim, sim.process(), shape, file, own))).toBe('done');
+});
+
+it('inspect, adopt, check and status name the missing image, until apply has pulled it', async () => {
+  const [sim, file] = [await byHand('stacked-1+1', 'v1.34.1'), newFile()];
+  for (const machine of sim.machines.values()) machine.images.delete(FURTHER);
+  const named = [{ message: expect.stringContaining(`${FURTHER} on cp-0`) }];
+  const inspected = async () => {
+    const { topics } = await sim.clock.drive(inspectThrough(reachOf(sim), { hosts: [] }, never));
+    return warnings(topics.flatMap(({ findings }) => findings));
+  };
+  const checked = async () =>
+    warnings((await sim.clock.drive(checkCluster(await subjectIn(sim, file), sim.process().ports, never))).findings);
+  expect(await inspected()).toMatchObject(named);
+  expect(warnings((await adoptIn(sim, file))?.warnings)).toMatchObject(named);
+  expect(await finishIn(sim, file)).toEqual({ is: 'done' });
+  expect([await checked(), warnings((await statusOf(sim, file)).findings)]).toMatchObject([named, named]);
+
+  expect(await applyIn(sim, file)).toBe('done');
+  expect([await inspected(), await checked(), warnings((await statusOf(sim, file)).findings)]).toEqual([[], [], []]);
+});
