@@ -60,6 +60,8 @@ export interface Session {
   ask: (flags: string) => Prompter;
   /** Asks for a secret, because secrets must not be passed as flags. This works with every output format, because the question goes to standard error. */
   askSecret: (question: string, instead: string) => Promise<Secret>;
+  /** Asks for the name that belongs to a secret. Like `askSecret`, this works with every output format. */
+  askText: (question: string, instead: string) => Promise<string>;
 }
 
 function notAsked(why: string, instead: string): KeelsonError {
@@ -85,6 +87,11 @@ export function makeSession(io: Io, options: GlobalOptions, interruption: Interr
       ? `keelson cannot ask questions with -o ${options.output}`
       : 'keelson cannot ask questions without a terminal';
     throw notAsked(why, flags);
+  }
+
+  async function onTerminal<T>(question: () => Promise<T>, instead: string): Promise<T> {
+    if (io.interactive) return waiting.without(question);
+    throw notAsked('keelson cannot ask questions without a terminal', instead);
   }
 
   const line = (text: string): string => forSameCluster(forOut(text), options);
@@ -119,9 +126,7 @@ export function makeSession(io: Io, options: GlobalOptions, interruption: Interr
     during: (whom, work) => (human && io.stderr.isTTY && io.env.TERM !== 'dumb' ? waiting.during(whom, work) : work),
     confirm: async (question) => options.yes || (await ask('--yes').confirm(question)),
     ask,
-    askSecret: async (question, instead) => {
-      if (io.interactive) return waiting.without(() => prompter.password(question));
-      throw notAsked('keelson cannot ask questions without a terminal', instead);
-    },
+    askSecret: (question, instead) => onTerminal(() => prompter.password(question), instead),
+    askText: (question, instead) => onTerminal(() => prompter.text(question, ''), instead),
   };
 }

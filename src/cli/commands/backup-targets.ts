@@ -78,27 +78,33 @@ export const backupFetch: Handler = async (session, [name], { out, force }) => {
 };
 
 export const backupAccess: Handler = async (session, _args, { replace }) => {
-  const { giveAccess } = await import('../../operations/backup/targets.ts');
-  const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } = session.io.env;
+  const { giveAccess, isTemporaryKey, temporaryKey } = await import('../../operations/backup/access.ts');
+  const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: token } = session.io.env;
+  const instead = 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment';
   const report = await giveAccess(await openOptions(session), {
     replace: replace === true,
     ask: async (target) => {
-      if (id !== undefined && secret !== undefined) return { id, secret: new Secret(secret) };
-      const prompter = session.ask('AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment');
-      const given = await prompter.text(
-        `Access key id for ${target}${replace === true ? ' (empty: as before)' : ''}`,
-        '',
-      );
-      if (given === '' && replace === true) return null;
-      return { id: given, secret: await prompter.password(`Secret access key for ${target}`) };
+      // A person's shell often has that person's own key, which no machine must get.
+      if (!session.io.interactive && id && secret) {
+        if (token) throw temporaryKey(target, id);
+        session.tell(`taking the access key for ${target} from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`);
+        return { id, secret: new Secret(secret) };
+      }
+      const question = `Access key id for ${target} (empty: ${replace === true ? 'as before' : 'later'})`;
+      const given = (await session.askText(question, instead)).trim();
+      if (given === '') return null;
+      return { id: given, secret: await session.askSecret(`Secret access key for ${target}`, instead) };
     },
   });
   await session.print(document('BackupAccess', report), () =>
-    report.targets.flatMap(({ target, kind, ready, publicKey }) => {
+    report.targets.flatMap(({ target, kind, publicKey, accessKeyId }) => {
       if (publicKey !== undefined)
         return [`${target}: add this line to ~/.ssh/authorized_keys of that user`, publicKey];
       if (kind === 'folder') return [`${target}: needs nothing, but must be mounted on the machines of etcd`];
-      return [ready ? `${target}: the vault has credentials` : `${target}: the next keelson apply makes its key`];
+      if (kind === 'ssh') return [`${target}: the next keelson apply makes its key`];
+      if (accessKeyId === undefined) return [`${target}: the vault has no credentials`];
+      const useless = isTemporaryKey(accessKeyId) ? ', which is temporary and cannot work: use --replace' : '';
+      return [`${target}: the vault has the access key ${accessKeyId}${useless}`];
     }),
   );
   const applied = report.targets.every(({ kind, publicKey }) => kind === 'folder' || publicKey !== undefined);

@@ -72,7 +72,7 @@ export const backupCommand: CommandSpec = {
       name: 'access',
       summary: 'Give the machines access to the targets of backups',
       details:
-        'Prints the SSH key that a target has to let in, and asks for the credentials of S3, which go to the vault. Without a terminal they come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The next apply copies them to the machines.',
+        'Prints the SSH key that a target has to let in, and asks for the credentials of S3, which go to the vault. Without a terminal, all S3 targets get the key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Refuses a temporary key, and prints the id of each stored one. The next apply copies the credentials to all machines of etcd, so never give your own.',
       options: [
         {
           flags: '--replace',

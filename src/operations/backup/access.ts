@@ -1,9 +1,10 @@
 import { BACKUP_SSH_KEY, BACKUP_SSH_KEY_BEFORE, type BackupTarget, TARGET_HOST_KEYS } from '../../desired/backup.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import { Secret } from '../../model/secret.ts';
 import { createIssuer } from '../../pki/issuer.ts';
 import { sshPublicKey } from '../../pki/ssh-key.ts';
 import type { Vault } from '../../ports/vault.ts';
-import { s3Credentials } from '../../vault/s3-credentials.ts';
+import { accessKeyIdOf, s3Credentials } from '../../vault/s3-credentials.ts';
 import type { OpenOptions } from '../open/context.ts';
 import { systemClock } from '../open/local.ts';
 import { locateBackups, targetsOf } from './open-targets.ts';
@@ -17,6 +18,8 @@ export interface BackupAccess {
     ready: boolean;
     /** The line for `authorized_keys` on an SSH target. */
     publicKey?: string;
+    /** The id of the access key that the vault has for an S3 target. */
+    accessKeyId?: string;
   }[];
 }
 
@@ -25,7 +28,8 @@ export type AskCredentials = (target: string) => Promise<{ id: string; secret: S
 
 /**
  * Stores missing S3 credentials in the vault. Returns the access status of each backup target, with the public key to authorise on SSH targets. With `replace`,
- * asks for all credentials again, creates a new SSH key, and forgets the host keys of the SSH targets.
+ * asks for all credentials again, creates a new SSH key, and forgets the host keys of the SSH targets. Rejects with `usage`, and stores nothing, if an access key
+ * can never work.
  */
 export async function giveAccess(
   options: OpenOptions,
@@ -35,24 +39,50 @@ export async function giveAccess(
   const targets = targetsOf(located);
   const vault = located.vault();
   const before = await vault.backupAccess();
+  const answers = new Map<string, Secret | null>();
   for (const { access, kind, label } of targets) {
-    if (kind !== 's3' || access === null || (before.has(access) && !replace)) continue;
+    if (kind !== 's3' || access === null || answers.has(access) || (before.has(access) && !replace)) continue;
     const given = await ask(label);
-    if (given !== null) await vault.storeBackupAccess(access, s3Credentials(given.id, given.secret));
+    answers.set(access, given === null ? null : usableCredentials(label, given.id, given.secret));
   }
+  for (const [access, credentials] of answers)
+    if (credentials !== null) await vault.storeBackupAccess(access, credentials);
   if (replace && targets.some(({ kind }) => kind === 'ssh')) await replaceSshKey(vault, before.get(BACKUP_SSH_KEY));
   const known = await vault.backupAccess();
-  const sshKey = known.get(BACKUP_SSH_KEY);
   const { cluster } = located;
   return {
     cluster,
-    targets: targets.map(({ label, kind, access }) => ({
-      target: label,
-      kind,
-      ready: access === null || known.has(access),
-      ...(kind === 'ssh' && sshKey !== undefined ? { publicKey: sshPublicKey(sshKey, `keelson-${cluster}`) } : {}),
-    })),
+    targets: targets.map(({ label, kind, access }) => {
+      const stored = access === null ? undefined : known.get(access);
+      return {
+        target: label,
+        kind,
+        ready: access === null || stored !== undefined,
+        ...(stored !== undefined && kind === 'ssh' && { publicKey: sshPublicKey(stored, `keelson-${cluster}`) }),
+        ...(stored !== undefined && kind === 's3' && { accessKeyId: accessKeyIdOf(stored) }),
+      };
+    }),
   };
+}
+
+/** Whether the id has the form that AWS gives to keys of a session, as from a role or a single sign-on. They work only with the session's token. */
+export function isTemporaryKey(id: string): boolean {
+  return /^ASIA[A-Z0-9]{12,}$/.test(id);
+}
+
+export function temporaryKey(target: string, id: string): KeelsonError {
+  return new KeelsonError('usage', `the access key ${id} for ${target} is temporary, so backups would fail with it`, {
+    action: 'Create a user that may only list, read and write this bucket, and give that user’s permanent access key.',
+  });
+}
+
+function usableCredentials(target: string, id: string, secret: Secret): Secret {
+  if (isTemporaryKey(id)) throw temporaryKey(target, id);
+  if (!secret.isOneLine())
+    throw new KeelsonError('usage', `the secret access key for ${target} is empty, or has several lines`, {
+      action: 'Run the command again, and give the secret as the server has shown it.',
+    });
+  return s3Credentials(id, secret);
 }
 
 /** Creates a new SSH key for the backup targets. The previous key is kept, because the machines still need it for targets that do not accept the new key yet. */

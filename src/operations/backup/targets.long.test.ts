@@ -208,7 +208,7 @@ it('credentials are asked for once, and again only to replace them', async () =>
   for (const replace of [false, false, true]) {
     const { targets } = await giveAccess(options(), { replace, ask });
     expect(targets).toEqual([
-      { target: 'https://s3.example.com/etcd/', kind: 's3', ready: true },
+      { target: 'https://s3.example.com/etcd/', kind: 's3', ready: true, accessKeyId: 'me' },
       { target: 'backup@10.0.0.9:/srv', kind: 'ssh', ready: false },
     ]);
   }
