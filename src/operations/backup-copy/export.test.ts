@@ -102,3 +102,58 @@ it('leaves out custom resources that would run again', () => {
     /run again: backup\/one and import\/one.*left out: databaserestore\/one.*repeat work: Database\./s,
   );
 });
+
+function snapshot(name: string, source: object, status: object, metadata: object = {}): Stored {
+  return object(
+    'VolumeSnapshot',
+    name,
+    { apiVersion: 'snapshot.storage.k8s.io/v1', spec: { source }, status },
+    metadata,
+  );
+}
+
+it('asks for no new snapshot under an old name, and names the content of each', () => {
+  const ofClaim = { persistentVolumeClaimName: 'data' };
+  const scheduled = { ownerReferences: [{ kind: 'Schedule', controller: true }] };
+  const days = Array.from({ length: 12 }, (_, n) => `day-${n}`);
+  const { objects, notes } = exported([
+    ...days.map((day) => snapshot(day, ofClaim, { boundVolumeSnapshotContentName: `snapcontent-${day}` }, scheduled)),
+    snapshot('monday', ofClaim, { boundVolumeSnapshotContentName: 'snapcontent-72d9', readyToUse: true }),
+    snapshot('imported', { volumeSnapshotContentName: 'from-the-array' }, {}),
+    snapshot('begun', ofClaim, { readyToUse: false }),
+    object('VolumeGroupSnapshot', 'all', {
+      apiVersion: 'groupsnapshot.storage.k8s.io/v1beta2',
+      spec: { source: { selector: { matchLabels: { app: 'shop' } } } },
+      status: { boundVolumeGroupSnapshotContentName: 'groupsnapcontent-1' },
+    }),
+  ]);
+  expect(objects).toEqual([]);
+  for (const day of days) expect(notes).toContain(`VolumeSnapshotContent snapcontent-${day}`);
+  expect(notes).toMatch(/VolumeSnapshot monday is left out.* VolumeSnapshotContent snapcontent-72d9/);
+  expect(notes).toMatch(/VolumeSnapshot imported is left out.* VolumeSnapshotContent from-the-array/);
+  expect(notes).toMatch(/VolumeSnapshot begun is left out.* had no data yet/);
+  expect(notes).toMatch(/VolumeGroupSnapshot all is left out.* VolumeGroupSnapshotContent groupsnapcontent-1/);
+});
+
+it('a claim that gets a new volume does not wait for the snapshot that once filled it', () => {
+  const source = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'monday' };
+  const sources = { dataSource: source, dataSourceRef: source };
+  const restored = object('PersistentVolumeClaim', 'data', { spec: { volumeName: 'disk', ...sources } });
+  const lost = exported([restored], [volume('Delete', 'Bound')]);
+  expect(lost.objects[0].spec).toEqual({});
+  expect(lost.notes).toContain('It loses its data source, the VolumeSnapshot monday.');
+  // The fields cannot change in a claim that still exists.
+  expect(exported([restored], [], volume('Retain', 'Bound')).objects[0].spec).toMatchObject(sources);
+  const pending = exported([object('PersistentVolumeClaim', 'copy', { spec: sources })]);
+  expect(pending.notes).toContain('stay pending until their data source exists: persistentvolumeclaim/copy.');
+});
+
+it('counts kinds as custom that the Kubernetes project defines outside of its API server', () => {
+  const { objects, notes } = exported([
+    object('HTTPRoute', 'web', { apiVersion: 'gateway.networking.k8s.io/v1' }),
+    object('Deployment', 'web', { apiVersion: 'apps/v1' }),
+    object('NetworkPolicy', 'web', { apiVersion: 'networking.k8s.io/v1' }),
+  ]);
+  expect(objects.map(({ kind }) => kind)).toEqual(['NetworkPolicy', 'Deployment', 'HTTPRoute']);
+  expect(notes).toContain('may repeat work: HTTPRoute.');
+});

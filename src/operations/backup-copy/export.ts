@@ -3,12 +3,12 @@ import { list } from '../../model/text.ts';
 import { yaml11 } from '../../model/yaml-words.ts';
 import { listAll } from '../../ports/kube-list.ts';
 import type { Context } from '../open/context.ts';
-import { applicable, hasFinished, inOrder, isCustom, isMadeAgain } from './objects.ts';
+import { applicable, hasFinished, inOrder, isCustom, isMadeAgain, isSnapshot } from './objects.ts';
 import { controlPlanesOf } from './place.ts';
 import { type NamespaceContent, readNamespace } from './read-namespace.ts';
 import { type CopyRequest, withCopy } from './serve.ts';
 import { itemsOf, mapAt, type Stored, typeOf } from './stored.ts';
-import { type LiveVolumes, withVolume } from './volumes.ts';
+import { type LiveVolumes, snapshotNote, sourceOf, withVolume } from './volumes.ts';
 
 /** `kubectl apply` copies an object into an annotation, and all annotations together may have 256 KiB. */
 const ANNOTATION_BYTES = 200 * 1024;
@@ -54,7 +54,9 @@ export function exportOf(
     made = [],
     finished = [],
     restores = [],
+    snapshots = [],
   } = Object.groupBy(all, (one) => {
+    if (isSnapshot(one)) return 'snapshots';
     if (isMadeAgain(one, all)) return 'made';
     if (isCustom(one) && one.kind.endsWith('Restore')) return 'restores';
     return hasFinished(one) ? 'finished' : 'kept';
@@ -83,6 +85,7 @@ export function exportOf(
     ...naming('Other servers provide these APIs, so their objects are left out', aggregated),
     ...REMARKS.flatMap(([says, applies]) => naming(says, kept.filter(applies).map(nameOf))),
     ...ofVolumes,
+    ...snapshots.map(snapshotNote),
     'The export has no data of volumes, and no other cluster-wide objects, such as CustomResourceDefinitions and ClusterRoleBindings.',
   ];
   return { manifests: inOrder(objects).map(manifestOf), notes, unread };
@@ -96,6 +99,10 @@ const REMARKS: readonly (readonly [string, (object: Stored) => boolean])[] = [
   [
     'These keep their node ports, which must still be free',
     (one) => typeOf(one) === 'Service' && itemsOf(mapAt(one, 'spec').ports).some((port) => 'nodePort' in port),
+  ],
+  [
+    'These stay pending until their data source exists',
+    (one) => typeOf(one) === 'PersistentVolumeClaim' && !('volumeName' in mapAt(one, 'spec')) && sourceOf(one) !== null,
   ],
   [
     'These are large, so use kubectl apply --server-side --force-conflicts',

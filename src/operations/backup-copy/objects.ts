@@ -1,8 +1,17 @@
+import { minors } from '../../model/kubernetes/minors.ts';
+import { namesIn } from '../../model/kubernetes/record.ts';
 import { bare, drop, itemsOf, mapAt, type Stored, typeOf } from './stored.ts';
 
-/** Whether the object's API group is not one of the Kubernetes project's. */
+const BUILT_IN = new Set(minors.flatMap(({ knownApis }) => namesIn(knownApis)).map((api) => api.split('/')[0]));
+
+/** Whether the API server does not have the object's API group built in. The name does not tell: snapshots and gateways are custom resources in `k8s.io`. */
 export function isCustom({ apiVersion }: Stored): boolean {
-  return !/^[^.]*$|\.k8s\.io\//.test(apiVersion);
+  return apiVersion !== 'v1' && !BUILT_IN.has(apiVersion.split('/')[0]);
+}
+
+/** Whether the object is a CSI snapshot. Its `spec` asks for a new snapshot, or for a content that is bound to the old object's uid. */
+export function isSnapshot(object: Stored): boolean {
+  return /^Volume(Group)?Snapshot\.(group)?snapshot\.storage\.k8s\.io$/.test(typeOf(object));
 }
 
 /** Whether a Job, a pod or a custom resource has run to its end. It would run again if it were applied. */

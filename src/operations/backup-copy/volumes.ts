@@ -35,8 +35,11 @@ export function withVolume(
   const volume = typeof live === 'string' ? saved : live;
   const policy = textAt(volume, ['spec', 'persistentVolumeReclaimPolicy']);
   if (volume === undefined || (live === 'absent' && policy !== 'Retain')) {
-    drop(spec, 'volumeName');
-    return result('was not retained. The claim asks for a new volume, without the old data.');
+    // Only a new volume is filled from the source, which may be gone or outdated. The other claims keep the fields, because they cannot change in a live claim.
+    drop(spec, 'volumeName', 'dataSource', 'dataSourceRef');
+    const source = sourceOf(stored);
+    const loses = source === null ? '' : ` It loses its data source, the ${source}.`;
+    return result(`was not retained. The claim asks for a new volume, without the old data.${loses}`);
   }
   // A volume whose deletion has failed still has its data.
   if (policy !== 'Retain' && phase !== 'Available' && phase !== 'Failed')
@@ -68,6 +71,24 @@ export function withVolume(
     `${binds} Before you apply another manifest of this volume, run: kubectl annotate pv ${volumeName} kubectl.kubernetes.io/last-applied-configuration-`,
     { ...guarded, spec: { ...guarded.spec, claimRef: { ...claimRef, uid: '', resourceVersion: '' } } },
   );
+}
+
+/** Returns the kind and name of the snapshot, claim or populator that fills the claim's new volume; null if the volume starts empty. */
+export function sourceOf(claim: Stored): string | null {
+  const { dataSourceRef, dataSource } = mapAt(claim, 'spec');
+  const source = dataSourceRef ?? dataSource;
+  return source ? `${textAt(source, ['kind'])} ${textAt(source, ['name'])}` : null;
+}
+
+/** Returns the note that says where the data of a snapshot is. Source: client/apis of kubernetes-csi/external-snapshotter. */
+export function snapshotNote(snapshot: Stored): string {
+  const { kind, metadata } = snapshot;
+  const content =
+    textAt(snapshot, ['status', `bound${kind}ContentName`]) ??
+    textAt(snapshot, ['spec', 'source', `v${kind.slice(1)}ContentName`]);
+  const data =
+    content === undefined ? 'It had no data yet' : `Its data is in the ${kind}Content ${content}, if that was retained`;
+  return `The ${kind} ${metadata.name} is left out, because applying it would not bring the old snapshot back. ${data}.`;
 }
 
 /** Returns what identifies a volume's storage. A volume with another kind of source equals only itself. */
