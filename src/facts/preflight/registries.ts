@@ -7,8 +7,10 @@ export function registriesProbe(trial: ImageTrial): Probe<RegistriesFact> {
   return defineProbe<RegistriesFact>({
     commands: () => [imageTrial(trial)],
     parse: (results) => {
-      const lines = [...only(results).stdout.matchAll(/^(\S+) (lacks|silent)$/gm)];
-      return new Map(lines.map(([, url = '', word]) => [url, word === 'lacks' ? 'lacks' : 'silent']));
+      const lines = [...only(results).stdout.matchAll(/^(\S+) (silent|\d{3}) (\S+)$/gm)];
+      return new Map(
+        lines.map(([, url = '', word, host = '']) => [url, { host, status: word === 'silent' ? null : Number(word) }]),
+      );
     },
   });
 }

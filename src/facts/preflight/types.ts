@@ -105,8 +105,8 @@ export interface TrialFact {
   install: string;
 }
 
-/** The URLs at which the machine certainly gets no image: the server is `silent`, or says that it `lacks` the image. */
-export type RegistriesFact = ReadonlyMap<string, 'lacks' | 'silent'>;
+/** The URLs at which the machine gets no image. `host` has failed, and may be the target of a redirect or a token server. A silent one has no HTTP status. */
+export type RegistriesFact = ReadonlyMap<string, { host: string; status: number | null }>;
 
 /** The facts that only a preflight reads. */
 export interface PreflightFacts {

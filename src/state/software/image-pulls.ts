@@ -63,7 +63,8 @@ function urlsOf({ config }: Desired, image: string): readonly string[] {
   return [...(entry?.mirrors ?? []), own].map((server) => {
     const api = /\/v2(?:\/|$)/.test(server) ? server.replace(/\/$/, '') : `${server.replace(/\/$/, '')}/v2`;
     // Some registries deny that an image exists until the client has logged in.
-    const hasLogin = registries.some((one) => one.name === hostIn(server) && one.user !== undefined);
+    const host = server === own ? registry : hostIn(server);
+    const hasLogin = registries.some((one) => one.name === host && one.user !== undefined);
     if (reference === undefined || hasLogin) return `${api}/`;
     return `${api}/${name}/manifests/${reference}${server === own ? '' : `?ns=${registry}`}`;
   });

@@ -66,7 +66,7 @@ export const packageHandlers = {
   },
   'image-trial': (m, c) => {
     const [, , ...urls] = args(c);
-    return ok(urls.map((url) => `${url} ${m.registry ? 'answers' : 'silent'}\n`).join(''));
+    return ok(urls.map((url) => `${url} ${m.registry ? 'answers' : `silent ${new URL(url).host}`}\n`).join(''));
   },
   'fetch-packages': (m, c, world) => {
     const [manager, folder = '', version = '', ...names] = args(c);
