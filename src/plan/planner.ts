@@ -11,6 +11,7 @@ import type { BoundStep, Check, Step } from '../steps/lib/types.ts';
 import { traitsOf } from '../steps/registry.ts';
 import { budgetOf } from './budget.ts';
 import type { Candidate } from './candidate.ts';
+import { endpointPause } from './endpoint-pause.ts';
 import { factProblem } from './facts.ts';
 import { laterOf } from './later.ts';
 import { plannedStep, sealPlan } from './make-plan.ts';
@@ -91,7 +92,12 @@ function planFor(
   if (unmet.length === 0 && !beginsRefused(judged)) refusals.push(...ruleFindings(steps, atRisk ?? view, policy));
   if (steps.length === 0) refusals.push(...(workflow.awaited?.(view, intent) ?? []));
   if (refusals.length > 0) return { ok: false, refusals: unique(refusals), warnings: leftOut, wanted: steps };
-  const warnings = [...leftOut, ...untestedVersion(view.desired.config), ...(workflow.warnings?.(view, intent) ?? [])];
+  const warnings = [
+    ...leftOut,
+    ...untestedVersion(view.desired.config),
+    ...endpointPause(steps, view),
+    ...(workflow.warnings?.(view, intent) ?? []),
+  ];
   // A further plan would build on the steps that wait.
   const later = steps.length < ordered.length ? undefined : laterOf(steps, view, intent);
   const besides = { leaving: leavingIn(steps, view), later };

@@ -67,7 +67,7 @@ export const loadBalancerCodes = {
   },
   'endpoint.unreachable': {
     exit: 1,
-    when: 'A control plane cannot reach spec.controlPlane.endpoint: the machine cannot resolve the name, or no machine has the address.',
+    when: 'A control plane cannot reach spec.controlPlane.endpoint: the machine cannot resolve the name, or no machine has the address. As a warning of a plan, it says that kube-vip will leave the endpoint down for some seconds while an API server restarts.',
     action:
       'Check that all machines, including the workers, can resolve the name and reach the address. Then run the same command again.',
   },

@@ -46,6 +46,24 @@ it('an API server goes on with its present settings when it would refuse the new
   expect([manifest(), sim.kube.server(hostId('cp-0')).is]).toEqual([before, 'ready']);
 });
 
+it.each([
+  ['stacked-3+1@kube-vip', 'an argument of the API server', 1],
+  ['stacked-3+1@kube-vip', 'an argument of etcd', 1],
+  ['external-3+2+1@kube-vip', 'an argument of etcd', 0],
+  ['stacked-3+1@services', 'an argument of the API server', 0],
+] as const)('a plan says if the endpoint goes down with an API server: %s, %s', async (text, change, count) => {
+  const shape = shapeOf(text, 'preinstalled');
+  const sim = await runningCluster(shape, 1);
+  const changed: Shape = { ...shape, changed: [change] };
+  sim.reconfigure(configOf(changed));
+  const { signal } = new AbortController();
+  const { result } = await sim.clock.drive(
+    makePlan(subjectOf(changed), sim.process().ports, { kind: 'apply' }, signal),
+  );
+  expect(result.ok).toBe(true);
+  expect(result.warnings.filter(({ code }) => code === 'endpoint.unreachable')).toHaveLength(count);
+});
+
 it('another kube-vip comes to one control plane after the other: somebody always carries the address', async () => {
   const shape = shapeOf('stacked-3+1@kube-vip', 'preinstalled');
   const sim = await runningCluster(shape, 1);
