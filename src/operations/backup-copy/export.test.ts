@@ -157,3 +157,24 @@ it('counts kinds as custom that the Kubernetes project defines outside of its AP
   expect(objects.map(({ kind }) => kind)).toEqual(['NetworkPolicy', 'Deployment', 'HTTPRoute']);
   expect(notes).toContain('may repeat work: HTTPRoute.');
 });
+
+it('names the addresses that a load balancer has assigned', () => {
+  const ingress = [{ ip: '192.0.2.80', ipMode: 'VIP' }, { ip: '2001:db8::80' }];
+  const { notes } = exported([
+    object('Service', 'web', { spec: { type: 'LoadBalancer' }, status: { loadBalancer: { ingress } } }),
+    object('Service', 'db', { spec: { type: 'ClusterIP' }, status: { loadBalancer: {} } }),
+    object('Ingress', 'web', {
+      apiVersion: 'networking.k8s.io/v1',
+      status: { loadBalancer: { ingress: [{ hostname: 'lb-1.example.com' }] } },
+    }),
+    object('Gateway', 'web', {
+      apiVersion: 'gateway.networking.k8s.io/v1',
+      status: { addresses: [{ type: 'IPAddress', value: '192.0.2.81' }] },
+    }),
+  ]);
+  expect(notes.match(/^.* had the address.*?(?=, and may)/gm)).toEqual([
+    'The Service web had the addresses 192.0.2.80 and 2001:db8::80',
+    'The Ingress web had the address lb-1.example.com',
+    'The Gateway web had the address 192.0.2.81',
+  ]);
+});

@@ -84,6 +84,7 @@ export function exportOf(
     ]),
     ...naming('Other servers provide these APIs, so their objects are left out', aggregated),
     ...REMARKS.flatMap(([says, applies]) => naming(says, kept.filter(applies).map(nameOf))),
+    ...kept.flatMap(addressNote),
     ...ofVolumes,
     ...snapshots.map(snapshotNote),
     'The export has no data of volumes, and no other cluster-wide objects, such as CustomResourceDefinitions and ClusterRoleBindings.',
@@ -110,6 +111,20 @@ const REMARKS: readonly (readonly [string, (object: Stored) => boolean])[] = [
   ],
   ['The file has these Secrets unencrypted', (one) => typeOf(one) === 'Secret' && 'data' in applicable(one)],
 ];
+
+/** Only the status has the addresses that a load balancer has given to a Service, an Ingress or a Gateway. */
+function addressNote(object: Stored): readonly string[] {
+  const { loadBalancer, addresses } = mapAt(object, 'status');
+  const given = typeOf(object) === 'Gateway.gateway.networking.k8s.io' ? addresses : mapAt(loadBalancer).ingress;
+  const all = itemsOf(given).flatMap(({ ip, hostname, value }) =>
+    [ip, hostname, value].filter((one) => typeof one === 'string'),
+  );
+  if (all.length === 0) return [];
+  const had = `${all.length === 1 ? 'address' : 'addresses'} ${list(all, 10)}`;
+  return [
+    `The ${object.kind} ${object.metadata.name} had the ${had}, and may get another. Ask its load balancer for the same, or change your DNS records.`,
+  ];
+}
 
 function naming(says: string, names: readonly string[]): readonly string[] {
   return names.length === 0 ? [] : [`${says}: ${list(names, 10)}.`];
