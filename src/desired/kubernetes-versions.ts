@@ -86,11 +86,12 @@ export function oldestEtcd(version: string): string {
 /** The oldest containerd with which the kubelets of all supported versions start. */
 export const OLDEST_CONTAINERD = '1.6.0';
 
-/** Returns the oldest containerd version that the containerd project supports with this Kubernetes version. */
-export function advisedContainerd(version: string): string {
+/** Returns the oldest patch of each containerd series that its project supports with this Kubernetes version. The last entry covers all later series. */
+export function advisedContainerd(version: string): readonly string[] {
   return (
-    minorsUpTo(version).findLast((minor) => minor.advisedContainerd !== undefined)?.advisedContainerd ??
-    OLDEST_CONTAINERD
+    minorsUpTo(version).findLast((minor) => minor.advisedContainerd !== undefined)?.advisedContainerd ?? [
+      OLDEST_CONTAINERD,
+    ]
   );
 }
 

@@ -18,25 +18,31 @@ export interface Minor extends MinorRecord {
   /** The oldest etcd version that accepts the flags from this version's kubeadm. Later Kubernetes versions inherit the value. */
   readonly oldestEtcd?: string;
   /**
-   * The oldest containerd that is supported with this Kubernetes version, according to containerd's RELEASES.md. Later Kubernetes versions inherit the value.
+   * The oldest patch of each containerd series that is supported with this Kubernetes version, according to containerd's RELEASES.md. The last entry covers
+   * all later series. Later Kubernetes versions inherit the value.
    */
-  readonly advisedContainerd?: string;
+  readonly advisedContainerd?: readonly string[];
   /** The "Urgent Upgrade Notes" that keelson cannot check automatically. A note with `ifSet` concerns only a cluster.yaml whose JSON matches it. */
   readonly advice?: readonly { note: string; ifSet?: RegExp }[];
 }
 
 /** The known versions, the oldest first. CONTRIBUTING.md says how to add one. */
 export const minors: readonly [Minor, ...Minor[]] = [
-  { ...v131, supportedUntil: '2025-11-11' },
-  { ...v132, supportedUntil: '2026-02-28' },
-  { ...v133, supportedUntil: '2026-06-28' },
-  { ...v134, supportedUntil: '2026-10-27' },
-  { ...v135, supportedUntil: '2027-02-28', kubeadmDrops: ['pod-infra-container-image'] },
-  { ...v136, supportedUntil: '2027-06-28', oldestEtcd: '3.6.0' },
+  { ...v131, supportedUntil: '2025-11-11', advisedContainerd: ['1.6.34', '1.7.20', '2.0.0'] },
+  { ...v132, supportedUntil: '2026-02-28', advisedContainerd: ['1.6.36', '1.7.24', '2.0.1'] },
+  { ...v133, supportedUntil: '2026-06-28', advisedContainerd: ['1.6.36', '1.7.24', '2.0.4'] },
+  { ...v134, supportedUntil: '2026-10-27', advisedContainerd: ['1.6.39', '1.7.28', '2.0.6', '2.1.3'] },
+  {
+    ...v135,
+    supportedUntil: '2027-02-28',
+    advisedContainerd: ['1.7.28', '2.1.5'],
+    kubeadmDrops: ['pod-infra-container-image'],
+  },
+  { ...v136, supportedUntil: '2027-06-28', advisedContainerd: ['2.2.0'], oldestEtcd: '3.6.0' },
   {
     ...v137,
     supportedUntil: '2027-10-28',
-    advisedContainerd: '2.3.0',
+    advisedContainerd: ['2.3.0'],
     advice: [
       { note: 'on nodes with SELinux, pods with different labels can no longer share a volume' },
       {
