@@ -3,7 +3,7 @@ import type { Finding } from '../../model/finding.ts';
 
 const SHRINK = 'Run etcdctl defrag on one member at a time, or raise --quota-backend-bytes.';
 
-export const LOGS = 'Run crictl ps -a, crictl logs and journalctl -u kubelet there to see why.';
+export const LOGS = 'Read /var/log/pods/kube-system_* and journalctl -u kubelet there to see why.';
 
 const MANIFEST = 'Correct what the message names, on the machine or in the manifest in /etc/kubernetes/manifests.';
 

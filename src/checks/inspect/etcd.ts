@@ -18,7 +18,8 @@ interface Voter {
   answers?: true;
 }
 
-const LOGS = 'Read the log of etcd there: crictl logs, or journalctl -u etcd. Delete no data directory.';
+const LOGS =
+  'Read the log of etcd there: /var/log/pods/kube-system_etcd-*, or journalctl -u etcd. Delete no data directory.';
 
 function listedMembers({ members }: Survey): SurveyedMember['members'] {
   return members.map((member) => member.members).toSorted((a, b) => b.length - a.length)[0] ?? [];

@@ -10,10 +10,12 @@ const RESERVATIONS = '/var/lib/cni/networks';
 
 /** Podman and others keep their networks there too, so the command is given only where keelson knows the network's directory and the runtime. */
 function freeAddresses({ podNetwork, criSocket }: Desired): string {
+  const isContainerd = criSocket.includes('containerd');
+  const sandboxes = 'ctr -n k8s.io containers ls -q';
   const how =
-    podNetwork.isFlannel && criSocket.includes('containerd')
-      ? `On the machine, as root: grep -LF "$(ctr -n k8s.io containers ls -q)" ${RESERVATIONS}/cbr0/[0-9a-f]* | xargs -r rm`
-      : 'In the pod network’s directory there, delete each address file whose sandbox crictl pods does not list.';
+    podNetwork.isFlannel && isContainerd
+      ? `On the machine, as root: grep -LF "$(${sandboxes})" ${RESERVATIONS}/cbr0/[0-9a-f]* | xargs -r rm`
+      : `In the pod network’s directory there, delete each address file whose sandbox ${isContainerd ? sandboxes : 'the container runtime'} does not list.`;
   return `Free the addresses of pods that are gone. ${how}`;
 }
 
