@@ -66,10 +66,15 @@ function messageIn(stderr: string): string {
   return plainText(withoutPrivateKeys(masked.trim())) || 'helm has ended without a message';
 }
 
-/** Returns helm's version as a number: 318 for 3.18. Rejects with `kube.chart` before 3.13, which brought labels for releases and dry runs on the server. */
+/**
+ * Returns helm's version as a number: 318 for 3.18. Rejects with `kube.chart` before 3.13, which brought labels for releases and dry runs on the server. It
+ * also rejects 4.0.0 to 4.0.4, whose `upgrade --install` ignores `--server-side=false` for a new release (corrected by helm's commit 2dc581dc1).
+ */
 export async function helmVersion(): Promise<number> {
   const result = await runHelm(['version', '--template={{.Version}}']);
   const version = result.is === 'ok' ? result.stdout.trim() : 'unknown';
+  if (/^v?4\.0\.[0-4]\b/.test(version))
+    throw noHelm(`helm ${version} would install it with server-side apply, although keelson turns that off`);
   const [major = 0, minor = 0] = version.match(/\d+/g)?.map(Number) ?? [];
   if (major * 100 + minor >= 313) return major * 100 + minor;
   throw noHelm(`the version of helm is ${version}`);
@@ -77,7 +82,7 @@ export async function helmVersion(): Promise<number> {
 
 function noHelm(problem: string, cause?: unknown): KeelsonError {
   return new KeelsonError('kube.chart', `cluster.yaml lists a chart, and ${problem}`, {
-    action: 'Install helm 3.13 or later: https://helm.sh/docs/intro/install/',
+    action: 'Install helm 4.0.5 or later, or a helm 3 from 3.13 on: https://helm.sh/docs/intro/install/',
     cause,
   });
 }
