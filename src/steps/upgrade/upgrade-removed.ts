@@ -4,6 +4,7 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { pinImages } from '../../ports/commands/software/software.ts';
 import { removeUpgrade } from '../../ports/commands/upgrade/other-version.ts';
+import { furtherImage, memberImage } from '../../state/etcd/restore-image.ts';
 import { factIfKnown, fileExists } from '../../state/fact.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -30,10 +31,12 @@ export const upgradeRemoved = defineStep({
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: `remove the copies in ${paths.upgradeFolder}` }] };
   },
-  apply: async (_params, world, view) => {
+  apply: async (_params, world, view, on) => {
+    const further = furtherImage(memberImage(view, on));
+    const kept = [...bundledImages(view), ...(further === null ? [] : [further])];
     // Unpins the old version's images. A failure is ignored, because a containerd that is down must not block the cleanup. The next import
     // or upgrade then unpins them.
-    await world.host.run(pinImages(socketPath(view.desired.criSocket), 'only', bundledImages(view)), world.signal);
+    await world.host.run(pinImages(socketPath(view.desired.criSocket), 'only', kept), world.signal);
     await must(world, removeUpgrade(paths.upgradeFolder));
   },
 });

@@ -10,6 +10,7 @@ import { adoptIn, applyIn, finishIn, newFile, subjectIn } from '../adoption/adop
 import { reachOf } from '../adoption/by-hand.ts';
 import { byHand, statusOf } from '../adoption/owner.ts';
 import { codeOf, describeApplied, planOf } from '../sim/apply.ts';
+import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Backups, backUp, backups, putBack, restore } from '../sim/restore.ts';
 import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
@@ -50,6 +51,12 @@ it.each([
   sim.ending = true;
   expect(describeApplied(await restore(sim, sim.process(), shape, file, own))).toBe('done');
   expect(await putBack(sim, shape)).toBe('nothing-to-do');
+});
+
+it('an upgrade to 1.34.1 brings the further image', async () => {
+  const [sim, to] = [await runningCluster(shapeWith('v1.33.4', 'packages'), 1), shapeWith('v1.34.1', 'packages')];
+  expect(await applyOnce(sim, to)).toBe('done');
+  expect(holders(sim)).toEqual(['cp-0']);
 });
 
 it('an older bundle without the further image refuses only the restore, before anything stops', async () => {
