@@ -73,6 +73,19 @@ it.each([
   await expectFiring(up('0x400'), critical, alert);
 });
 
+it.each([
+  ['', 5],
+  ['KeelsonCertificateExpiring', 1],
+])('a kubeconfig of ten days that begins with its old CA has the alert “%s” %i days before its end', (alert, days) => {
+  const dated = (file: string, start: number, end: number) =>
+    Object.entries({ start, end }).map(([name, day]) => [
+      `keelson_certificate_${name}_timestamp_seconds{job="keelson",instance="cp-0",path="/etc/kubernetes/${file}"}`,
+      `${day * 86_400}x400`,
+    ]);
+  const series = [...dated('admin.conf', -400, days), ...dated('pki/apiserver-kubelet-client.crt', 0, 10)];
+  return expectFiring(Object.fromEntries(series), 'count by (alertname) (ALERTS{alertstate="firing"})', alert);
+});
+
 /** Expects that `expr` finds only this alert, or none for an empty name. */
 async function expectFiring(fault: Record<string, string>, expr: string, alert: string): Promise<void> {
   const test = {

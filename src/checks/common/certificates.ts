@@ -1,11 +1,10 @@
 import { finding, type Severity } from '../../model/finding.ts';
+import type { Validity } from '../../state/keys/renewal.ts';
 import type { Symptom } from '../causes.ts';
 import type { CertificateReport } from '../status/types.ts';
 import { list, plural, span } from '../text.ts';
 
 const DAY_MS = 86_400_000;
-
-type Validity = Pick<CertificateReport, 'notBefore' | 'notAfter'>;
 
 /**
  * Returns how urgent a certificate's expiry is. Each limit in `days` is capped at a share of the certificate's lifetime. Without the cap, a short-lived

@@ -1,4 +1,6 @@
+import { kubeadmConfigIn } from '../../adoption/draft.ts';
 import { UNEMBED } from '../../adoption/refusals.ts';
+import { parseGoDuration } from '../../config/fields/duration.ts';
 import { KUBELET_CERTIFICATE } from '../../desired/node-certificates.ts';
 import { paths } from '../../desired/paths.ts';
 import { flagsOn, type Seen, seenIn } from '../../facts/survey/cluster.ts';
@@ -7,6 +9,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { minorOf } from '../../model/version.ts';
 import { type ParsedCertificate, tryParseCertificate } from '../../model/x509.ts';
 import { flagValue } from '../../render/flags.ts';
+import { sinceIssue, type Validity } from '../../state/keys/renewal.ts';
 import { expiryFindings, expiryText, urgencyOf } from '../common/certificates.ts';
 import type { CertificateReport } from '../status/types.ts';
 import { DAY_MS, fileName, hostsOf, serverVersions, unseenIn } from './common.ts';
@@ -106,12 +109,22 @@ const FAULTS: Partial<Record<Kind, string>> = {
   served: 'presents a certificate that none of its files has',
 };
 
+/** Returns the validity of a certificate that kubeadm has issued, counted from its time of issue. */
+function lifeOf(leaf: Validity, survey: Survey): Validity {
+  const ca = seenIn(survey, 'control-plane').flatMap(({ seen }) => seen.certificates.get(paths.kubernetesCa) ?? [])[0];
+  const usual = parseGoDuration(String(kubeadmConfigIn(survey).certificateValidityPeriod)) ?? (365 * DAY_MS) / 1000;
+  return sinceIssue(leaf, tryParseCertificate(ca ?? ''), usual, Date.parse(survey.at));
+}
+
 /** The limits are earlier than those of `keelson status`, because these certificates are renewed by hand. */
-function severityOf(one: InspectedCertificate, now: number): Finding['severity'] | null {
-  const { kind, notAfter } = one;
+function severityOf(one: InspectedCertificate, survey: Survey): Finding['severity'] | null {
+  const [{ kind, notAfter }, now] = [one, Date.parse(survey.at)];
   if (kind === 'unverified') return Date.parse(notAfter) <= now ? 'info' : null;
   const days = kind === 'ca' ? { warning: 365, error: 90 } : { warning: 90, error: 30 };
-  return urgencyOf(one, now, days, kind === 'kubelet') ?? (kind in FAULTS ? 'warning' : null);
+  return (
+    urgencyOf(kind === 'kubeadm' ? lifeOf(one, survey) : one, now, days, kind === 'kubelet') ??
+    (kind in FAULTS ? 'warning' : null)
+  );
 }
 
 /**
@@ -121,8 +134,10 @@ function severityOf(one: InspectedCertificate, now: number): Finding['severity']
  */
 function renewedSinceStart(survey: Survey): readonly Finding[] {
   const stale = seenIn(survey, 'control-plane').filter(({ seen }) => {
-    const issued = tryParseCertificate(seen.certificates.get('/etc/kubernetes/controller-manager.conf') ?? '');
-    return Date.parse(issued?.notBefore ?? '') > (seen.node.serverStartedAt ?? Number.NaN) * 1000;
+    const leaf = tryParseCertificate(seen.certificates.get('/etc/kubernetes/controller-manager.conf') ?? '');
+    const issued = leaf === null ? Number.NaN : Date.parse(lifeOf(leaf, survey).notBefore);
+    // A certificate that seems to be from this moment lasts longer than usual, and its time of issue is unknown.
+    return issued > (seen.node.serverStartedAt ?? Number.NaN) * 1000 && issued < Date.parse(survey.at);
   });
   if (stale.length === 0) return [];
   const message = `the certificates on ${hostsOf(stale)} were renewed after the API server had started, so the controller manager and the scheduler may still use the old ones`;
@@ -134,7 +149,7 @@ export function certificates(input: InspectInput): Answer {
   const { survey, served } = input;
   const [all, now] = [certificatesIn(input), Date.parse(survey.at)];
   // The summary names the first certificate to expire. Certificates that a kubelet renews itself are skipped, unless they are close to expiry.
-  const first = all.find((one) => one.kind !== 'unverified' && (one.kind !== 'kubelet' || severityOf(one, now)));
+  const first = all.find((one) => one.kind !== 'unverified' && (one.kind !== 'kubelet' || severityOf(one, survey)));
   const jobs = Map.groupBy(
     seenIn(survey).flatMap(({ id, seen }) =>
       seen.jobs.flatMap((job) => (job.does === 'renewal' ? { id, ...job } : [])),
@@ -146,7 +161,7 @@ export function certificates(input: InspectInput): Answer {
   const judged = all.map((one) => ({
     ...one,
     name: fileName(one.path),
-    severity: severityOf(one, now),
+    severity: severityOf(one, survey),
     group: one.kind,
     fault: FAULTS[one.kind],
     // Up to 1.19, the command has another name.

@@ -17,6 +17,7 @@ import { type ClusterKeyName, isBootstrapped } from '../../ports/vault.ts';
 import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { type CertificateFault, certificateFaults, ofMember } from '../../state/keys/certificates.ts';
+import { sinceIssue } from '../../state/keys/renewal.ts';
 import type { Symptom } from '../causes.ts';
 import { expiryFindings, urgencyOf } from '../common/certificates.ts';
 import { list, sanitizedLine } from '../text.ts';
@@ -109,9 +110,13 @@ const DAYS = { warning: 30, error: 7 };
 
 /** Finds certificates that expire soon or have expired. Each machine gets its own findings, and a CA gets one for all machines. */
 export const certificateAges: StatusCheck = ({ view, certificates, now }) => {
+  const ca = tryParseCertificate(signerOf(view.desired, 'kubernetes-ca'));
+  const usual = goDurationSeconds(view.desired.config.spec.pki.leafValidity);
   const judged = certificates.map((one) => {
     const { path, host } = one;
-    const [title, severity] = [authorityFiles.get(path), urgencyOf(one, now, DAYS, path === KUBELET_CERTIFICATE)];
+    const title = authorityFiles.get(path);
+    const life = path.endsWith('.conf') ? sinceIssue(one, ca, usual, now) : one;
+    const severity = urgencyOf(life, now, DAYS, path === KUBELET_CERTIFICATE);
     const action = severity === null ? undefined : renewalOf(view, one, now);
     return { ...one, name: path.slice(path.lastIndexOf('/') + 1), title, severity, group: title ?? host, action };
   });

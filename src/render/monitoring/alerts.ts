@@ -133,6 +133,9 @@ const ofKubernetes: readonly Alert[] = [
 ];
 
 const ENDS = 'keelson_certificate_end_timestamp_seconds';
+const STARTS = 'keelson_certificate_start_timestamp_seconds';
+/** kubeadm dates a new kubeconfig from the beginning of its CA. Another client certificate of that machine tells how long it really lasts. */
+const FRESH_KUBECONFIG = `${ENDS}{path=~".+[.]conf"} - time() >= ignoring (path) group_left () (${ENDS}{path=~".+/apiserver-kubelet-client.crt"} - ${STARTS}) / 4`;
 const LAST_BACKUP = 'keelson_backup_last_success_timestamp_seconds';
 
 const ofKeelson: readonly Alert[] = [
@@ -141,7 +144,7 @@ const ofKeelson: readonly Alert[] = [
     job: 'keelson',
     alert: 'KeelsonCertificateExpiring',
     // The second condition suppresses the alert for short-lived certificates until their renewal is overdue.
-    expr: `${ENDS} - time() < ${30 * DAY_S} and ${ENDS} - time() < (${ENDS} - keelson_certificate_start_timestamp_seconds) / 4`,
+    expr: `${ENDS} - time() < ${30 * DAY_S} and ${ENDS} - time() < (${ENDS} - ${STARTS}) / 4 unless ${FRESH_KUBECONFIG}`,
     for: '15m',
     severity: 'critical',
     summary: `{{ $labels.path }} on ${HOST} expires in {{ $value | humanizeDuration }}.`,

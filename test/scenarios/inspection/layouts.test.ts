@@ -9,6 +9,7 @@ import { file } from '../../../src/testing/views/facts.ts';
 import {
   type Cluster,
   caFor,
+  datedLikeCa,
   edit,
   leafFor,
   NOW,
@@ -93,6 +94,9 @@ it('calls no topic good while a worker was not seen, but stays healthy', () => {
 
 describe('The topic certificates', () => {
   const KUBELET = '/var/lib/kubelet/pki';
+  const MANAGER = '/etc/kubernetes/controller-manager.conf';
+  const startedAgo = (days: number) =>
+    each('cp-0', ({ seen }) => Object.assign(seen.node, { serverStartedAt: Date.parse(NOW) / 1000 - days * 86_400 }));
   cases('certificates', [
     [
       'a kubeconfig',
@@ -141,8 +145,24 @@ describe('The topic certificates', () => {
     ],
     [
       'a renewal without a restart',
-      each('cp-0', ({ seen }) => Object.assign(seen.node, { serverStartedAt: Date.parse(NOW) / 1000 - 300 * 86_400 })),
+      startedAgo(300),
       'warning the certificates on cp-0 were renewed after the API server had started',
+    ],
+    [
+      'a renewal without a restart, which kubeadm has dated like the CA',
+      both(
+        startedAgo(20),
+        put('cp-0', MANAGER, () => datedLikeCa(10)),
+      ),
+      'warning the certificates on cp-0 were renewed after the API server had started',
+    ],
+    [
+      'a new short-lived kubeconfig calmly',
+      both(
+        (c) => Object.assign(c.config, { certificateValidityPeriod: '480h0m0s' }),
+        put('cp-0', MANAGER, () => datedLikeCa(1, 20)),
+      ),
+      'good: the first expires in 19 days',
     ],
     [
       'KubeKey’s timer',
@@ -151,6 +171,15 @@ describe('The topic certificates', () => {
       'info the cron job or timer k8s-certs-renew.timer on cp-0, cp-1 and cp-2',
     ],
   ]);
+
+  it('sees no renewal in a kubeconfig that lasts longer than kubeadm’s ConfigMap says', async () => {
+    const cluster = plainCluster();
+    await both(
+      startedAgo(20),
+      put('cp-0', MANAGER, () => datedLikeCa(30, 1000)),
+    )(cluster);
+    expect(linesOf(cluster, 'certificates').join()).not.toContain('were renewed');
+  });
 
   it('does not advise kubeadm for the certificates of an external CA', async () => {
     const cluster = plainCluster();

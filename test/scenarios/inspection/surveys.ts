@@ -8,6 +8,7 @@ import { manifestPaths, type StaticPod } from '../../../src/facts/survey/cluster
 import { namedFiles } from '../../../src/facts/survey/machine.ts';
 import type { SeenMachine, Survey, SurveyedMachine } from '../../../src/facts/survey/types.ts';
 import { hostId } from '../../../src/model/ids.ts';
+import { parseCertificate } from '../../../src/model/x509.ts';
 import { createIssuer } from '../../../src/pki/issuer.ts';
 import type { MemberStatus } from '../../../src/ports/etcd-admin.ts';
 import { argumentsDigest } from '../../../src/state/control-plane/arguments-digest.ts';
@@ -37,6 +38,15 @@ const ca = await caFor(1500);
 export async function leafFor(days: number, dns: readonly string[] = []): Promise<string> {
   const spec = { commonName: 'leaf', ekus: [], dns, ips: [], algorithm: 'ecdsa-p256' } as const;
   return (await issuerAt(days - 365).issue({ ...spec, validitySeconds: 365 * DAY_S }, ca)).certificate;
+}
+
+/** Returns a certificate that was issued so many days ago, and begins with its CA, as kubeadm's kubeconfigs do. */
+export async function datedLikeCa(daysAgo: number, validityDays = 365): Promise<string> {
+  const spec = { commonName: 'leaf', ekus: [], dns: [], ips: [], algorithm: 'ecdsa-p256' } as const;
+  const backdateSeconds =
+    (Date.parse(NOW) - Date.parse(parseCertificate(ca.certificate).notBefore)) / 1000 - daysAgo * DAY_S;
+  const times = { validitySeconds: validityDays * DAY_S, backdateSeconds };
+  return (await issuerAt(-daysAgo).issue({ ...spec, ...times }, ca)).certificate;
 }
 
 const [server, admin, member, kubelet] = await Promise.all([leafFor(200), leafFor(200), leafFor(200), leafFor(120)]);

@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
 import { parseCertificate } from '../../../src/model/x509.ts';
+import { readStatus } from '../../../src/operations/status/status.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { age } from '../sim/ageing.ts';
 import { runningCluster } from '../sim/founded.ts';
-import { applied } from '../sim/having.ts';
+import { applied, asked, having } from '../sim/having.ts';
 import { endOf } from '../sim/kubeadm-certs.ts';
-import { shapeOf, subjectOf } from '../sim/world.ts';
+import { newCluster, shapeOf, subjectOf } from '../sim/world.ts';
 
 const DAY_MS = 86_400_000;
 const shape = shapeOf('stacked-1+1', 'preinstalled');
@@ -41,4 +42,19 @@ it('certificates renew finishes under an old CA, and renews nothing twice', asyn
   expect(await applied(sim, shape, renewing(sim))).toBe('done');
   expect(expiryDays(sim)).toEqual(['2027-01-31']);
   expect(await applied(sim, shape, renewing(sim))).toBe('nothing-to-do');
+});
+
+it('short-lived kubeconfigs under an old CA are due only in the last third of their life', async () => {
+  const sim = newCluster(shape, 1);
+  const subject = having(shape, { pki: { leafValidity: '216h' } });
+  const expiring = async () =>
+    (await asked(sim, subject, readStatus)).findings.filter(({ code }) => code === 'status.certificate-expiring');
+  expect(await applied(sim, shape, subject)).toBe('done');
+  await age(sim, 5);
+  expect(await expiring()).toEqual([]);
+  expect(await applied(sim, shape, subject)).toBe('nothing-to-do');
+  await age(sim, 2);
+  expect(await expiring()).toMatchObject([{ severity: 'warning' }]);
+  expect(await applied(sim, shape, subject)).toBe('done');
+  expect(expiryDays(sim)).toEqual(['2026-01-17']);
 });
