@@ -10,6 +10,7 @@ import { logDirectory } from '../../lab/logs.ts';
 import type { Role } from '../../src/config/schema.ts';
 import { clientCredentials, type EtcdGateway, etcdGateway } from './etcd-gateway.ts';
 import { ended, type Ran, type Running, type StartOptions, startAtTerminal, startKeelson } from './keelson-process.ts';
+import { WITH_OLD_CAS } from './old-cas.ts';
 
 /** cluster.yaml as plain data, for tests that change it. */
 // biome-ignore lint/suspicious/noExplicitAny: tests also write files that are wrong
@@ -32,6 +33,8 @@ export interface TestClusterOptions {
   readonly content?: 'etcd' | 'cluster';
   /** By default that of `keelson init`. */
   readonly kubernetesVersion?: string;
+  /** Leaves the CAs that keelson makes for the cluster new. By default they are 400 days old, and expire as new ones do. */
+  readonly newCas?: true;
   /** Changes cluster.yaml before it is written. */
   readonly config?: (file: ClusterYaml, lab: Lab) => void | Promise<void>;
 }
@@ -92,7 +95,7 @@ export async function createTestCluster(options: TestClusterOptions): Promise<Te
     const config = configFor(lab, await softwareOf(options, lab, bundle.dir));
     if (kubernetesVersion !== undefined) config.spec.kubernetesVersion = kubernetesVersion;
     await options.config?.(config, lab);
-    return clusterAt(folder, lab, config);
+    return clusterAt(folder, lab, config, options.newCas ? {} : WITH_OLD_CAS);
   } catch (error) {
     await lab.down();
     throw error;
@@ -155,14 +158,14 @@ function logged(lab: Lab, ran: Ran): Ran {
   return ran;
 }
 
-function clusterAt(folder: string, lab: Lab, config: ClusterYaml): TestCluster {
+function clusterAt(folder: string, lab: Lab, config: ClusterYaml, variables: RunOptions['env']): TestCluster {
   const home = join(folder, 'home');
   mkdirSync(home);
   const configFile = join(folder, 'cluster.yaml');
   const name: string = config.metadata.name;
   writeFileSync(configFile, stringify(config));
   const open: EtcdGateway[] = [];
-  const environment = { HOME: home };
+  const environment = { HOME: home, ...variables };
 
   const start = (args: readonly string[], run: RunOptions = {}): Running => {
     const running = startKeelson(args, { ...run, cwd: folder, env: { ...environment, ...run.env } });

@@ -7,6 +7,7 @@ import type { Lab, Machine } from '../../lab/index.ts';
 import type { TestCluster } from './harness.ts';
 import { DNS, prepareNode, SSL, writeProxy } from './kubespray-node.ts';
 import { createNodes, kubectl, LAB_KUBE_PROXY } from './nodes.ts';
+import { backdateOn, makeOldCas } from './old-cas.ts';
 import { named, sh } from './plain-kubeadm.ts';
 
 // The fixture "a cluster of Kubespray": its paths, owners, units and flags, as Kubespray 2.29 sets them by default. Secrets are encrypted too.
@@ -64,11 +65,16 @@ async function issueEtcdCertificates(lab: Lab): Promise<void> {
   const addresses = [...all.map(({ address }) => address), '127.0.0.1', '::1'].map((one) => `IP:${one}`);
   const extensions = ['extendedKeyUsage=clientAuth,serverAuth', `subjectAltName=${[...names, ...addresses].join()}`];
   await first.writeFile('/root/leaf.conf', lines('basicConstraints=CA:FALSE', ...extensions));
-  const archive = await sh(
+  await sh(
     first,
     `mkdir -p ${ETCD_SSL}; cd ${ETCD_SSL}
     openssl genrsa -out ca-key.pem 2048
-    openssl req -x509 -new -key ca-key.pem -days 36500 -subj /CN=etcd-ca -out ca.pem
+    openssl req -x509 -new -key ca-key.pem -days 36500 -subj /CN=etcd-ca -out ca.pem`,
+  );
+  await backdateOn(first, `${ETCD_SSL}/ca.pem`, `${ETCD_SSL}/ca-key.pem`);
+  const archive = await sh(
+    first,
+    `cd ${ETCD_SSL}
     for leaf in {member,admin,node}-cp-{0,1,2} node-worker-0; do
       openssl req -new -newkey rsa:2048 -nodes -keyout $leaf-key.pem -subj /CN=etcd-$leaf |
         openssl x509 -req -CA ca.pem -CAkey ca-key.pem -set_serial $RANDOM$RANDOM -days 36500 -extfile /root/leaf.conf -out $leaf.pem
@@ -292,6 +298,7 @@ async function initAndJoin(lab: Lab): Promise<void> {
     );
   await first.writeFile('/root/kubeadm.yaml', config({ disabled: true }), 0o600);
   await first.writeFile('/root/dns.yaml', config({}), 0o600);
+  await makeOldCas(first, '/root/kubeadm.yaml', SSL, ['ca', 'front-proxy-ca']);
   // Kubespray's own CoreDNS has a Service of another name, at the third address.
   await sh(
     first,

@@ -8,6 +8,7 @@ import type { Lab, Machine } from '../../lab/index.ts';
 import type { ClusterYaml } from './harness.ts';
 import { MAX_PODS } from './in-use/workloads.ts';
 import { kubectl, LAB_KUBE_PROXY, LAB_KUBELET } from './nodes.ts';
+import { backdateOn, makeOldCas } from './old-cas.ts';
 
 // The procedures of kubernetes.io, without keelson. The machines have their binaries and images already.
 
@@ -76,6 +77,11 @@ export async function initAndJoin(lab: Lab, kubernetesVersion: string): Promise<
     { apiVersion: 'kubeproxy.config.k8s.io/v1alpha1', kind: 'KubeProxyConfiguration', ...LAB_KUBE_PROXY },
   );
   await first.writeFile('/root/kubeadm.yaml', config, 0o600);
+  await makeOldCas(first, '/root/kubeadm.yaml', PKI, [
+    'ca',
+    'front-proxy-ca',
+    ...(members.length > 0 ? [] : ['etcd/ca']),
+  ]);
   await sh(first, `kubeadm init --config /root/kubeadm.yaml ${others.length > 0 ? '--upload-certs' : ''} ${IGNORED}`);
   await first.writeFile(
     '/root/flannel.yaml',
@@ -151,6 +157,7 @@ async function startEtcd(lab: Lab, kubernetesVersion: string): Promise<void> {
   const pairs = (...names: readonly string[]) => names.flatMap((name) => [`${name}.crt`, `${name}.key`]);
   const leaves = ['etcd/server', 'etcd/peer', 'etcd/healthcheck-client', 'apiserver-etcd-client'];
   await sh(first, `kubeadm init phase certs etcd-ca --kubernetes-version ${kubernetesVersion}`);
+  await backdateOn(first, `${PKI}/etcd/ca.crt`);
   // The first machine issues all certificates, its own last.
   for (const member of members.toReversed()) {
     await superviseEtcd(member);

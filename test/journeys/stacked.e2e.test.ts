@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { expect } from 'vitest';
 import { expectFailover, expectHighlyAvailable } from '../e2e/ha-cases.ts';
 import { CONTROL_PLANES, createHaNodes, watchHaCluster } from '../e2e/ha-cluster.ts';
@@ -34,6 +34,17 @@ async function dueIn(cluster: TestCluster): Promise<string[]> {
   return [...new Set<string>(certificates.filter(isDue).map(({ host }: ClusterYaml) => host))].sort();
 }
 
+/** Returns the names of a machine's files with a certificate that `apply` renews, and that begins over a year ago. */
+async function begunLastYear(cluster: TestCluster, machine: string): Promise<string[]> {
+  const { certificates } = await cluster.document(0, ['certificates']);
+  const isOld = ({ host, renewedBy, notBefore }: ClusterYaml) =>
+    host === machine && renewedBy === 'apply' && Date.parse(notBefore) < Date.now() - 366 * DAY_S * 1000;
+  return certificates
+    .filter(isOld)
+    .map(({ path }: ClusterYaml) => basename(path))
+    .sort();
+}
+
 journey(create, [
   {
     name: 'a killed apply resumes, and makes a highly available cluster',
@@ -53,6 +64,15 @@ journey(create, [
       await becomesHealthy(cluster);
       await proxiesCatchUp(cluster);
       await ha.expectNothingLost();
+    },
+  },
+  {
+    name: 'a renewal on request finishes under an old CA',
+    run: async (cluster) => {
+      // kubeadm has dated the kubeconfigs from the beginning of the CA, so they are renewed although they are new.
+      expect(await begunLastYear(cluster, 'cp-1')).toEqual(['admin.conf', 'controller-manager.conf', 'scheduler.conf']);
+      await cluster.keelsonEnds(0, ['certificates', 'renew', 'cp-1', '--yes']);
+      expect(await begunLastYear(cluster, 'cp-1')).toEqual([]);
     },
   },
   {
