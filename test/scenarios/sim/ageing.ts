@@ -1,6 +1,6 @@
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimFile, SimMachine } from '../../../src/testing/sim/machine.ts';
-import { dateControlPlane, endOf } from './kubeadm-certs.ts';
+import { endOf } from './kubeadm-certs.ts';
 
 const DAY_MS = 86_400_000;
 /** Certificates are renewed when they have less time left than this. */
@@ -10,7 +10,6 @@ const RENEWED_DAYS = 60;
 export async function age(sim: SimCluster, days: number, atLast?: () => Promise<void>): Promise<void> {
   sim.stopClients();
   await sim.clock.advance(1_000);
-  for (const machine of sim.machines.values()) await dateControlPlane(machine);
   await sim.clock.advance(days * DAY_MS);
   sim.note(`${days} days later`);
   await atLast?.();

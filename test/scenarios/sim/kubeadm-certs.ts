@@ -10,7 +10,7 @@ import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimMachine } from '../../../src/testing/sim/machine.ts';
 import { issuer } from './world.ts';
 
-// The simulated kubeadm writes real certificates only for etcd. Where time passes, the others need dates, too.
+// The commands below `kubeadm certs`, which timers and people run. keelson's own commands have their handlers in the simulation.
 
 const PKI = paths.pkiDirectory;
 const YEAR = { algorithm: 'ecdsa-p256', validitySeconds: 365 * 86_400 } as const;
@@ -36,21 +36,6 @@ export const endOf = memoize((content): number => {
   const certificate = tryParseCertificate(data === undefined ? content : Buffer.from(data, 'base64').toString());
   return certificate === null ? Number.POSITIVE_INFINITY : Date.parse(certificate.notAfter);
 });
-
-/** Replaces the fakes that kubeadm has written on a control plane with real certificates of the same day. */
-export async function dateControlPlane(machine: SimMachine): Promise<void> {
-  if (!machine.files.has(paths.apiServerManifest)) return;
-  for (const [name, { path, ca }] of renewable) {
-    const file = machine.files.get(path);
-    if (file !== undefined && !name.includes('etcd') && isFake(file.content))
-      await putDated(machine, path, ca, file.mtime * 1000);
-  }
-}
-
-/** The simulated kubeadm writes a kubeconfig without a certificate, and a copy of the CA in the place of a leaf. */
-function isFake(content: string): boolean {
-  return endOf(content) === Number.POSITIVE_INFINITY || tryParseCertificate(content)?.isCa === true;
-}
 
 /** Returns what `kubeadm certs check-expiration -o json` prints. */
 export function kubeadmExpiration({ files, clockSkewMs }: SimMachine, nowMs: number): string {
