@@ -170,8 +170,9 @@ it('a containerd that is too old, or unsupported', () => {
   // The bundle brings a newer one.
   expect(found({ view: bundled('1.5.9') })).toEqual([]);
   expect(found({ view: tools('1.5.9') })).toEqual([expect.stringMatching(/^error check\.runtime cp-0: .* 1\.6\.0/)]);
-  expect(found({ view: tools('1.7.2') })).toEqual([]);
-  expect(found({ view: tools('1.7.2', 'v1.37.3') })).toEqual([
+  expect(found({ view: tools('1.7.2') })).toEqual([expect.stringMatching(/^warning check\.runtime cp-0: .* 2\.2\.0/)]);
+  expect(found({ view: tools('2.2.1') })).toEqual([]);
+  expect(found({ view: tools('2.2.1', 'v1.37.3') })).toEqual([
     expect.stringMatching(/^warning check\.runtime cp-0: .* v1\.37/),
   ]);
   expect(found({ view: tools('2.3.4', 'v1.37.3') })).toEqual([]);
