@@ -38,7 +38,10 @@ const NEW_BACKUPS: Announced = {
   ],
 };
 
-const WITHOUT_ETCDUTL: Announced = {
+const NEW_RENEWAL = 'Machines get a renewal job that also works after a long stop';
+const NEW_UPKEEP: Announced = { [NEW_RENEWAL]: onEach('upkeep-schedule', [...MEMBERS, 'cp-0']) };
+const NEW_JOBS: Announced = {
+  ...NEW_UPKEEP,
   'Machines get a backup job that works without `etcdutl`': onEach('backup-schedule', MEMBERS),
 };
 
@@ -64,7 +67,7 @@ const announced: Readonly<Record<string, Readonly<Record<string, Announced>>>> =
     },
   },
   ae86eed2: {
-    kept: NEW_BACKUPS,
+    kept: { ...NEW_UPKEEP, ...NEW_BACKUPS },
     'paused-etcd-ca': { 'Machines get the history of rotations and thefts': onEach('vault-copied', MEMBERS) },
     'paused-keys': {
       'Machines get the history of rotations and thefts': onEach('vault-copied', CONTROL_PLANES),
@@ -76,8 +79,8 @@ const announced: Readonly<Record<string, Readonly<Record<string, Announced>>>> =
       'The pod network restarts when a new service account key signs': [],
     },
   },
-  caff0fb0: { kept: WITHOUT_ETCDUTL },
-  '0.2.0': { kept: WITHOUT_ETCDUTL },
+  caff0fb0: { kept: NEW_JOBS },
+  '0.2.0': { kept: NEW_JOBS, 'company-ca': { [NEW_RENEWAL]: ['upkeep-schedule on cp-0'] } },
 };
 
 function announcedSteps({ release, cluster }: { release: string; cluster: string }): readonly string[] {

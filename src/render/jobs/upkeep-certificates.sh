@@ -81,6 +81,8 @@ exchange() {
 # NAME. Ends a component of the control plane. The kubelet starts it again, and that of another control plane is at work meanwhile.
 restart() {
   running_before=$(running "$1")
+  # A component that does not run reads the new file when it starts. Nothing runs while the kubelet's own certificate is expired.
+  [ -n "$running_before" ] || return 0
   for id in $running_before; do
     ctr --address "$socket" -n k8s.io tasks kill -s TERM "$id" >/dev/null 2>&1
   done

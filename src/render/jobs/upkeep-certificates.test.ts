@@ -125,6 +125,13 @@ esac`,
     expect(read('calls')).toBe('certs renew apiserver\ncerts renew controller-manager.conf\nended one\n');
   });
 
+  it('are all renewed on a machine that was off for so long that no component starts', () => {
+    const { run, at } = controlPlane({ 'controller-manager.conf': -DAY, 'scheduler.conf': -DAY });
+    standIn(at('bin/ctr'), 'true');
+    standIn(at('bin/sleep'), 'true');
+    expect(run('renewal')).toMatchObject({ status: 0, stdout: 'renewed: controller-manager.conf scheduler.conf\n' });
+  });
+
   it('keep the chain to a company’s root, and expire with its CA', () => {
     const { run, read, at } = machine(scratch(), {}, true);
     const block = (text: string) => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`;
