@@ -144,9 +144,8 @@ export const authorityEndsFirst: StatusCheck = ({ view: { desired }, now }) => {
     if (!endsFirst && end - now > Math.min(AHEAD_DAYS * DAY_MS, (end - begin) / 3)) return [];
     const leaves = `. Certificates that it signs now expire on that day too, earlier than spec.pki.leafValidity (${leafValidity}) says`;
     const message = `${what} expires on ${ca.notAfter.slice(0, 10)}${endsFirst ? leaves : ''}`;
-    if (name === 'etcd-ca') return [finding('status.ca-ends-first', 'info', message)];
-    const severity = caFilesOf(desired.config, name) === undefined ? 'info' : severityBefore(ca.notAfter, now);
-    return [finding('status.ca-ends-first', severity, message, { action: rotateAction(desired, name) })];
+    const details = name === 'etcd-ca' ? {} : { action: rotateAction(desired, name) };
+    return [finding('status.ca-ends-first', severityBefore(ca.notAfter, now), message, details)];
   });
 };
 

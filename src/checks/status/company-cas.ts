@@ -8,7 +8,7 @@ import type { StatusCheck } from './types.ts';
 
 const DAY_MS = 86_400_000;
 
-/** Returns the severity of the coming expiry of a company's CA. It is a warning early, because a company may need weeks to sign a successor. */
+/** Returns the severity of the coming expiry of a CA. It is a warning early, because a rotation needs planning, and a company may need weeks to sign a successor. */
 export function severityBefore(notAfter: string, now: number): 'warning' | 'info' {
   return Date.parse(notAfter) - now < 90 * DAY_MS ? 'warning' : 'info';
 }

@@ -693,6 +693,7 @@ describe('certificates', async () => {
     const at = (days: number) => report({ vault, served, facts: onAll({ files }) }, madePlan(), later(days));
     expect(at(0)).toMatchObject({ healthy: true, findings: [{ severity: 'info', code: 'status.ca-ends-first' }] });
     expect(at(0).findings[0]?.message).toContain('the CA of etcd expires on 2026-07-20');
+    expect(at(120).findings).toMatchObject([{ severity: 'warning', code: 'status.ca-ends-first' }]);
     const near = at(180).findings;
     expect(near.map((f) => f.code)).toEqual(near.map(() => 'status.certificate-expiring'));
     expect(near.find((f) => f.host === 'etcd-0')?.action).toContain('expires together with the CA of etcd');
