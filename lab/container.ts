@@ -28,6 +28,9 @@ export function container(trees: CgroupTrees, state: LabState, record: MachineRe
     powerOff: () => (record.disk?.holds === 'root' && isOn() ? cutDisk(state, record, end) : end()),
     reboot: () => reboot(trees, state, record),
     exec: (argv, options = {}) => execute(trees, state, record, argv, options),
+    setClockAhead: async () => {
+      throw new LabError('lab-no-own-kernel', `${name} has this computer's clock.`, 'Give it its own kernel.');
+    },
     makeHostKeys: () => makeHostKeys(root, name),
     hostKeysRoot: root,
   };

@@ -50,6 +50,8 @@ export interface Machine {
   /** Limits write operations on the machine's own disk. */
   readonly limitWrites: (operationsPerSecond: number) => Promise<void>;
   readonly unlimitWrites: () => Promise<void>;
+  /** Sets the clock of a machine with its own kernel so far ahead of this computer's. It stays so through reboots, and may be set while the machine is off. */
+  readonly setClockAhead: (seconds: number) => Promise<void>;
   /** Makes new SSH host keys and returns the new fingerprint. */
   readonly changeHostKey: () => Promise<string>;
   /** The fingerprint of the ed25519 key, as OpenSSH prints it. */
@@ -106,6 +108,7 @@ export function createMachine(state: LabState, record: MachineRecord): Machine {
       }
     },
     unlimitWrites: () => machine.limitWrites(0),
+    setClockAhead: runner.setClockAhead,
     changeHostKey: async () => {
       await runner.makeHostKeys();
       if (machine.condition() === 'running') await exec(['systemctl', 'restart', 'ssh']);

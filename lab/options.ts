@@ -10,6 +10,8 @@ export interface MachineSpec {
   readonly debian?: DebianRelease;
   /** `own` makes a virtual machine with Debian 13 and its kernel. By default the machine is a container, and shares this computer's kernel. */
   readonly kernel?: 'own';
+  /** Gives a machine with its own kernel one CPU instead of two. On a busy computer, two emulated CPUs wait for each other. */
+  readonly oneCpu?: true;
   /** Gives the machine none of the lab's `software`. */
   readonly bare?: true;
 }

@@ -21,6 +21,8 @@ export interface MachinePaths {
   readonly diskImage: string;
   readonly diskMount: string;
   readonly console: string;
+  /** Holds the seconds by which the clock of a machine with its own kernel is ahead. */
+  readonly clock: string;
 }
 
 export interface LabPaths {
@@ -64,6 +66,7 @@ function machinePaths(directory: string): MachinePaths {
     diskImage: join(directory, 'disk.img'),
     diskMount: join(directory, 'disk'),
     console: join(directory, 'console.log'),
+    clock: join(directory, 'clock'),
   };
 }
 

@@ -68,6 +68,7 @@ export function withMachines(state: LabState, specs: readonly MachineSpec[]): La
       ...(state.ipv6 ? { address6: ipv6Twin(address) } : {}),
       ...(spec.disk === undefined ? {} : { disk: spec.disk }),
       ...(spec.kernel === undefined ? {} : { kernel: spec.kernel }),
+      ...(spec.oneCpu === undefined ? {} : { oneCpu: spec.oneCpu }),
       ...(spec.bare === undefined ? {} : { bare: spec.bare }),
       ...otherBase(state, spec),
       prepared: false,

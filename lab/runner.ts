@@ -16,6 +16,7 @@ export interface Runner {
   readonly powerOff: () => Promise<void>;
   readonly reboot: () => Promise<void>;
   readonly exec: (argv: readonly [string, ...string[]], options?: ExecOptions) => Promise<CommandOutput>;
+  readonly setClockAhead: (seconds: number) => Promise<void>;
   readonly makeHostKeys: () => Promise<void>;
   /** The directory of this computer whose etc/ssh has the machine's host keys. */
   readonly hostKeysRoot: string;

@@ -1,9 +1,9 @@
-import { accessSync, constants, readdirSync, readFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { quote } from '../../src/model/shell-word.ts';
 import { type CgroupTrees, endProcesses, processesIn } from '../cgroups.ts';
 import { attempt, CommandError } from '../command.ts';
-import { labPaths } from '../paths.ts';
+import { labPaths, type MachinePaths } from '../paths.ts';
 import { launch, type Runner, unplug, waitForBoot } from '../runner.ts';
 import { makeHostKeys } from '../ssh.ts';
 import type { LabState, MachineRecord } from '../state.ts';
@@ -51,7 +51,7 @@ export function virtualMachine(trees: CgroupTrees, state: LabState, record: Mach
       if (!isOn()) {
         await unmountDisk(paths);
         await unplug(state.name, name);
-        await launch(trees, state, name, [script, ...qemuCommand(record.base ?? state.base, paths.diskImage)]);
+        await launch(trees, state, name, [script, ...qemuCommand(record.base ?? state.base, record, paths)]);
       }
       await waitForOtherBoot('');
     },
@@ -65,6 +65,12 @@ export function virtualMachine(trees: CgroupTrees, state: LabState, record: Mach
       await exec(['systemctl', 'reboot'], { allowFailure: true });
       await waitForOtherBoot(before);
     },
+    setClockAhead: async (seconds) => {
+      // The time is relative, because a login takes seconds in emulation. The hardware clock outlasts a reboot.
+      const move = `date --set '${seconds - secondsAhead(paths)} seconds' && hwclock --systohc --utc --noadjfile`;
+      if (isOn()) await exec(['sh', '-c', move]);
+      writeFileSync(paths.clock, String(seconds));
+    },
     makeHostKeys: async () => {
       await makeHostKeys(paths.upper, name);
       const directory = join(paths.upper, 'etc/ssh');
@@ -76,7 +82,11 @@ export function virtualMachine(trees: CgroupTrees, state: LabState, record: Mach
   };
 }
 
-function qemuCommand(base: string, diskImage: string): string[] {
+function secondsAhead({ clock }: MachinePaths): number {
+  return existsSync(clock) ? Number(readFileSync(clock, 'utf8')) : 0;
+}
+
+function qemuCommand(base: string, { oneCpu }: MachineRecord, paths: MachinePaths): string[] {
   const kernelArguments = [
     'root=LABEL=root ro console=ttyS0 quiet',
     // These settings spare an emulated processor much work.
@@ -85,13 +95,15 @@ function qemuCommand(base: string, diskImage: string): string[] {
     'systemd.default_timeout_start_sec=600 systemd.default_device_timeout_sec=600 systemd.service_watchdogs=0',
     'systemd.ssh_auto=0 systemd.getty_auto=0',
   ];
-  // Two emulated CPUs spend much of their time waiting for each other.
-  const processors = hasHardwareVirtualisation()
-    ? '-accel kvm -cpu host -smp 2'
-    : '-accel tcg,tb-size=1024 -cpu qemu64 -smp 1';
+  const accelerator = hasHardwareVirtualisation()
+    ? '-accel kvm -cpu host'
+    : '-accel tcg,thread=multi,tb-size=1024 -cpu qemu64';
+  // qemu takes whole seconds, and needs a moment to start.
+  const time = new Date(Date.now() + (secondsAhead(paths) + 1) * 1000).toISOString().slice(0, 19);
   return [
     QEMU,
-    ...`${processors} -machine q35 -m 4096 -nodefaults -display none -serial stdio -device virtio-rng-pci`.split(' '),
+    ...`${accelerator} -smp ${oneCpu ? 1 : 2} -rtc base=${time}`.split(' '),
+    ...'-machine q35 -m 4096 -nodefaults -display none -serial stdio -device virtio-rng-pci'.split(' '),
     '-kernel',
     join(base, 'vmlinuz'),
     '-initrd',
@@ -100,7 +112,7 @@ function qemuCommand(base: string, diskImage: string): string[] {
     kernelArguments.join(' '),
     // A power cut ends qemu. What the machine has written until then is in this computer's page cache, and stays.
     '-drive',
-    `file=${diskImage},format=raw,if=virtio,cache=unsafe`,
+    `file=${paths.diskImage},format=raw,if=virtio,cache=unsafe`,
   ];
 }
 

@@ -56,7 +56,7 @@ describe('a worker with its own kernel, cgroup v2, AppArmor, systemd-resolved an
       kubernetesVersion: olderKubernetesVersion,
       machines: [
         { name: 'cp-0', ...(isFast ? { kernel: 'own' } : {}) },
-        { name: 'worker-0', kernel: 'own' },
+        { name: 'worker-0', kernel: 'own', ...(isFast ? {} : { oneCpu: true }) },
       ],
       config: async (file, lab) => {
         const { spec } = file;
