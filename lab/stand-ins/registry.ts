@@ -3,6 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { sha256 } from '../../src/files/digest.ts';
 import { newFlannel } from '../../src/model/components.ts';
 import type { ReadyBundle } from '../bundle/index.ts';
+import { sandboxNames } from '../bundle/store.ts';
 import { run } from '../command.ts';
 import type { FileServer } from '../file-server.ts';
 
@@ -10,8 +11,8 @@ const OCI = 'application/vnd.oci.image';
 
 /** Lays out all images of these bundles on the server. */
 export async function publishBundles(server: FileServer, bundles: readonly ReadyBundle[]): Promise<void> {
-  // The lab's pause also answers to the tag that the bundle's containerd asks for by default, and its flannel to the tags that init writes.
-  const otherTags = ['registry.k8s.io/pause:3.10.2', ...Object.values(newFlannel)];
+  // The lab's pause also answers to the tags that each containerd asks for by default, and its flannel to the tags that init writes.
+  const otherTags = ['registry.k8s.io/pause:3.10.2', ...sandboxNames, ...Object.values(newFlannel)];
   const withoutTag = (name: string): string => name.slice(0, name.lastIndexOf(':'));
   for (const { dir, manifest } of bundles)
     for (const { name, path } of manifest.images) {

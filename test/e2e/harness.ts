@@ -48,6 +48,8 @@ export interface TestCluster extends AsyncDisposable {
   readonly folder: string;
   /** The user's home, with the age identity below. */
   readonly home: string;
+  /** The variables of every command. A test may add to them. */
+  readonly environment: Record<string, string>;
   readonly configFile: string;
   readonly vault: string;
   readonly identityFile: string;
@@ -179,6 +181,7 @@ function clusterAt(folder: string, lab: Lab, config: ClusterYaml, variables: Run
     lab,
     folder,
     home,
+    environment,
     configFile,
     vault: join(folder, '.keelson', name),
     identityFile: join(home, '.config', 'keelson', 'identity.txt'),

@@ -14,6 +14,8 @@ export interface Case {
   readonly beforeCluster?: true;
   /** The case leaves no cluster that could settle. */
   readonly last?: true;
+  /** The case's own time limit, where it can be slower than all others. */
+  readonly limitMs?: number;
 }
 
 /** This limit only ends a case that hangs. */
@@ -57,7 +59,7 @@ export function journey(create: () => Promise<TestCluster>, all: readonly Case[]
   }
 
   for (const [n, one] of cases.entries())
-    it(one.name, { timeout: LIMIT_MS }, async () => {
+    it(one.name, { timeout: one.limitMs ?? LIMIT_MS }, async () => {
       for (const earlier of cases.slice(0, n)) if (earlier.needed) await once(earlier);
       await once(one);
     });
