@@ -11,10 +11,12 @@ const SETTLE_POLL = { from: 50, to: 400 };
  * that wait might otherwise never end.
  */
 const PATIENCE_MS = 10_000;
+/** A step that keeps finding further work is applied this often at most. Somebody may be undoing it. */
+const MOST_APPLIES = 4;
 
 /**
- * The result of waiting for an applied step. `again`: a machine became unreachable in the meantime, so the change may be lost. `late`: the timeout has expired,
- * and the text says what is still missing.
+ * The result of waiting for an applied step. `again`: a machine became unreachable in the meantime, so the change may be lost, or the step has found further
+ * work. `late`: the timeout has expired, and the text says what is still missing.
  */
 export type Settled = 'settled' | 'again' | { late: string };
 
@@ -37,12 +39,14 @@ export async function settle<V>(step: StepRun<V>, ctx: RunContext<V>, before: V)
   let lost = false;
   let told = '';
   for (;;) {
-    const waited = await waitFor<'settled' | readonly HostId[]>({
+    const waited = await waitFor<'settled' | 'again' | readonly HostId[]>({
       until: async () => {
         const view = await ctx.store.read(refs, ctx.hard);
         unseen = asksCluster && !views.seesCluster(view);
         const check = checkOf(step, view, views);
         if (check.is === 'satisfied') return { is: 'met', value: 'settled' };
+        if (check.is === 'needed' && check.needsApply === true && step.applies < MOST_APPLIES)
+          return { is: 'met', value: 'again' };
         const gone = await goneOf(views.suspects(view, refs, ctx.deps.view), ctx.deps.machines, ctx.hard);
         if (gone.length > 0) return { is: 'met', value: gone };
         const state = remaining(check);
@@ -62,7 +66,7 @@ export async function settle<V>(step: StepRun<V>, ctx: RunContext<V>, before: V)
         action: 'Run keelson status to see why no API server answers. When one is ready, run the same command again.',
       });
     if (waited.is === 'late') return lost ? 'again' : { late: waited.state };
-    if (waited.value === 'settled') return 'settled';
+    if (typeof waited.value === 'string') return waited.value;
     lost = true;
     const back = await awaitHosts(step, ctx, waited.value, async () => {
       return checkOf(step, await ctx.store.read(refs, ctx.hard), views).is === 'satisfied';

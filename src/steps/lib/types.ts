@@ -23,8 +23,9 @@ export type Check =
    * - `risk` overrides the step's usual risk for these changes.
    * - `title` replaces the step's title with a more precise one.
    * - `effect` describes how running software is affected, if the changes do not show this.
+   * - `needsApply` says that no waiting brings these changes about. If they appear after `apply`, the step is applied again.
    */
-  | { is: 'needed'; changes: readonly Change[]; risk?: Risk; title?: string; effect?: string }
+  | { is: 'needed'; changes: readonly Change[]; risk?: Risk; title?: string; effect?: string; needsApply?: boolean }
   /** A blocked step refuses the whole plan, unless it has `waits`: then it waits alone, or with the steps that depend on it. */
   | { is: 'blocked'; finding: Finding; waits?: 'alone' | 'with-dependants' };
 

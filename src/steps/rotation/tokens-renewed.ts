@@ -1,7 +1,6 @@
 import { clusterOf } from '../../state/cluster-view.ts';
 import { tokenHolders, tokenMark } from '../../state/keys/cluster-trust.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
-import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { restartPods } from './restart-pods.ts';
@@ -20,12 +19,13 @@ export const tokensRenewed = defineStep({
   stops: () => [],
   title: () => 'give the pod network and add-ons new tokens',
   reads: () => ['kube', 'vault'],
-  judge: (_params, view) =>
-    needed(
-      tokenHolders(view).map(({ kind, namespace, name }) => ({
-        summary: `restart the pods of ${kind} ${namespace}/${name}, one after the other`,
-      })),
-    ),
+  judge: (_params, view) => {
+    const changes = tokenHolders(view).map(({ kind, namespace, name }) => ({
+      summary: `restart the pods of ${kind} ${namespace}/${name}, one after the other`,
+    }));
+    // An add-on that is down is left out, and may be up again when the others have restarted.
+    return changes.length === 0 ? { is: 'satisfied' } : { is: 'needed', changes, needsApply: true };
+  },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);

@@ -51,7 +51,10 @@ export const trustPublished = defineStep({
       ...(lacks?.tokens ?? []).map(({ namespace, name }) => `give Secret ${namespace}/${name} a new token`),
     ];
     if (summaries.length === 0) return { is: 'satisfied' };
-    return { is: 'needed', changes: summaries.map((summary) => ({ summary })), risk: restarts ? 'disruptive' : 'safe' };
+    const changes = summaries.map((summary) => ({ summary }));
+    // An add-on that is down is left out, and may be up again when the others have restarted.
+    const needsApply = lacks !== null && restarts;
+    return { is: 'needed', changes, risk: restarts ? 'disruptive' : 'safe', needsApply };
   },
   apply: async (_params, world, view) => {
     const [cluster, lacks, mark] = [clusterOf(view), trustLacks(view), restartMark(view)];
