@@ -154,7 +154,12 @@ export const cases: readonly Case[] = [
       const { findings } = await statusOf(cluster);
       const ofCas = findings.filter(({ code }: ClusterYaml) => code === 'status.ca-ends-first');
       expect(ofCas.map(({ severity }: ClusterYaml) => severity)).toEqual(['warning', 'warning', 'warning']);
+      const { stderr } = await run(cluster, 'rotate', 'all', '--yes');
+      expect(stderr).toMatch(/paused before its last pass.*shop/s);
+      await ctl(cluster, 'rollout', 'restart', 'deployment/shop');
+      await ctl(cluster, 'rollout', 'status', 'deployment/shop');
       await run(cluster, 'rotate', 'all', '--yes');
+      await recovers(cluster);
       await expectRotationOver(cluster);
       await expectApplication(cluster);
     },
