@@ -37,6 +37,8 @@ async function fileOfInit(lab: Lab): Promise<ClusterYaml> {
     software: { repository: { url: `${url}/${kubernetesPath('v{minor}')}/deb/` } },
     registries: [{ name: '*', mirrors: [url] }],
     timeouts: TIMEOUTS,
+    // kubeadm's upgrade gives its test pod 15 s, which no setting extends.
+    kubeadm: { ignorePreflightErrors: ['CreateJob'] },
   };
   const recipe = { written: ended(await init.done, 0).stdout, suggested: true, settings: stringify({ spec }) };
   return parse(clusterText(recipe, olderKubernetesVersion));
