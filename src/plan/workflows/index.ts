@@ -33,6 +33,7 @@ import { settingWarnings } from '../setting-warnings.ts';
 import type { Stage } from '../stage.ts';
 import type { Intent, IntentOf } from '../types.ts';
 import { adoptCandidates } from './adopt.ts';
+import { withoutRestoreImage } from './apply/backups.ts';
 import { atNextPass } from './apply/encryption.ts';
 import { applyCandidates } from './apply/index.ts';
 import { applyRefusals } from './apply/refusals.ts';
@@ -136,7 +137,8 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
           },
       ),
     ],
-    stages: (view, intent) => afterTheft(view, intent, (known) => rotationOf(intent).stages(known, intent)),
+    stages: (view, intent) =>
+      afterTheft(view, intent, (known) => rotationOf(intent).stages(known, intent)).map(withoutRestoreImage),
     warnings: stopOfEtcd,
   },
   'discard-old': {
@@ -154,7 +156,7 @@ function applyStages(view: View, intent: IntentOf<'apply'>): readonly Stage[] {
   const candidates = applyCandidates(view, [], excludedNodes(view, intent)).map((one) =>
     remove !== undefined && traitsOf(one).appliesManifests === true ? { ...one, params: { remove } } : one,
   );
-  return [{ view, candidates }];
+  return [view.desired.renewal === undefined ? { view, candidates } : withoutRestoreImage({ view, candidates })];
 }
 
 function rotationOf({ keys, encryption }: IntentOf<'rotate'>) {

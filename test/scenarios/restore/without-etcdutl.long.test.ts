@@ -7,12 +7,15 @@ import { manifestImage } from '../../../src/render/manifest.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimMachine } from '../../../src/testing/sim/machine.ts';
 import { adoptIn, applyIn, finishIn, newFile, subjectIn } from '../adoption/adopting.ts';
-import { reachOf } from '../adoption/by-hand.ts';
+import { machineIn, reachOf } from '../adoption/by-hand.ts';
 import { byHand, statusOf } from '../adoption/owner.ts';
+import { age } from '../sim/ageing.ts';
 import { codeOf, describeApplied, planOf } from '../sim/apply.ts';
 import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
+import { applied } from '../sim/having.ts';
 import { type Backups, backUp, backups, putBack, restore } from '../sim/restore.ts';
+import { rotate } from '../sim/rotation.ts';
 import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
 
 // kubeadm 1.33.4 names etcd:3.5.21-0, and kubeadm 1.34.1 etcd:3.6.4-0. Neither image has etcdutl.
@@ -93,4 +96,16 @@ it('inspect, adopt, check and status name the missing image, until apply has pul
 
   expect(await applyIn(sim, file)).toBe('done');
   expect([await inspected(), await checked(), warnings((await statusOf(sim, file)).findings)]).toEqual([[], [], []]);
+});
+
+it('a renewal and a rotation finish on machines that cannot get the further image', async () => {
+  const shape: Shape = { ...shapeWith('v1.34.1', 'packages'), changed: ['backups to a file server'] };
+  const sim = await runningCluster(shape, 1);
+  await age(sim, 30);
+  machineIn(sim, 'cp-0').images.delete(FURTHER);
+  loseRegistry(machineIn(sim, 'cp-0'));
+  const renewal = { issuedBefore: '2026-01-15T00:00:00.000Z', hosts: [] };
+  expect(await applied(sim, shape, { ...subjectOf(shape), renewal })).toBe('done');
+  expect(describeApplied(await rotate(sim, shape, { stolen: true }))).toBe('done');
+  expect(await applyOnce(sim, shape)).toMatch(/^backup.restore-image/);
 });

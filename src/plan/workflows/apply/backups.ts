@@ -9,6 +9,7 @@ import { backupSchedule } from '../../../steps/backup/backup-schedule.ts';
 import { restoreImage } from '../../../steps/etcd/restore-image.ts';
 import { packages } from '../../../steps/machine/packages.ts';
 import type { Add } from '../../candidate.ts';
+import type { Stage } from '../../stage.ts';
 
 /** Lists the steps that enable or disable scheduled backups on the etcd machines, and that fetch the image for restores. */
 export function scheduleBackups(view: View, after: readonly string[], add: Add): void {
@@ -26,6 +27,13 @@ export function scheduleBackups(view: View, after: readonly string[], add: Add):
 
 function needsPull(view: View, on: HostId): boolean {
   return view.desired.software.source !== 'bundle' && furtherImage(memberImage(view, on)) !== null;
+}
+
+/** Leaves the image for restores to `apply`. A registry that lacks it must not stop a renewal or a rotation. */
+export function withoutRestoreImage({ view, candidates }: Stage): Stage {
+  const pulls = new Set(candidates.filter(({ kind }) => kind === restoreImage.kind).map(({ key }) => key));
+  const others = candidates.filter(({ key }) => !pulls.has(key));
+  return { view, candidates: others.map((one) => ({ ...one, needs: one.needs.filter((key) => !pulls.has(key)) })) };
 }
 
 export function makeBackupKey({ desired }: View, after: readonly string[], add: Add): readonly string[] {
