@@ -21,7 +21,7 @@ import { merge } from '../render/merge.ts';
 import { yamlText } from '../render/yaml.ts';
 import { restoreImageWarnings } from '../state/etcd/restore-image.ts';
 import { fieldsOfPatch, type OwnFlag, ownFlags, ownVolumes, patchBetween } from './differences.ts';
-import { type Draft, type DraftOptions, draftOf, imageOf, kubeadmConfigIn, listedIn } from './draft.ts';
+import { criSocketOf, type Draft, type DraftOptions, draftOf, imageOf, kubeadmConfigIn, listedIn } from './draft.ts';
 import { validated } from './file.ts';
 import { foreseenManifest } from './foreseen.ts';
 import { converted, withPkiPaths } from './installers.ts';
@@ -193,7 +193,7 @@ function warningsOf(config: ClusterConfig, pairs: readonly Pair[]): readonly Fin
       }),
     ...restoreImageWarnings(
       pairs
-        .filter(({ pod }) => pod === 'etcd')
+        .filter(({ pod, machine }) => pod === 'etcd' && criSocketOf(machine).includes('containerd'))
         .map(({ machine, running }) => ({ host: machine.id, image: manifestImage(running) })),
       () => 'The first keelson apply pulls it, unless the machines have it. If they use a mirror, copy it there.',
     ),

@@ -1,3 +1,4 @@
+import { criSocketOf } from '../../adoption/draft.ts';
 import { paths } from '../../desired/paths.ts';
 import { seenIn } from '../../facts/survey/cluster.ts';
 import { type Finding, finding } from '../../model/finding.ts';
@@ -59,7 +60,8 @@ export function backups(input: InspectInput): Answer {
 }
 
 function restoreImages({ survey, status }: InspectInput): readonly Finding[] {
-  const members = seenIn(survey).flatMap(({ id: host, seen }) => {
+  const withContainerd = seenIn(survey).filter((machine) => criSocketOf(machine).includes('containerd'));
+  const members = withContainerd.flatMap(({ id: host, seen }) => {
     const image = manifestImage(seen.manifests.get(paths.manifest) ?? '');
     const present = 'unread' in status ? undefined : factIfKnown(status.view.facts, host, 'images');
     return present?.includes(furtherImage(image) ?? '') ? [] : [{ host, image }];

@@ -7,7 +7,9 @@ import type { HostId } from '../../model/ids.ts';
 import { restoreImageOf } from '../../model/restore-tool.ts';
 import { list } from '../../model/text.ts';
 import { manifestImage } from '../../render/manifest.ts';
+import { hasOtherRuntime } from '../adoption/adopted.ts';
 import { factIfKnown } from '../fact.ts';
+import { isContainerdDown } from '../software/bundle-runtime.ts';
 
 /** Returns the further image that restores need for this image of etcd, under containerd's name for it; null if they need none. */
 export function furtherImage(image: string | null): string | null {
@@ -23,6 +25,18 @@ export function memberImage({ desired: { config }, facts }: View, on: HostId): s
   const tag = etcdTagOf(config) ?? (/^v?1\.34\.[01]$/.test(kubernetesVersion) ? '3.6.4-0' : null);
   const mirror = etcd.topology === 'stacked' ? controlPlane?.imageRepository : undefined;
   return tag === null ? null : `${etcd.imageRepository ?? mirror ?? KUBEADM_IMAGES}/etcd:${tag}`;
+}
+
+/** Whether keelson can restore etcd on this machine. It needs containerd for that. */
+export function restoresOn(view: View, on: HostId): boolean {
+  return view.desired.criSocket.includes('containerd') && !hasOtherRuntime(view, on);
+}
+
+/** Whether the machine is known to lack the further image that `image` needs. A containerd that is down lists no images. */
+export function lacksFurtherImage(view: View, on: HostId, image = memberImage(view, on)): boolean {
+  const [further, present] = [furtherImage(image), factIfKnown(view.facts, on, 'images')];
+  if (further === null || present === undefined || !restoresOn(view, on)) return false;
+  return present === null ? !isContainerdDown(view, on) : !present.includes(further);
 }
 
 /** Returns a warning for each image among `members` that needs a further one. `action` says how the machines get that. */
@@ -51,9 +65,8 @@ export function howToGet({ desired: { software } }: View, further: string): stri
 
 /** Finds the members that lack the further image. */
 export function lackingRestoreImages(view: View): readonly Finding[] {
-  const lacking = view.desired.members.flatMap(({ host }) => {
-    const [image, present] = [memberImage(view, host), factIfKnown(view.facts, host, 'images')];
-    return present === undefined || present?.includes(furtherImage(image) ?? '') ? [] : [{ host, image }];
-  });
+  const lacking = view.desired.members.flatMap(({ host }) =>
+    lacksFurtherImage(view, host) ? [{ host, image: memberImage(view, host) }] : [],
+  );
   return restoreImageWarnings(lacking, (further) => howToGet(view, further));
 }

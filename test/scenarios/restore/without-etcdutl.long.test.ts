@@ -2,18 +2,20 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { paths } from '../../../src/desired/paths.ts';
 import type { Finding } from '../../../src/model/finding.ts';
 import { checkCluster } from '../../../src/operations/check.ts';
+import { readStatus } from '../../../src/operations/status/status.ts';
 import { inspectThrough } from '../../../src/operations/unmanaged/inspect.ts';
 import { manifestImage } from '../../../src/render/manifest.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimMachine } from '../../../src/testing/sim/machine.ts';
+import { control } from '../../../src/testing/sim/systemd.ts';
 import { adoptIn, applyIn, finishIn, newFile, subjectIn } from '../adoption/adopting.ts';
-import { machineIn, reachOf } from '../adoption/by-hand.ts';
+import { editKubelet, machineIn, reachOf } from '../adoption/by-hand.ts';
 import { byHand, statusOf } from '../adoption/owner.ts';
 import { age } from '../sim/ageing.ts';
 import { codeOf, describeApplied, planOf } from '../sim/apply.ts';
 import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
-import { applied } from '../sim/having.ts';
+import { applied, asked } from '../sim/having.ts';
 import { type Backups, backUp, backups, putBack, restore } from '../sim/restore.ts';
 import { rotate } from '../sim/rotation.ts';
 import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
@@ -108,4 +110,26 @@ it('a renewal and a rotation finish on machines that cannot get the further imag
   expect(await applied(sim, shape, { ...subjectOf(shape), renewal })).toBe('done');
   expect(describeApplied(await rotate(sim, shape, { stolen: true }))).toBe('done');
   expect(await applyOnce(sim, shape)).toMatch(/^backup.restore-image/);
+});
+
+it('a cluster with CRI-O, which keelson cannot restore, needs no further image', async () => {
+  const [sim, file] = [await byHand('stacked-1+1', 'v1.34.1'), newFile()];
+  for (const machine of sim.machines.values()) {
+    await editKubelet(sim, machine.id, { containerRuntimeEndpoint: 'unix:///run/crio/crio.sock' });
+    machine.images.delete(FURTHER);
+    machine.fail('pull-images', 'no-fork');
+  }
+  const { topics } = await sim.clock.drive(inspectThrough(reachOf(sim), { hosts: [] }, never));
+  const adoption = await adoptIn(sim, file);
+  expect(await finishIn(sim, file)).toEqual({ is: 'done' });
+  expect(await applyIn(sim, file)).toBe('done');
+  const found = [topics.flatMap(({ findings }) => findings), adoption?.warnings, (await statusOf(sim, file)).findings];
+  expect(found.flatMap(warnings)).toEqual([]);
+});
+
+it('status does not take the further image for missing while containerd is down', async () => {
+  const shape = shapeWith('v1.34.1', 'packages');
+  const sim = await runningCluster(shape, 1);
+  control(machineIn(sim, 'cp-0'), 'stop', 'containerd.service', sim.clock.wallMs());
+  expect(warnings((await asked(sim, subjectOf(shape), readStatus)).findings)).toEqual([]);
 });

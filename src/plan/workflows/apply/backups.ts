@@ -2,7 +2,7 @@ import { BACKUP_SSH_KEY, backupTargets } from '../../../desired/backup.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { furtherImage, memberImage } from '../../../state/etcd/restore-image.ts';
+import { furtherImage, memberImage, restoresOn } from '../../../state/etcd/restore-image.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { backupKey } from '../../../steps/backup/backup-key.ts';
 import { backupSchedule } from '../../../steps/backup/backup-schedule.ts';
@@ -26,7 +26,9 @@ export function scheduleBackups(view: View, after: readonly string[], add: Add):
 }
 
 function needsPull(view: View, on: HostId): boolean {
-  return view.desired.software.source !== 'bundle' && furtherImage(memberImage(view, on)) !== null;
+  return (
+    view.desired.software.source !== 'bundle' && restoresOn(view, on) && furtherImage(memberImage(view, on)) !== null
+  );
 }
 
 /** Leaves the image for restores to `apply`. A registry that lacks it must not stop a renewal or a rotation. */
