@@ -7,6 +7,7 @@ import { isSameMinor } from '../../model/version.ts';
 import { wasCleared } from '../../state/control-plane/control-plane.ts';
 import { wantedEtcd } from '../../state/etcd/etcd-change.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
+import { lacksFurtherImage } from '../../state/etcd/restore-image.ts';
 import { canPutBack, copiedTo, hasUnused, keptOn } from '../../state/etcd/set-aside-data.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { returnsToOwnKeys, stolenAfter } from '../../state/keys/backup-keys.ts';
@@ -43,8 +44,9 @@ export function restoreCandidates(
   // Prefers a machine that has already joined: a machine that is new in cluster.yaml, or was cleared by hand, lacks the software or files that etcd needs.
   const able = there.filter(({ host }) => !isToJoin(view, host) && !wasCleared(view, host));
   // Prefers a machine with the backup's minor version of etcd. In the middle of an upgrade, only some machines still have that version.
-  const first =
-    able.find(({ host }) => isSameMinor(wantedEtcd(view, host) ?? '', backup.etcdVersion)) ?? able[0] ?? there[0];
+  const fitting = able.filter(({ host }) => isSameMinor(wantedEtcd(view, host) ?? '', backup.etcdVersion));
+  // Prefers a machine that has the image for restores, because the registry may be down too.
+  const first = fitting.find(({ host }) => !lacksFurtherImage(view, host)) ?? fitting[0] ?? able[0] ?? there[0];
   if (first === undefined) return found;
   const { file, sha256, bytes, createdAt, revision, etcdVersion } = backup;
   const params = { file, sha256, bytes: String(bytes), createdAt, revision, etcdVersion, from, restore: word };

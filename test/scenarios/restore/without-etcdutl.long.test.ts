@@ -133,3 +133,16 @@ it('status does not take the further image for missing while containerd is down'
   control(machineIn(sim, 'cp-0'), 'stop', 'containerd.service', sim.clock.wallMs());
   expect(warnings((await asked(sim, subjectOf(shape), readStatus)).findings)).toEqual([]);
 });
+
+it('a restore without a registry begins on a machine that has the further image', async () => {
+  const shape: Shape = { ...shapeOf('stacked-3+0', 'packages'), version: 'v1.34.1' };
+  const sim = await runningCluster(shape, 1);
+  const file = await backUp(sim, shape, own);
+  machineIn(sim, 'cp-0').images.delete(FURTHER);
+  for (const machine of sim.machines.values()) loseRegistry(machine);
+  sim.ending = true;
+  expect(describeApplied(await restore(sim, sim.process(), shape, file, own))).toBe('done');
+  // The other members join before the pull fails.
+  expect(await putBack(sim, shape)).toMatch(/^backup.restore-image/);
+  expect(sim.etcd.serving()).toHaveLength(3);
+});
