@@ -1,6 +1,13 @@
 import { etcdTagOf } from '../../desired/etcd-versions.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import {
+  furtherImage,
+  howToGet,
+  lacksFurtherImage,
+  memberImage,
+  restoreImageWarnings,
+} from '../../state/etcd/restore-image.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { needsManualInstall } from '../../state/software/awaited-programs.ts';
 import { imageName, runsOn } from '../../state/software/bundle-images.ts';
@@ -17,7 +24,8 @@ export const images: UpgradeCheck = ({ view, change: { to }, facts }) => {
   const isNew =
     software.source === 'preinstalled' &&
     ![...controlPlanes.keys()].some((on) => needsManualInstall(view, on, 'kubeadm'));
-  const known = facts.images.filter((image) => isNew || image.endsWith(`:${to}`) || image.endsWith(`:${imageTag}`));
+  const named = facts.images.filter((image) => isNew || image.endsWith(`:${to}`) || image.endsWith(`:${imageTag}`));
+  const known = software.source === 'bundle' ? named : [...named, ...named.flatMap(forRestores)];
   const lacking = new Map<string, readonly HostId[]>();
   for (const { host, role } of nodes) {
     const present = factIfKnown(view.facts, host, 'images');
@@ -32,3 +40,27 @@ export const images: UpgradeCheck = ({ view, change: { to }, facts }) => {
     finding('check.images', 'info', `${list(hosts)} will pull ${names}`, { action }),
   );
 };
+
+/** Warns if the bundle brings an etcd that needs a further image for restores, and neither the bundle nor the machines have that. */
+export const restoreImages: UpgradeCheck = ({ view }) => {
+  const { software, members, config } = view.desired;
+  const bundled = software.source === 'bundle' ? software.bundle.manifest.images.map(({ name }) => name) : [];
+  const tag = etcdTagOf(config);
+  const image = bundled
+    .filter((name) => tag === undefined || name.endsWith(`:${tag}`))
+    .find((name) => forRestores(name).some((further) => !bundled.includes(further)));
+  if (image === undefined) return [];
+  // A preflight check names the members that need the image already.
+  const lacking = members.filter(
+    ({ host }) => furtherImage(memberImage(view, host)) === null && lacksFurtherImage(view, host, image),
+  );
+  return restoreImageWarnings(
+    lacking.map(({ host }) => ({ host, image })),
+    (further) => howToGet(view, further),
+  );
+};
+
+function forRestores(image: string): readonly string[] {
+  const further = imageName(image) === 'etcd' ? furtherImage(image) : null;
+  return further === null ? [] : [further];
+}

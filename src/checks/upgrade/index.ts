@@ -8,7 +8,7 @@ import { deprecated } from './deprecated.ts';
 import { drains } from './drains.ts';
 import { etcdLogs, etcdVersion } from './etcd-version.ts';
 import { health } from './health.ts';
-import { images } from './images.ts';
+import { images, restoreImages } from './images.ts';
 import { kubeletPatches } from './kubelet-patches.ts';
 import { runtime } from './runtime.ts';
 import { settings } from './settings.ts';
@@ -27,6 +27,7 @@ const checks: readonly UpgradeCheck[] = [
   machines,
   runtime,
   images,
+  restoreImages,
   certificates,
   drains,
   deprecated,

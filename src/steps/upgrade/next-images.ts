@@ -10,8 +10,10 @@ import { kubeadmImages, withProgramsOf } from '../../ports/commands/upgrade/othe
 import type { World } from '../../ports/world.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import { furtherImage } from '../../state/etcd/restore-image.ts';
 import { imageName } from '../../state/software/bundle-images.ts';
 import { imageSettings } from '../../state/software/upgrade-images.ts';
+import { fetchRestoreImage } from '../etcd/restore-image.ts';
 import { keepImages } from '../lib/keep-images.ts';
 import { must } from '../lib/must.ts';
 import { importImages, missingImages } from '../machine/software.ts';
@@ -28,6 +30,14 @@ export async function pullNewImages(world: World, view: View, made: NewManifests
   world.note(`pulling ${images.length === 1 ? 'an image' : `${images.length} images`}`);
   await must(world, pullImages(socketPath(view.desired.criSocket), images));
   await keepImages(world, view, images);
+}
+
+/** Pulls the further image that the new etcd needs for restores and backups. An upgrade may stop halfway, and stay there for days. */
+export async function pullRestoreImage(world: World, view: View, on: HostId, etcdImage: string): Promise<void> {
+  const further = furtherImage(etcdImage);
+  if (further === null || view.desired.software.source === 'bundle') return;
+  await fetchRestoreImage(world, view, on, further);
+  await keepImages(world, view, [further]);
 }
 
 /** Pulls the CoreDNS and `pause` images of the new kubeadm, which no manifest names. This replaces kubeadm's preflight check `ImagePull`. */

@@ -31,7 +31,7 @@ import { tryKubeadmOnNode } from './kubeadm-trial.ts';
 import { kubeletMustRead, mustRead } from './must-read.ts';
 import { folderOf, manifestFiles, newManifests, preparedText } from './new-manifests.ts';
 import { intermediateBundle, intermediateVersion, waitingPrograms } from './new-programs.ts';
-import { pullKubeadmImages, pullNewImages } from './next-images.ts';
+import { pullKubeadmImages, pullNewImages, pullRestoreImage } from './next-images.ts';
 import { fetchNextPackages } from './next-packages.ts';
 
 const common = {
@@ -186,6 +186,7 @@ async function prepareManifests(world: World, view: View, on: HostId, to: string
   const image = made.etcd === null ? null : manifestImage(made.etcd);
   if (made.etcd === null || image === null) return;
   await mustTakeData(world, view, on, manifestVersion(made.etcd));
+  await pullRestoreImage(world, view, on, image);
   world.note('trying the arguments of etcd');
   await mustRead(world, on, `the etcd of ${to}`, tryArguments(socket, image, manifestCommand(made.etcd)));
 }

@@ -12,8 +12,8 @@ import { adoptIn, applyIn, finishIn, newFile, subjectIn } from '../adoption/adop
 import { editKubelet, machineIn, reachOf } from '../adoption/by-hand.ts';
 import { byHand, statusOf } from '../adoption/owner.ts';
 import { age } from '../sim/ageing.ts';
-import { codeOf, describeApplied, planOf } from '../sim/apply.ts';
-import { applyOnce } from '../sim/changing.ts';
+import { apply, codeOf, describeApplied, planOf } from '../sim/apply.ts';
+import { applyOnce, become } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { applied, asked } from '../sim/having.ts';
 import { type Backups, backUp, backups, putBack, restore } from '../sim/restore.ts';
@@ -145,4 +145,18 @@ it('a restore without a registry begins on a machine that has the further image'
   // The other members join before the pull fails.
   expect(await putBack(sim, shape)).toMatch(/^backup.restore-image/);
   expect(sim.etcd.serving()).toHaveLength(3);
+});
+
+it('an upgrade to 1.34.1 fetches the further image before anything stops', async () => {
+  const [sim, to] = [await runningCluster(shapeWith('v1.33.4', 'packages'), 1), shapeWith('v1.34.1', 'packages')];
+  become(sim, to);
+  const prepared = await sim.clock.drive(apply(sim.process(), to, { intent: { kind: 'prepare' } }));
+  expect([prepared.is, holders(sim)]).toEqual(['done', ['cp-0']]);
+});
+
+it('check warns before an upgrade with an older bundle that lacks the further image', async () => {
+  const [sim, to] = [await runningCluster(shapeWith('v1.33.4', 'bundle'), 1), shapeWith('v1.34.1', 'bundle')];
+  become(sim, to);
+  const { findings } = await sim.clock.drive(checkCluster(subjectOf(to), sim.process().ports, never));
+  expect(warnings(findings)).toMatchObject([{ action: expect.stringContaining(`--image ${FURTHER}`) }]);
 });

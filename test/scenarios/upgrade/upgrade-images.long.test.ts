@@ -18,15 +18,15 @@ const ETCD = 'registry.k8s.io/etcd:3.6.5-0';
 const imagesOf = (version: string) => clusterBundle(version).images.map(({ name }) => name);
 
 /** Returns a cluster before its upgrade. With preinstalled software, the user has brought the binaries and all images except `lacking`. */
-async function airGapped(source: Shape['source'], lacking: readonly string[] = []) {
+async function airGapped(source: Shape['source'], lacking: readonly string[] = [], version = TO) {
   const shape = shapeOf('stacked-1+1', source);
   const sim = await runningCluster({ ...shape, version: FROM }, 1);
   for (const machine of source === 'preinstalled' ? sim.machines.values() : []) {
     machine.registry = false;
-    machine.images = new Set([FROM, TO].flatMap(imagesOf).filter((name) => !lacking.includes(name)));
-    for (const program of ['kubeadm', 'kubelet']) installPackage(machine, program, TO.slice(1), Date.now());
+    machine.images = new Set([FROM, version].flatMap(imagesOf).filter((name) => !lacking.includes(name)));
+    for (const program of ['kubeadm', 'kubelet']) installPackage(machine, program, version.slice(1), Date.now());
   }
-  return { sim, to: { ...shape, version: TO } };
+  return { sim, to: { ...shape, version } };
 }
 
 it.each(['preinstalled', 'bundle'] as const)('an upgrade needs no image that never runs: %s', async (source) => {
@@ -66,4 +66,14 @@ it('the plan names missing images, and a control plane gets them before it stops
   machine.registry = true;
   expect(await applyUntil(sim, to, () => machine.images.has(DNS))).toBe(true);
   expect([sim.kube.versionOn(machine.id), sim.etcd.process(machine.id)?.version]).toEqual([FROM, '3.5.21']);
+});
+
+it('the plan names the image for restores, and without it no control plane stops', async () => {
+  const { sim, to } = await airGapped('preinstalled', [], 'v1.34.1');
+  expect(await namedByPlan(sim, to)).toEqual([`cp-0 will pull ${ETCD}`]);
+  const machine = machineOf(sim, 'cp-0');
+  expect(await applyOnce(sim, to)).toMatch(/^backup.restore-image/);
+  expect(sim.kube.versionOn(machine.id)).toBe(FROM);
+  machine.images.add(ETCD);
+  expect(await applyOnce(sim, to)).toBe('done');
 });
