@@ -8,6 +8,7 @@ import type { Desired } from '../../desired/types.ts';
 import { readContainerdConfig } from '../../facts/containerd-config.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { furtherImage, memberImage } from '../etcd/restore-image.ts';
 import { isKnownMachine } from '../nodes/known-machine.ts';
 
@@ -20,7 +21,7 @@ export interface Pull {
   urls: readonly string[];
 }
 
-/** Returns the images without which a new machine cannot join or restore etcd, and that it lacks. */
+/** Returns the images without which a new machine cannot join, or begin an etcd that can be restored, and that it lacks. */
 export function imagePulls(view: View, on: HostId): readonly Pull[] {
   const { desired } = view;
   const { runtime, images } = view.facts.hosts.get(on) ?? {};
@@ -33,7 +34,9 @@ export function imagePulls(view: View, on: HostId): readonly Pull[] {
   const sandbox = named.findLast((image) => image !== '') ?? `${KUBEADM_IMAGES}/pause`;
   const has = (image: string): boolean =>
     images.value?.some((name) => name === image || name.startsWith(`${image}:`)) === true;
-  const ofRestores = desired.hosts.has(on) ? furtherImage(memberImage(view, on)) : null;
+  // A machine that joins a running etcd may be a replacement, which must not wait for this image.
+  const isFirst = desired.hosts.has(on) && !isBootstrapped(desired.cluster.phase);
+  const ofRestores = isFirst ? furtherImage(memberImage(view, on)) : null;
   return [sandbox, ...systemImages(desired, on), ...(ofRestores === null ? [] : [ofRestores])]
     .filter((image) => !has(image))
     .map((image) => ({ image, isSandbox: image === sandbox, urls: urlsOf(desired, image) }));

@@ -160,3 +160,19 @@ it('check warns before an upgrade with an older bundle that lacks the further im
   const { findings } = await sim.clock.drive(checkCluster(subjectOf(to), sim.process().ports, never));
   expect(warnings(findings)).toMatchObject([{ action: expect.stringContaining(`--image ${FURTHER}`) }]);
 });
+
+it('check only warns if a replacement cannot pull the further image', async () => {
+  const shape: Shape = { ...shapeOf('stacked-3+0', 'preinstalled'), version: 'v1.34.1' };
+  const sim = await runningCluster(shape, 1);
+  const { id } = machineIn(sim, 'cp-2');
+  sim.replace(id);
+  sim.powerOn(id);
+  const loaded = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'].map((name) => `${name}:v1.34.1`);
+  machineIn(sim, id).images = new Set([...loaded, 'etcd:3.6.4-0'].map((name) => `registry.k8s.io/${name}`));
+  machineIn(sim, id).registry = false;
+  const { findings } = await sim.clock.drive(checkCluster(subjectOf(shape), sim.process().ports, never));
+  const pulls = findings.filter(({ code, severity }) => code === 'check.images' && severity === 'error');
+  expect(pulls[0]?.message).toContain('kube-proxy:v1.34.1');
+  expect(pulls[0]?.message).not.toContain(FURTHER);
+  expect(warnings(findings)).toMatchObject([{ severity: 'warning' }]);
+});
