@@ -82,7 +82,11 @@ exchange() {
 restart() {
   running_before=$(running "$1")
   # A component that does not run reads the new file when it starts. Nothing runs while the kubelet's own certificate is expired.
-  [ -n "$running_before" ] || return 0
+  if [ -z "$running_before" ]; then
+    ctr --address "$socket" -n k8s.io tasks ls >/dev/null 2>"$work/why" ||
+      fail "$1 cannot be restarted after its certificate was renewed: $(why)"
+    return 0
+  fi
   for id in $running_before; do
     ctr --address "$socket" -n k8s.io tasks kill -s TERM "$id" >/dev/null 2>&1
   done

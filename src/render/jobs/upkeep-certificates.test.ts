@@ -132,6 +132,14 @@ esac`,
     expect(run('renewal')).toMatchObject({ status: 0, stdout: 'renewed: controller-manager.conf scheduler.conf\n' });
   });
 
+  it('fail if containerd cannot say whether a component runs with the old one', () => {
+    const { run, at } = controlPlane({ 'scheduler.conf': DAY });
+    standIn(at('bin/ctr'), 'echo "ctr: connection refused" >&2; exit 1');
+    const { status, stdout, stderr } = run('renewal');
+    expect(status).toBe(1);
+    expect(stdout + stderr).toMatch(/kube-scheduler cannot be restarted .*: ctr: connection refused/);
+  });
+
   it('keep the chain to a company’s root, and expire with its CA', () => {
     const { run, read, at } = machine(scratch(), {}, true);
     const block = (text: string) => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`;
