@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { PROXY_DAEMON_SET, PROXY_MAP } from '../../../src/facts/kube.ts';
+import { planOf } from '../sim/apply.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { applied, having } from '../sim/having.ts';
 import { shapeOf, subjectOf } from '../sim/world.ts';
@@ -32,4 +33,14 @@ it('a run that resumes a broken rollout still rolls it back', async () => {
   expect(settings()).not.toBe(before);
   expect(await applied(sim, shape, changed)).toMatch(/^upgrade\.services: .* work again/);
   expect(settings()).toBe(before);
+});
+
+it('the plan of a change from IPVS says what becomes of its rules', async () => {
+  const sim = await runningCluster(shape, 1);
+  const inMode = (mode: string) => having(shape, { kubeProxy: { mode } });
+  const planFor = async (mode: string) => JSON.stringify(await planOf(sim, shape, undefined, inMode(mode)));
+  expect(await planFor('ipvs')).toContain('Existing connections stay open');
+  expect(await applied(sim, shape, inMode('ipvs'))).toBe('done');
+  expect(await planFor('nftables')).toContain('open connections to Services may break');
+  expect(await planFor('iptables')).toContain('keelson reboot --all');
 });

@@ -23,6 +23,16 @@ remove_tables() {
   done
 }
 
+# The kernel keeps kube-proxy's virtual servers, which then hold the node ports. Only ipvsadm could delete them, and others may have servers of their own.
+remove_ipvs() {
+  ! ip link show kube-ipvs0 >/dev/null 2>&1 || ! grep -qE '^(TCP|UDP|SCTP) ' /proc/net/ip_vs 2>/dev/null ||
+    echo "left|kube-proxy's IPVS virtual servers (ipvsadm --clear deletes all at once)"
+  remove_link kube-ipvs0 dummy
+  for name in $(ipset list -n 2>/dev/null | grep '^KUBE-'); do
+    ipset destroy "$name" || echo "left|ipset $name"
+  done
+}
+
 is_in_use() {
   for process in /proc/[0-9]*; do
     [ ! "$process/ns/net" -ef "$1" ] || return 0
@@ -63,7 +73,7 @@ remove_rules all "$flannel"
 [ "$only" = no ] || remove_namespaces
 [ "$flannel" = no ] || remove_flannel "$plugin"
 [ "$cilium" = no ] || { remove_cilium && restore_cni_files; }
-remove_link kube-ipvs0 dummy
+remove_ipvs
 if [ -n "$virtual_ip" ]; then
   ip -o addr show to "$virtual_ip" 2>/dev/null | while read -r _ interface _ address _; do
     ip addr del "$address" dev "${interface%@*}" || echo "left|$address on $interface"

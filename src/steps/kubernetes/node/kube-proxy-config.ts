@@ -5,7 +5,7 @@ import { mustGet } from '../../../facts/upgrade/node-pods.ts';
 import { digestOf } from '../../../model/canonical-json.ts';
 import { parseJson } from '../../../model/fields.ts';
 import type { KubeObject } from '../../../model/kube-object.ts';
-import { type FieldPath, fieldDifferences, withFields } from '../../../render/fields.ts';
+import { type FieldPath, fieldDifferences, parsedFields, textAt, withFields } from '../../../render/fields.ts';
 import { isLocalhost } from '../../../state/adoption/own-proxies.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { possiblyApplied, wasApplied } from '../../../state/last-applied.ts';
@@ -71,11 +71,7 @@ export const kubeProxyConfig = defineStep<ClientParams, ClientParams>({
     if (proxy.rolled === '')
       changes.push({ summary: `set minReadySeconds of DaemonSet kube-system/kube-proxy to ${STAYS_S}` });
     changes.push({ summary: 'restart kube-proxy on every node, one after the other' });
-    return {
-      is: 'needed',
-      changes,
-      effect: 'Existing connections stay open; changes to Services reach a node some seconds late.',
-    };
+    return { is: 'needed', changes, effect: effectOf(modeIn(proxy.config), modeIn(wanted)) };
   },
   apply: async (params, world, view) => {
     const cluster = clusterOf(view);
@@ -83,6 +79,19 @@ export const kubeProxyConfig = defineStep<ClientParams, ClientParams>({
     await changeSettings(params, siteOf(world, view, world.reader(cluster.through)));
   },
 });
+
+function modeIn(config: string): string {
+  return textAt(parsedFields(config), ['mode']) || 'iptables';
+}
+
+/** kube-proxy removes the rules of IPVS only when it starts in nftables mode. Source: platformCleanup in cmd/kube-proxy/app of Kubernetes. */
+function effectOf(from: string, to: string): string {
+  if (from !== 'ipvs' || to === 'ipvs')
+    return 'Existing connections stay open; changes to Services reach a node some seconds late.';
+  return to === 'nftables'
+    ? 'kube-proxy removes all IPVS virtual servers of each node, so open connections to Services may break.'
+    : 'The rules of IPVS stay until a node reboots. Run keelson reboot --all afterwards.';
+}
 
 function moves({ from }: ClientParams, view: View, server: string | undefined): boolean {
   return from === undefined ? isToMove(view, server) : isLocalhost(server);
