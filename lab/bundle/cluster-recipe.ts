@@ -65,6 +65,13 @@ const packetFilter: BaseFiles = {
   links: Object.fromEntries(iptablesNames.map((name) => [`/usr/sbin/${name}`, iptables])),
 };
 
+/** Without modprobe, a kube-proxy that starts in nftables mode leaves the rules of IPVS. */
+const proxyTools: BaseFiles = {
+  ...packetFilter,
+  programs: [...packetFilter.programs, '/bin/kmod'],
+  links: { ...packetFilter.links, '/sbin/modprobe': '/bin/kmod' },
+};
+
 /** The commands of busybox in the image for tests. wget is left out, since it crashes in Debian's static busybox; curl is there. */
 const applets =
   'cat cp date echo env false grep head hostname httpd id ip ls mkdir nc ping ps rm sed seq sh sleep sort tail test true vi wc';
@@ -84,7 +91,7 @@ const images: readonly ImageRecipe[] = [
   controlPlane('kube-apiserver'),
   controlPlane('kube-controller-manager'),
   controlPlane('kube-scheduler'),
-  { ...controlPlane('kube-proxy'), base: packetFilter },
+  { ...controlPlane('kube-proxy'), base: proxyTools },
   // Upstream's program may bind port 53 through a file capability, which the lab's archives cannot hold.
   { name: 'coredns', programs: { coredns: 'coredns' }, asRoot: true, system: true },
   {

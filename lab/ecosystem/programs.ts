@@ -25,6 +25,7 @@ export const modules = {
   },
   metallb: { path: 'go.universe.tf/metallb', version: 'v0.16.2', versionVariables: [] },
   'local-path': { path: 'github.com/rancher/local-path-provisioner', version: 'v0.0.37', versionVariables: [] },
+  'node-problem-detector': { path: 'k8s.io/node-problem-detector', version: 'v1.34.0', versionVariables: [] },
   'gateway-api': { path: 'sigs.k8s.io/gateway-api', version: 'v1.6.3', versionVariables: [] },
 } as const satisfies Record<string, PinnedModule>;
 
@@ -43,6 +44,12 @@ const programs = {
   controller: ['metallb', '/controller'],
   speaker: ['metallb', '/speaker'],
   'local-path-provisioner': ['local-path', ''],
+  // These two parts would bring the clouds' libraries.
+  'node-problem-detector': [
+    'node-problem-detector',
+    '/cmd/nodeproblemdetector',
+    'disable_stackdriver_exporter,disable_system_stats_monitor',
+  ],
 } as const satisfies Record<string, Row>;
 
 type Row = readonly [module: ModuleName, directory: string, tags?: string];

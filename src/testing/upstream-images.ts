@@ -41,7 +41,14 @@ const etcdOfKubernetes = {
 
 const kubeProxy = {
   name: 'kube-proxy',
-  programs: ['/usr/local/bin/kube-proxy', '/usr/sbin/ipset', '/bin/kmod', '/go-runner', ...packetFilter],
+  programs: [
+    '/usr/local/bin/kube-proxy',
+    '/usr/sbin/ipset',
+    '/bin/kmod',
+    '/sbin/modprobe',
+    '/go-runner',
+    ...packetFilter,
+  ],
   entrypoint: [],
   source: 'kubernetes/release: images/build/distroless-iptables/distroless/Dockerfile',
 };
@@ -114,6 +121,15 @@ export const upstreamImages: readonly UpstreamImage[] = [
     entrypoint: ['/metrics-server'],
     user: '65534',
     source: 'kubernetes-sigs/metrics-server: Dockerfile',
+  },
+  {
+    name: 'node-problem-detector',
+    programs: ['/node-problem-detector'],
+    entrypoint: [
+      '/node-problem-detector',
+      '--config.system-log-monitor=/config/kernel-monitor.json,/config/readonly-monitor.json',
+    ],
+    source: 'kubernetes/node-problem-detector v1.34.0: Dockerfile',
   },
 ];
 

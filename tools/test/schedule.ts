@@ -41,6 +41,8 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/journeys/etcd-losses.release.e2e.test.ts': 8,
   'test/journeys/etcd-set.release.e2e.test.ts': 25,
   'test/journeys/ten-years.release.e2e.test.ts': 60,
+  'test/journeys/real-kernel.release.e2e.test.ts': 25,
+  'lab/cgroup-v2.release.e2e.test.ts': 25,
   'test/journeys/stacked.e2e.test.ts': 35,
   'test/journeys/upgrade-steered.release.e2e.test.ts': 12,
   'test/e2e/upgrade-external.release.e2e.test.ts': 12,

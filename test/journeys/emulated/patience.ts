@@ -13,6 +13,16 @@ export const PATIENT = { timeout: 900_000, interval: 5_000 };
 /** `spec.timeouts`, as the lab prints them for such machines. */
 export const TIMEOUTS = { connect: '2m', nodeReady: '15m', hostReturn: '20m', drain: '20m' };
 
+const longLease = () => ({
+  extraArgs: [
+    { name: 'leader-elect-lease-duration', value: '45s' },
+    { name: 'leader-elect-renew-deadline', value: '40s' },
+  ],
+});
+
+/** `spec.controlPlane`. With their default of 10 s, these components lose their Leases on a slow computer, and exit. */
+export const LONG_LEASES = { controllerManager: longLease(), scheduler: longLease() };
+
 /** Runs a command of keelson that must succeed. */
 export function run(cluster: TestCluster, ...args: readonly string[]): Promise<Ran> {
   return cluster.keelsonEnds(0, args, { timeoutMs: LIMIT_MS });
