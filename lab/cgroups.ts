@@ -137,14 +137,19 @@ export function firstProcess(trees: CgroupTrees, lab: string, machine: string): 
   });
 }
 
-export function setFrozen(trees: CgroupTrees, lab: string, group: string | undefined, frozen: boolean): void {
-  const root = group === undefined ? join(trees.main, top, lab) : join(trees.main, top, lab, group);
+/** Returns the group that freezes a machine, but not its visitors. */
+function freezerOf(trees: CgroupTrees, lab: string, machine: string): string {
+  return join(trees.main, top, lab, machine, trees.version === 2 ? 'machine' : '');
+}
+
+export function setFrozen(trees: CgroupTrees, lab: string, machine: string, frozen: boolean): void {
+  const root = freezerOf(trees, lab, machine);
   if (trees.version === 2) writeFileSync(join(root, 'cgroup.freeze'), frozen ? '1' : '0');
   else writeFileSync(join(root, 'freezer.state'), frozen ? 'FROZEN' : 'THAWED');
 }
 
-export function isFrozen(trees: CgroupTrees, lab: string, group: string): boolean {
-  const root = join(trees.main, top, lab, group);
+export function isFrozen(trees: CgroupTrees, lab: string, machine: string): boolean {
+  const root = freezerOf(trees, lab, machine);
   try {
     if (trees.version === 2) return readFileSync(join(root, 'cgroup.events'), 'utf8').includes('frozen 1');
     return readFileSync(join(root, 'freezer.state'), 'utf8').trim() === 'FROZEN';

@@ -44,7 +44,7 @@ async function removeOnce(trees: CgroupTrees, lab: string, directory: string): P
   await unmountBelow(directory);
   await detachLoopsBelow(directory);
   await removeGroups(trees, lab);
-  removePropagationFolders(lab);
+  await removeContainerFolders(lab);
   // Deletes no file while a mount is left: that would empty the mounted file system.
   if (existsSync(directory) && mountsBelow(directory).length === 0) {
     await run(['rm', '-rf', '--one-file-system', '--', directory]);
@@ -84,16 +84,18 @@ function removeContainerLocks(directory: string): void {
   }
 }
 
-/** Removes the directories that a killed systemd-nspawn leaves. */
-function removePropagationFolders(lab: string): void {
-  const parent = '/run/systemd/nspawn/propagate';
+/** Removes the directories that a killed systemd-nspawn leaves. Those in `unix-export` are mount points. */
+async function removeContainerFolders(lab: string): Promise<void> {
   const { namespacePrefix } = kernelNames(lab);
-  for (const name of existsSync(parent) ? readdirSync(parent) : []) {
-    if (!name.startsWith(namespacePrefix)) continue;
-    try {
-      rmdirSync(`${parent}/${name}`);
-    } catch {
-      // in use
+  for (const parent of ['/run/systemd/nspawn/propagate', '/run/systemd/nspawn/unix-export']) {
+    for (const name of existsSync(parent) ? readdirSync(parent) : []) {
+      if (!name.startsWith(namespacePrefix)) continue;
+      await unmountBelow(`${parent}/${name}`);
+      try {
+        rmdirSync(`${parent}/${name}`);
+      } catch {
+        // in use
+      }
     }
   }
 }

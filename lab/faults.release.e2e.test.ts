@@ -84,8 +84,7 @@ describe('faults', () => {
 
   it('a machine that is switched off from inside is off', async () => {
     await a.exec(['systemctl', 'poweroff'], { allowFailure: true });
-    for (let tries = 0; tries < 100 && a.condition() !== 'off'; tries += 1) await sleep(100);
-    expect(a.condition()).toBe('off');
+    await expect.poll(a.condition).toBe('off');
     await a.boot();
     expect(await answersHere(a)).toBe(true);
   });
@@ -93,17 +92,14 @@ describe('faults', () => {
   it('freeze: nothing in it runs until it thaws', async () => {
     await b.exec(['systemd-run', '--unit=counter', 'sh', '-c', 'while :; do echo >>/run/count; sleep 0.02; done']);
     const read = async (): Promise<number> => (await b.readFile('/run/count')).length;
-    await sleep(300);
-    const before = await read();
-    expect(before).toBeGreaterThan(0);
+    await expect.poll(read).toBeGreaterThan(0);
     await b.freeze();
     expect(b.condition()).toBe('frozen');
     const frozen = await read();
     await sleep(500);
     expect(await read()).toBe(frozen);
     await b.thaw();
-    await sleep(500);
-    expect(await read()).toBeGreaterThan(frozen);
+    await expect.poll(read).toBeGreaterThan(frozen);
     await b.exec(['systemctl', 'stop', 'counter']);
   });
 
@@ -121,7 +117,7 @@ describe('faults', () => {
       allowFailure: true,
     });
     await to.exec(['systemd-run', '--unit=ear', 'socat', '-u', 'UDP4-RECV:4000', 'CREATE:/run/heard']);
-    await sleep(200);
+    await expect.poll(async () => (await to.exec(['ss', '-Hlun', 'sport = 4000'])).stdout).not.toBe('');
     for (let tries = 0; tries < 5; tries += 1) {
       await from.exec(['sh', '-c', `echo hello | socat -u - UDP4-DATAGRAM:${to.address}:4000`]);
       await sleep(50);

@@ -89,6 +89,10 @@ describe('a lab', () => {
     await a.exec(['sh', '-c', 'echo 1 >/proc/sys/net/ipv4/ip_forward']);
   });
 
+  it('gives its machines br_netfilter, which they cannot load', async () => {
+    expect(await lab.machine('a').readFile('/proc/sys/net/bridge/bridge-nf-call-iptables')).toBe('1\n');
+  });
+
   it('makes users with every kind of sudo', async () => {
     const a = lab.machine('a');
     await a.addUser({ name: 'free', sudo: 'nopasswd', authorizedKey: lab.publicKey() });

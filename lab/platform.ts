@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { baseDirectory, ensureBase } from './base-image.ts';
 import { LabError } from './errors.ts';
 import { allowInotify } from './inotify.ts';
+import { loadNodeModules } from './kernel-modules.ts';
 import type { LabOptions, MachineSpec } from './options.ts';
 import { ensureServer } from './own-kernel/server.ts';
 import { ensureSoftwareLayer } from './software-layer.ts';
@@ -19,6 +20,7 @@ export async function preparePlatform(options: LabOptions, progress: (line: stri
   // The machines' services must be able to read the files that are made for them.
   process.umask(0o022);
   allowInotify(progress);
+  await loadNodeModules(progress);
   await ensureBases(options.machines, progress);
   const base = baseDirectory();
   const kind = options.software ?? 'bare';

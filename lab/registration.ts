@@ -92,7 +92,7 @@ export function refuseOtherRelease(state: LabState, specs: readonly MachineSpec[
   );
 }
 
-function otherBase(state: LabState, { debian, kernel }: MachineSpec): Pick<MachineRecord, 'base'> {
-  const base = kernel === 'own' ? serverDirectory() : baseDirectory(debian);
+function otherBase(state: LabState, { debian, kernel, packages }: MachineSpec): Pick<MachineRecord, 'base'> {
+  const base = kernel === 'own' ? serverDirectory(packages) : baseDirectory(debian);
   return base === state.base ? {} : { base };
 }

@@ -35,11 +35,21 @@ make_network() {
 remove_leftover_groups() {
   for group in $MACHINE_GROUPS; do
     find "$group" -mindepth 1 -depth -type d -exec rmdir {} + 2>/dev/null || true
+    # In version 2, no process can join a group that still passes controllers on.
+    controllers=$(cat "$group/cgroup.subtree_control" 2>/dev/null) || continue
+    for controller in $controllers; do echo "-$controller" >"$group/cgroup.subtree_control"; done
   done
+}
+
+# systemd-nspawn 256 and later leaves this mount when it is killed, and then refuses to start.
+remove_leftover_mount() {
+  umount "/run/systemd/nspawn/unix-export/$CONTAINER" 2>/dev/null || true
 }
 
 status=133
 while [ "$status" = 133 ]; do
+  remove_leftover_groups
+  remove_leftover_mount
   make_network
   status=0
   (
@@ -52,7 +62,6 @@ while [ "$status" = 133 ]; do
         --bind=/dev/kmsg --bind=/dev/fuse
     ' "$CONTAINER" # its name in the list of processes, from the first moment
   ) || status=$?
-  remove_leftover_groups
 done
 remove_network
 exit "$status"

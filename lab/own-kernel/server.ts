@@ -14,7 +14,7 @@ import { installPackages, isProgram } from '../prerequisites.ts';
 
 export const QEMU = 'qemu-system-x86_64';
 
-const packages = [
+const ofEveryServer = [
   ...ofEveryMachine,
   'linux-image-cloud-amd64',
   'initramfs-tools',
@@ -35,7 +35,8 @@ const files = {
 const profiles = ['busybox', 'crun', 'runc', 'unix-chkpwd', 'unprivileged_userns'];
 
 /** Returns the directory of the file system, which may not be built yet. */
-export function serverDirectory(): string {
+export function serverDirectory(further: readonly string[] = []): string {
+  const packages = [...ofEveryServer, ...further];
   return join(cacheDirectory(), 'base', `server-${shortDigest({ revision: 1, packages, files, profiles })}`);
 }
 
@@ -47,7 +48,8 @@ export async function ensureServer(machine: MachineSpec, progress: (line: string
     throw new LabError('lab-no-own-kernel', message, 'Make it a container: leave out --kernel own.');
   }
   if (!isProgram(QEMU)) await installPackages(['qemu-system-x86'], progress);
-  await ensureFileSystem({ directory: serverDirectory(), release: 13, packages, adapt }, progress);
+  const [directory, packages] = [serverDirectory(machine.packages), [...ofEveryServer, ...(machine.packages ?? [])]];
+  await ensureFileSystem({ directory, release: 13, packages, adapt }, progress);
 }
 
 function obstacleFor({ debian, disk }: MachineSpec): string | undefined {

@@ -35,9 +35,11 @@ export async function computerState(exceptLab: string): Promise<string[]> {
       .map((path) => `mount ${path}`),
     ...settings.map((name) => `setting ${name} ${readFileSync(`/proc/sys/${name}`, 'utf8').trim()}`),
     ...cgroups('/sys/fs/cgroup').map((path) => `cgroup ${path}`),
-    ...list('/run/systemd/nspawn/propagate')
-      .filter((name) => name.startsWith('keelson.'))
-      .map((name) => `propagate ${name}`),
+    ...['propagate', 'unix-export'].flatMap((folder) =>
+      list(`/run/systemd/nspawn/${folder}`)
+        .filter((name) => name.startsWith('keelson.'))
+        .map((name) => `${folder} ${name}`),
+    ),
     ...list('/run/systemd/nspawn/locks').map((name) => `lock ${name}`),
     ...list(labsDirectory())
       .filter((name) => !isLock(name) || name === basename(labPaths(exceptLab).lockFile))
