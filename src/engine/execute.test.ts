@@ -314,11 +314,28 @@ describe('executePlan: verification and retries', () => {
       return 'ok';
     };
     const run = start();
-    await world.clock.advance(3_500);
+    await world.clock.advance(30_500);
     world.fate = () => 'ok';
     world.apiAnswers = true;
     expect(ends(await world.clock.drive(run))).toEqual({ a: 'changed' });
   });
+
+  it.each(['before', 'during'])(
+    'waits for an API server that stalls %s a step without a time to settle',
+    async (when) => {
+      const { world, start } = begin({ a: { reads: ['kube'], attempts: 1, settleMs: 0 } });
+      world.apiAnswers = when !== 'before';
+      world.fate = () => {
+        world.apiAnswers = false;
+        return 'ok';
+      };
+      const run = start();
+      await world.clock.advance(20_000);
+      world.apiAnswers = true;
+      expect(ends(await world.clock.drive(run))).toEqual({ a: 'changed' });
+      expect(world.writes()).toEqual(['write h1 a']);
+    },
+  );
 
   it('fails for want of an API server where none is back in time', async () => {
     const { world, run } = begin({ a: { reads: ['kube'] } });

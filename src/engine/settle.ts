@@ -11,6 +11,8 @@ const SETTLE_POLL = { from: 50, to: 400 };
  * that wait might otherwise never end.
  */
 const PATIENCE_MS = 10_000;
+/** A busy API server is not ready for some seconds. A step that reads the cluster waits at least this long for one. */
+const API_GRACE_MS = 30_000;
 /** A step that keeps finding further work is applied this often at most. Somebody may be undoing it. */
 const MOST_APPLIES = 4;
 
@@ -33,16 +35,17 @@ export async function settle<V>(step: StepRun<V>, ctx: RunContext<V>, before: V)
   const { bound } = step;
   const refs = bound.reads;
   const { views } = ctx.deps;
-  const asksCluster = refs.includes('kube') && views.seesCluster(before);
   let unseen = false;
   const begin = ctx.deps.clock.monotonicMs();
+  const graceEnd = begin + API_GRACE_MS * (ctx.deps.limits.patience ?? 1);
+  let deadlineMs = settleLimitMs(step, ctx);
   let lost = false;
   let told = '';
   for (;;) {
     const waited = await waitFor<'settled' | 'again' | readonly HostId[]>({
       until: async () => {
         const view = await ctx.store.read(refs, ctx.hard);
-        unseen = asksCluster && !views.seesCluster(view);
+        unseen = refs.includes('kube') && !views.seesCluster(view);
         const check = checkOf(step, view, views);
         if (check.is === 'satisfied') return { is: 'met', value: 'settled' };
         if (check.is === 'needed' && check.needsApply === true && step.applies < MOST_APPLIES)
@@ -57,11 +60,16 @@ export async function settle<V>(step: StepRun<V>, ctx: RunContext<V>, before: V)
         return { is: 'waiting', state };
       },
       everyMs: SETTLE_POLL,
-      deadlineMs: settleLimitMs(step, ctx),
+      deadlineMs,
       clock: ctx.deps.clock,
       signal: ctx.hard,
     });
-    if (waited.is === 'late' && unseen)
+    const graceLeftMs = graceEnd - ctx.deps.clock.monotonicMs();
+    if (waited.is === 'late' && unseen && graceLeftMs > 0) {
+      deadlineMs = graceLeftMs;
+      continue;
+    }
+    if (waited.is === 'late' && unseen && views.seesCluster(before))
       throw new KeelsonError('kube.unreachable', 'the step was applied, but no API server can confirm the result', {
         action: 'Run keelson status to see why no API server answers. When one is ready, run the same command again.',
       });

@@ -6,7 +6,7 @@ import { kubernetesPath } from '../../../lab/stand-ins/stand-in.ts';
 import { clusterText } from '../../../tools/prove/cluster-file.ts';
 import { type ClusterYaml, createTestCluster, type TestCluster } from '../../e2e/harness.ts';
 import { ended, startKeelson } from '../../e2e/keelson-process.ts';
-import { TIMEOUTS } from '../emulated/patience.ts';
+import { LONG_LEASES, TIMEOUTS } from '../emulated/patience.ts';
 
 /** Makes a server with its own kernel, and the file of `init` with its suggested lines. The file gets only the lab's key and server, and more time. */
 export function createServer(): Promise<TestCluster> {
@@ -37,6 +37,7 @@ async function fileOfInit(lab: Lab): Promise<ClusterYaml> {
     software: { repository: { url: `${url}/${kubernetesPath('v{minor}')}/deb/` } },
     registries: [{ name: '*', mirrors: [url] }],
     timeouts: TIMEOUTS,
+    controlPlane: LONG_LEASES,
     // kubeadm's upgrade gives its test pod 15 s, which no setting extends.
     kubeadm: { ignorePreflightErrors: ['CreateJob'] },
   };
