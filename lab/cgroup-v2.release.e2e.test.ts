@@ -12,6 +12,11 @@ const LONG = { timeout: 60 * 60_000 };
 const CHECKOUT = '/root/keelson';
 /** What the README asks for, and what the lab would install from the internet. npm is left out, because the checkout comes with its packages. */
 const PACKAGES = ['git', 'make', 'golang-go', ...missingPackages(() => false)];
+/** Node strips types with WebAssembly, and optimises that code in other threads. On two CPUs that qemu 7.2 emulates, one start of ten then crashes. */
+const PRELOAD = {
+  path: '/root/no-tier-up.cjs',
+  text: "require('node:v8').setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');",
+};
 
 // A virtual machine plays the computer of the README's reader. It reaches no registry, so it gets this checkout and this computer's cache.
 describe('on a computer with Debian 13 and cgroup v2', () => {
@@ -19,9 +24,10 @@ describe('on a computer with Debian 13 and cgroup v2', () => {
 
   /** Runs a line of shell in the checkout, and returns all its output. */
   async function type(line: string): Promise<string> {
+    const script = `export NODE_OPTIONS=--require=${PRELOAD.path}; cd ${CHECKOUT} && { ${line}; } 2>&1`;
     const { code, stdout } = await lab
       .machine('computer')
-      .exec(['sh', '-c', `cd ${CHECKOUT} && { ${line}; } 2>&1`], { allowFailure: true, timeoutMs: LONG.timeout });
+      .exec(['sh', '-c', script], { allowFailure: true, timeoutMs: LONG.timeout });
     expect(code, `${line}\n${stdout}`).toBe(0);
     return stdout;
   }
@@ -44,6 +50,7 @@ describe('on a computer with Debian 13 and cgroup v2', () => {
     await copy(join(import.meta.dirname, '..'), CHECKOUT);
     for (const path of cached) await copy(path, join('/root/.cache/keelson', relative(cacheDirectory(), path)));
     await computer.boot();
+    await computer.writeFile(PRELOAD.path, PRELOAD.text);
     expect(await type('stat -f -c %T /sys/fs/cgroup')).toBe('cgroup2fs\n');
   }, LONG.timeout);
   afterAll(() => lab?.down());

@@ -193,9 +193,12 @@ describe('a run that is killed half-way', () => {
 
   /** Runs `lab up` and kills it. The time counts from the lab's first trace, because the start of a process takes a varying time. */
   async function killedAfter(milliseconds: number): Promise<void> {
-    const child = spawn(process.execPath, [cli, 'up', name, ...options], { stdio: 'ignore' });
+    const child = spawn(process.execPath, [cli, 'up', name, ...options], { stdio: ['ignore', 'ignore', 'inherit'] });
     const ended = new Promise((resolve) => child.on('close', resolve));
-    while (child.exitCode === null && !listLabs().some((lab) => lab.name === name)) await sleep(5);
+    while (!listLabs().some((lab) => lab.name === name)) {
+      expect(child.exitCode ?? child.signalCode, 'the end of lab up before its first trace').toBeNull();
+      await sleep(5);
+    }
     await sleep(milliseconds);
     child.kill('SIGKILL');
     await ended;
