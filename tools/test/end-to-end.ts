@@ -70,6 +70,10 @@ async function runFile({ root, software, only, short }: EndToEndOptions, file: s
     reporter: isShown ? 'verbose' : 'dot',
     timeoutMs: limitOf(file) * 60_000,
     env: { KEELSON_SOFTWARE: software, KEELSON_LAB_LOGS: logs, KEELSON_JOURNEYS: short ? 'short' : 'whole' },
+  }).catch(async (error: unknown) => {
+    // After Ctrl-C, the machines would run on until the next lab starts.
+    await sweepAbandoned(undefined, say);
+    throw error;
   });
   const { busy, stolen } = stop();
   const isGood = tally.failed + tally.skipped === 0;
