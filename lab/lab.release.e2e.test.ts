@@ -10,6 +10,9 @@ import { kernelNames } from './paths.ts';
 import { computerState } from './testing/computer-state.ts';
 
 const cli = join(import.meta.dirname, 'cli.ts');
+/** Runs Node with the options of this process, which an emulated computer needs. */
+const node = (...args: string[]): Promise<string> =>
+  run([process.execPath, ...args], { env: { NODE_OPTIONS: process.env.NODE_OPTIONS ?? '' } });
 
 describe('a lab', () => {
   let lab: Lab;
@@ -130,7 +133,7 @@ describe('a lab', () => {
 
   it('is not taken by another process while this one lives', async () => {
     const code = `import { unusedLabs } from '${join(import.meta.dirname, 'lab.ts')}'; console.log(unusedLabs(console.error).join())`;
-    const other = await run([process.execPath, '--input-type=module', '--eval', code]);
+    const other = await node('--input-type=module', '--eval', code);
     expect(other.trim().split(',')).not.toContain('e2e-life');
     expect(unusedLabs(() => undefined)).toContain('e2e-life');
   });
@@ -229,7 +232,7 @@ describe('a run that is killed half-way', () => {
 
   it('is finished by the same command', async () => {
     await killedAfter(400);
-    await run([process.execPath, cli, 'up', name, ...options]);
+    await node(cli, 'up', name, ...options);
     const lab = openLab(name);
     try {
       for (const machine of lab.machines()) expect((await machine.exec(['hostname'])).stdout.trim()).toBe(machine.name);
