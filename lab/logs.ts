@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from './command.ts';
 import { createMachine, type Machine } from './machine.ts';
@@ -16,14 +16,16 @@ export function logDirectory(name: string, logs = process.env.KEELSON_LAB_LOGS):
   return directory;
 }
 
-/** Copies the journals and the pods' logs from the machines' disks, so a machine may be off or frozen. A log that cannot be read is left out. */
+/** Copies the consoles, and the journals and the pods' logs from the machines' disks, so a machine may be off or frozen. A log that cannot be read is left out. */
 export async function keepLogs(lab: string, logs?: string): Promise<void> {
   const state = readState(lab);
   if (state === undefined) return;
   for (const record of state.machines) {
-    const { root } = labPaths(lab).machine(record.name);
+    const { root, console } = labPaths(lab).machine(record.name);
     const directory = logDirectory(join(lab, record.name), logs);
     if (directory === null) continue;
+    // Only the console tells of a kernel's panic.
+    if (existsSync(console)) copyFileSync(console, join(directory, 'console.log'));
     if (existsSync(root)) await attempt(['sh', '-c', COPY, 'copy', join(root, 'var/log'), directory]);
     else if (record.kernel === 'own') await askForLogs(createMachine(state, record), directory).catch(() => undefined);
   }
