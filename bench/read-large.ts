@@ -7,7 +7,7 @@ import { gatherStaticPods } from '../src/facts/static-pods.ts';
 import { gatherWaiting } from '../src/facts/waiting-objects.ts';
 import { hostId } from '../src/model/ids.ts';
 import { Secret } from '../src/model/secret.ts';
-import { clusterOf } from '../src/state/cluster-view.ts';
+import { liveCluster } from '../src/state/cluster-view.ts';
 import { SYSTEM_NAMESPACE } from '../src/state/control-plane/administrators.ts';
 import { keelsonFor } from '../test/control-plane/keelson.ts';
 import { clientOf } from '../test/control-plane/servers.ts';
@@ -24,7 +24,7 @@ const api = clientOf({ port, ca: pair('ca'), admin: pair('admin') });
 const call = { on: hostId('cp-0'), signal: new AbortController().signal };
 const workers = Array.from({ length: nodes }, (_, n) => `worker-${n}`);
 const { view, check } = await keelsonFor({ api, call }, workers, { network: { podSubnet: '10.128.0.0/12' } });
-deepStrictEqual(clusterOf(view)?.nodes.size, nodes);
+deepStrictEqual(liveCluster(view)?.nodes.size, nodes);
 
 if (what === 'status') {
   await Promise.all([

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { components } from '../desired/components.ts';
+import { staticPodComponents } from '../desired/components.ts';
 import { ETCD_SERVICE, installerPaths } from '../desired/installers.ts';
 import { KUBELET_CERTIFICATE } from '../desired/node-certificates.ts';
 import { paths } from '../desired/paths.ts';
@@ -215,7 +215,7 @@ const embeddedCertificates: Reason = (survey) =>
 
 const otherArguments: Reason = (survey) =>
   seenIn(survey, 'control-plane').flatMap(({ id, seen }) =>
-    components.flatMap((component) => {
+    staticPodComponents.flatMap((component) => {
       const [path, running = []] = [manifestPaths[component], seen.node.componentArguments.get(component)];
       const text = seen.manifests.get(path);
       if (text === undefined) return [notAdopted(`${id} has no ${path}`, 'Put the manifest back.', id)];

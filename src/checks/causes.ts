@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../model/codes.ts';
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
-import { list } from '../model/text.ts';
+import { joinWords } from '../model/text.ts';
 import { sortFindings } from './finding.ts';
 
 // `status` and `inspect` rank their findings here: causes before effects, and independent causes by harm.
@@ -211,7 +211,7 @@ function effectsText(effects: readonly Symptom[], root: Symptom): string {
     if (same === undefined || (whole !== undefined && byPart.has(whole))) return [];
     // The cause has already said that its own part fails on its machine.
     if (part === partOf(root) && PARTS[part].effect?.includes('HOSTS')) return [];
-    const hosts = list([...new Set(same.flatMap(({ host, on }) => host ?? on ?? []))], 3);
+    const hosts = joinWords([...new Set(same.flatMap(({ host, on }) => host ?? on ?? []))], 3);
     return PARTS[part].effect?.replace('HOSTS', hosts || 'some machines') ?? [];
   });
   const [last, ...first] = phrases.slice(0, 3).toReversed();

@@ -1,4 +1,4 @@
-export { list, quoted, sanitizedLine } from '../model/text.ts';
+export { joinWords, quoted, sanitizedLine } from '../model/text.ts';
 
 /** Returns a duration as text: `0.4 s`, `75 s`, `12 min`, `3 h`. */
 export function span(ms: number): string {

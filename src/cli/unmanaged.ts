@@ -1,6 +1,6 @@
 import type { Login, NewMachine } from '../operations/unmanaged/reach.ts';
 import type { Session } from './session.ts';
-import { count } from './views/human/text.ts';
+import { pluralize } from './views/human/text.ts';
 
 /** Returns the login for a cluster that has no cluster.yaml, from the command's arguments and the flags `--ssh-key` and `--jump`. */
 export function loginOf(session: Session, hosts: readonly string[], options: Readonly<Record<string, unknown>>): Login {
@@ -32,7 +32,7 @@ function mayLogIn(session: Session, machines: readonly NewMachine[]): Promise<bo
   const isNamed = machines.every(({ role }) => role === undefined);
   const title = isNamed
     ? 'Your known_hosts has no key of:'
-    : `The cluster has ${count(machines.length, 'more machine')}:`;
+    : `The cluster has ${pluralize(machines.length, 'more machine')}:`;
   session.tell([title, ...lines, ''].join('\n'));
   return session.confirm(
     isNamed ? 'Have you compared the fingerprint? Log in, only to read?' : 'Log in there too, only to read?',

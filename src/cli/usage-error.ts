@@ -1,8 +1,8 @@
 import type { Command, CommanderError } from 'commander';
 import { KeelsonError } from '../model/errors.ts';
 import { nearest } from '../model/nearest.ts';
+import { foreignCommands, foreignOptions } from './command-hints.ts';
 import { placeAt } from './completion/complete.ts';
-import { foreignCommands, foreignOptions } from './habits.ts';
 
 /** Converts commander's error into a usage error. The result includes a hint about what the user probably meant, and the command that shows the help. */
 export function usageError(error: CommanderError, program: Command, argv: readonly string[]): KeelsonError {

@@ -1,5 +1,5 @@
 import type { Output } from './io.ts';
-import { list, stopwatch, truncate } from './views/human/text.ts';
+import { joinAllWords, stopwatch, truncate } from './views/human/text.ts';
 
 /** A line at the terminal with the machines for which a command waits. It disappears when they have answered. */
 export interface WaitingLine {
@@ -34,7 +34,7 @@ export function waitingLine(output: Output, monotonicMs: () => number): WaitingL
           names.length > MOST_NAMES
             ? [...names.slice(0, MOST_NAMES - 1), `${names.length - MOST_NAMES + 1} others`]
             : names;
-        const line = `waiting for ${list(told)} (${stopwatch(monotonicMs() - began)})`;
+        const line = `waiting for ${joinAllWords(told)} (${stopwatch(monotonicMs() - began)})`;
         output.write(truncate(line, output.size().columns - 1));
         shown = true;
       }, EVERY_MS);

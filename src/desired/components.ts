@@ -1,8 +1,8 @@
 import { paths } from './paths.ts';
 
 /** The control plane's static pods, in the order of their restarts. The API server comes first, because the other components connect to it. */
-export const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
-export type Component = (typeof components)[number];
+export const staticPodComponents = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
+export type Component = (typeof staticPodComponents)[number];
 
 /** The name that cluster.yaml has for each component. */
 export const componentFields = {

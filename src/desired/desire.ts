@@ -13,7 +13,7 @@ import { authorityOf } from './authority.ts';
 import { type CertificateSpec, certificatesFor } from './certificates.ts';
 import { releasesOf } from './charts.ts';
 import { companyState } from './company-ca.ts';
-import { componentFields, components } from './components.ts';
+import { componentFields, staticPodComponents } from './components.ts';
 import { etcdTagOf } from './etcd-versions.ts';
 import { API_SERVER_PORT, kubeadmClusterOf, kubeadmNodeOf, withExistingEtcd } from './kubeadm-cluster.ts';
 import { leavingOf } from './leaving.ts';
@@ -302,7 +302,7 @@ function controlPlaneConfigOf(
   state: Pick<Desired, 'drains' | 'anchored' | 'keyRotation' | 'encryption'>,
 ): string {
   const cluster = withExistingEtcd(kubeadmClusterOf(config, { ...state, files }, node.host));
-  const text = components.reduce(
+  const text = staticPodComponents.reduce(
     (before, pod) => {
       const of = componentFields[pod];
       return withOmissions(before, pod, omitted(config, of, node.host, cluster[of].extraArgs));

@@ -4,7 +4,7 @@ import { accessPaths, type BackupConfig } from './backup.ts';
 import { certificateFiles, etcdCa } from './certificates.ts';
 import { clusterKeyFiles, controlPlaneCertificateFiles } from './cluster-keys.ts';
 import { type FilesConfig, fileSetsOf } from './component-files.ts';
-import { componentManifests, components, nextManifest } from './components.ts';
+import { componentManifests, nextManifest, staticPodComponents } from './components.ts';
 import { encryptionFile } from './encryption.ts';
 import { packagedKubeletUnits } from './hardening.ts';
 import { KUBELET_SERVING, type ServingConfig, signsKubelets } from './kubelet-serving.ts';
@@ -86,7 +86,7 @@ const ofNodes: ManagedPaths = {
     ...controlPlaneCertificateFiles.map((file) => file.certPath),
   ],
   plain: [
-    ...components.flatMap((name) => [componentManifests[name], nextManifest(name)]),
+    ...staticPodComponents.flatMap((name) => [componentManifests[name], nextManifest(name)]),
     paths.nodeKubeletConfig,
     paths.kubeletFlags,
     paths.ownKubelet,

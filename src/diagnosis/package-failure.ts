@@ -4,9 +4,9 @@ import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { addRepositories, type PackageManager } from '../state/software/lacking-programs.ts';
 import type { OwnSource } from '../state/software/package-source.ts';
-import * as apt from './apt-words.ts';
+import * as apt from './apt-output.ts';
 import type { Cause } from './component-cause.ts';
-import * as dnf from './dnf-words.ts';
+import * as dnf from './dnf-output.ts';
 import { repositoryCause } from './repository-cause.ts';
 
 /** An installation that has failed, in `apply` or in the trial of a preflight check. */

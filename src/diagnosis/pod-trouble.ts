@@ -6,7 +6,7 @@ import type { ContainerStatus, PodShape } from '../model/kube-shapes.ts';
 import { plainText } from '../model/text.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
-import type { World } from '../ports/world.ts';
+import type { StepContext } from '../ports/step-context.ts';
 import { exitReason, pullWords } from './exit-reason.ts';
 
 /** A pod that does not run, or that has a container that does not run, with the reason. */
@@ -36,7 +36,7 @@ const LINES = 15;
  * Pods that run without being ready count too if `withUnready` is set. Read errors are ignored, because this function only helps to explain another failure.
  */
 export async function podTroubles(
-  { kube, signal }: Pick<World, 'kube' | 'signal'>,
+  { kube, signal }: Pick<StepContext, 'kube' | 'signal'>,
   desired: Desired,
   through: HostId,
   nodes: readonly string[] | 'all',

@@ -8,7 +8,7 @@ import { memoryLockHost, memoryLockMachine, unreachable } from '../testing/memor
 import { answering, silent } from '../testing/views/members.ts';
 import { goodFacts, hostFacts, known, scene, unasked } from '../testing/views/scene.ts';
 import { portWith } from '../testing/world.ts';
-import { goneOf, isLoss, suspects } from './connection.ts';
+import { isUnanswered, maybeUnreachable, unreachableAmong } from './connection.ts';
 
 const [h1, h2, h3] = ['h1', 'h2', 'h3'].map(hostId) as [HostId, HostId, HostId];
 
@@ -35,11 +35,11 @@ describe('suspects', () => {
     ['no machine that answered that nothing listens', ['etcd'], 'refused', []],
     ['no machine for its member when etcd was not asked for', ['vault'], 'unreachable', []],
   ])('are %s', (_name, refs, reason, expected) => {
-    expect([...suspects(view(reason), refs)]).toEqual(expected);
+    expect([...maybeUnreachable(view(reason), refs)]).toEqual(expected);
   });
 });
 
-describe('goneOf', () => {
+describe('unreachableAmong', () => {
   it('names those that do not answer; a machine that answers with an error is there', async () => {
     const errors = new Map([
       [h1, null],
@@ -54,11 +54,13 @@ describe('goneOf', () => {
         return [id, portWith<Machine>('machine', { id, lock: memoryLockHost(memoryLockMachine(id), { before }) })];
       }),
     );
-    expect(await goneOf([h1, h2, h3, hostId('unknown')], machines, new AbortController().signal)).toEqual([h2]);
+    expect(await unreachableAmong([h1, h2, h3, hostId('unknown')], machines, new AbortController().signal)).toEqual([
+      h2,
+    ]);
   });
 });
 
-describe('isLoss', () => {
+describe('isUnanswered', () => {
   it.each([
     ['host.unreachable', true],
     ['host.timeout', true],
@@ -67,6 +69,6 @@ describe('isLoss', () => {
     ['host.key-changed', false],
     ['lock.lost', false],
   ] as const)('%s: %s', (code, expected) => {
-    expect(isLoss(new KeelsonError(code, 'x'))).toBe(expected);
+    expect(isUnanswered(new KeelsonError(code, 'x'))).toBe(expected);
   });
 });

@@ -4,12 +4,12 @@ import type { HostId } from '../model/ids.ts';
 import type { Machine } from '../ports/machine.ts';
 
 /** Whether the error means that the machine did not answer. In that case it is unknown whether a write happened. Any other error means that the machine answered. */
-export function isLoss(error: unknown): error is KeelsonError {
+export function isUnanswered(error: unknown): error is KeelsonError {
   return error instanceof KeelsonError && (error.code === 'host.unreachable' || error.code === 'host.timeout');
 }
 
 /** Returns the machines that may be unreachable: a fact in `refs` about the machine is unknown, or its etcd did not answer. */
-export function suspects(view: View, refs: readonly FactRef[] | 'all'): ReadonlySet<HostId> {
+export function maybeUnreachable(view: View, refs: readonly FactRef[] | 'all'): ReadonlySet<HostId> {
   const found = new Set<HostId>();
   const { hosts, etcd } = view.facts;
   if (refs === 'all') {
@@ -31,7 +31,7 @@ export function suspects(view: View, refs: readonly FactRef[] | 'all'): Readonly
  * Contacts each machine in `ids`, and returns those that do not answer. An earlier failure to read a fact does not prove that a machine is unreachable: the
  * machine may have answered with output that keelson could not parse.
  */
-export async function goneOf(
+export async function unreachableAmong(
   ids: Iterable<HostId>,
   machines: ReadonlyMap<HostId, Machine>,
   signal: AbortSignal,
@@ -42,7 +42,7 @@ export async function goneOf(
       return [];
     } catch (error) {
       signal.throwIfAborted();
-      return isLoss(error) ? [id] : [];
+      return isUnanswered(error) ? [id] : [];
     }
   });
   return (await Promise.all(asked)).flat();

@@ -1,13 +1,13 @@
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { OPERATOR, type StepId } from '../model/ids.ts';
 import type { Plan, PlannedStep } from '../plan/types.ts';
-import { goesOn } from '../plan/workers.ts';
+import { mayStartAfterFailure } from '../plan/workers.ts';
 import { type EventLog, eventLog } from './event-log.ts';
 import { lockKept } from './lock-kept.ts';
 import { hostGates, machineOf, type RunContext } from './run-context.ts';
 import { runStep } from './run-step.ts';
 import { assertRunnable, nextToStart } from './schedule.ts';
-import { inStep, newStepRun, type StepRun } from './step-run.ts';
+import { newStepRun, type StepRun, withStepAndHost } from './step-run.ts';
 import { turns } from './turns.ts';
 import type { EngineDeps, RunOutcome, RunSignals, StepEnd } from './types.ts';
 import { viewStore } from './view-store.ts';
@@ -125,7 +125,7 @@ async function runAll<V>(
     for (;;) {
       if (ctx.cancel.aborted || ctx.hard.aborted) break;
       const planned = nextToStart(
-        failed.length === 0 ? left : left.filter(goesOn(failed, plan.steps, inUse)),
+        failed.length === 0 ? left : left.filter(mayStartAfterFailure(failed, plan.steps, inUse)),
         [...running.values()].map((r) => r.planned),
         done,
         ctx.deps.limits,
@@ -166,7 +166,7 @@ async function endOf<V>(step: StepRun<V>, ctx: RunContext<V>, ended: Ended): Pro
     return await unlessAborted(work, ctx.hard);
   } catch (error) {
     const by = ended.by ?? asKeelsonError(error);
-    return { outcome: ended.step === step.planned.id ? 'failed' : 'unknown', error: inStep(by, step) };
+    return { outcome: ended.step === step.planned.id ? 'failed' : 'unknown', error: withStepAndHost(by, step) };
   }
 }
 

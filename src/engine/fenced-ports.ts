@@ -1,7 +1,7 @@
 import type { EtcdAdmin } from '../ports/etcd-admin.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
+import type { StepContext } from '../ports/step-context.ts';
 import type { Vault } from '../ports/vault.ts';
-import type { World } from '../ports/world.ts';
 
 /** Marks each method of a port (the interface to etcd, Kubernetes or the vault) as a read or a write. The compiler requires an entry for every method. */
 type Calls<P> = { readonly [K in keyof P]: 'reads' | 'writes' };
@@ -93,7 +93,7 @@ const vaultCalls: Calls<Vault> = {
 };
 
 /** The interfaces through which a step can write, apart from the connection to its own machine: etcd, the Kubernetes API and the vault. */
-export type Fenced = Pick<World, 'etcd' | 'kube' | 'vault'>;
+export type Fenced = Pick<StepContext, 'etcd' | 'kube' | 'vault'>;
 
 /** Wraps etcd, Kubernetes and the vault so that `mayWrite` is called before each write. If `mayWrite` rejects, the write fails without being sent. */
 export function fencedPorts({ etcd, kube, vault }: Fenced, mayWrite: () => Promise<void>): Fenced {

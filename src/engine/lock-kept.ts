@@ -2,7 +2,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { quorumOf } from '../model/quorum.ts';
 import { type LockHolder, type LockHost, MARK_HOLDS_MS } from '../ports/host.ts';
-import { countingOf, lockLost } from './lock.ts';
+import { lockLost, majorityHosts } from './lock.ts';
 import type { EngineDeps } from './types.ts';
 
 type Deps = Pick<EngineDeps, 'locks' | 'holder' | 'clock' | 'limits'>;
@@ -10,7 +10,7 @@ type Deps = Pick<EngineDeps, 'locks' | 'holder' | 'clock' | 'limits'>;
 const LEAST_TRIES = 5;
 
 /**
- * Returns a function that checks whether this run still holds the lock. The function asks the machines, except workers (see `countingOf`):
+ * Returns a function that checks whether this run still holds the lock. The function asks the machines, except workers (see `majorityHosts`):
  * - It resolves when a majority confirms the lock.
  * - It rejects with `lock.lost` when a majority is no longer possible.
  * - If too few machines answer to decide, it rejects with the error of a machine that did not answer. If possible, the error comes from a machine in `fenced`,
@@ -21,7 +21,7 @@ const LEAST_TRIES = 5;
 export function lockKept(deps: Deps, fenced: ReadonlySet<HostId>, signal: AbortSignal): () => Promise<void> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<void> | null = null;
-  const counting = { ...deps, locks: countingOf(deps.locks) };
+  const counting = { ...deps, locks: majorityHosts(deps.locks) };
 
   async function askAfter(before: Promise<unknown>): Promise<void> {
     await before.catch(() => undefined);

@@ -3,7 +3,7 @@ import type { HostId, RunId } from '../model/ids.ts';
 import { quorumOf } from '../model/quorum.ts';
 import { moment } from '../model/text.ts';
 import type { LockHolder, LockHost, LockState, RunningUnit } from '../ports/host.ts';
-import { isLoss } from './connection.ts';
+import { isUnanswered } from './connection.ts';
 
 export interface UnreachableHost {
   host: HostId;
@@ -31,7 +31,7 @@ export interface AcquiredLock {
 const ROUNDS = 5;
 
 /**
- * Takes the cluster's lock: first on a majority of the hosts that count for the lock (see `countingOf`), then on all other hosts. Rejects with `lock.held`,
+ * Takes the cluster's lock: first on a majority of the hosts that count for the lock (see `majorityHosts`), then on all other hosts. Rejects with `lock.held`,
  * which names the holder, or with `lock.no-majority`. After a rejection this run holds the lock on no host.
  */
 export async function acquireLock(
@@ -40,7 +40,7 @@ export async function acquireLock(
   options: AcquireOptions,
   signal: AbortSignal,
 ): Promise<AcquiredLock> {
-  const counting = inNameOrder(countingOf(hosts));
+  const counting = inNameOrder(majorityHosts(hosts));
   const others = inNameOrder(hosts).filter((host) => !counting.includes(host));
   const holdNothing = async (error: unknown): Promise<never> => {
     await giveBack(hosts, owner.run);
@@ -73,7 +73,7 @@ export async function acquireLock(
  * Returns the hosts that count for the lock's majority. Workers do not count, unless there are no other hosts. The reason is that a run queries these hosts
  * repeatedly, and a thousand workers would take too long to answer.
  */
-export function countingOf(hosts: readonly LockHost[]): readonly LockHost[] {
+export function majorityHosts(hosts: readonly LockHost[]): readonly LockHost[] {
   const counting = hosts.filter(({ counts }) => counts !== false);
   return counting.length === 0 ? hosts : counting;
 }
@@ -89,7 +89,7 @@ async function takeOthers(
   { isDead }: AcquireOptions,
   signal: AbortSignal,
 ): Promise<AcquiredLock | number> {
-  const { results, unreachable } = await reach(others, async (host) => {
+  const { results, unreachable } = await askAllHosts(others, async (host) => {
     const answer = await bringNumber(host, lock.holder, signal);
     return answer === 'taken' ? await host.state(signal) : answer;
   });
@@ -122,7 +122,7 @@ export async function refuseHeld(
   options: AcquireOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const counting = inNameOrder(countingOf(hosts));
+  const counting = inNameOrder(majorityHosts(hosts));
   const { states } = await readStates(counting, signal);
   for (const { holder } of states.values())
     if (holder !== null && !mayBeTakenOver(holder, states, counting.length, options)) throw heldBy(holder);
@@ -134,7 +134,7 @@ interface Seen {
 }
 
 async function readStates(hosts: readonly LockHost[], signal: AbortSignal): Promise<Seen> {
-  const read = await reach(hosts, (host) => host.state(signal));
+  const read = await askAllHosts(hosts, (host) => host.state(signal));
   signal.throwIfAborted();
   return { states: read.results, unreachable: read.unreachable };
 }
@@ -155,7 +155,7 @@ async function tryRound(
   const need = quorumOf(hosts.length);
   if (seen.states.size < need) throw noMajority(hosts.length, seen.unreachable);
 
-  const holder: LockHolder = { ...owner, fence: Math.max(above, highest(seen.states)) + 1 };
+  const holder: LockHolder = { ...owner, fence: Math.max(above, highestFence(seen.states)) + 1 };
   const taken: HostId[] = [];
   const unreachable = [...seen.unreachable];
   const touched: LockHost[] = [];
@@ -200,7 +200,7 @@ async function takeOn(
   try {
     return await host.take(holder, insteadOf, signal);
   } catch (error) {
-    if (!isLoss(error)) throw error;
+    if (!isUnanswered(error)) throw error;
     return { host: host.id, because: error.message };
   }
 }
@@ -263,7 +263,11 @@ export interface ReleaseReport {
 }
 
 export async function releaseLock(hosts: readonly LockHost[], run: RunId, signal: AbortSignal): Promise<ReleaseReport> {
-  const { results, unreachable } = await reach(inNameOrder(hosts), (host) => host.release(run, signal), 'any error');
+  const { results, unreachable } = await askAllHosts(
+    inNameOrder(hosts),
+    (host) => host.release(run, signal),
+    'any error',
+  );
   return { released: [...results.keys()], unreachable };
 }
 
@@ -281,7 +285,9 @@ export async function settleLeftovers(
   deadlineMs: number,
   signal: AbortSignal,
 ): Promise<LeftoverReport> {
-  const { results, unreachable } = await reach(inNameOrder(hosts), (host) => host.settleUnits(deadlineMs, signal));
+  const { results, unreachable } = await askAllHosts(inNameOrder(hosts), (host) =>
+    host.settleUnits(deadlineMs, signal),
+  );
   signal.throwIfAborted();
   const ended = [...results].filter(([, units]) => units.length > 0).map(([host, units]) => ({ host, units }));
   return { ended, unreachable };
@@ -291,7 +297,7 @@ export async function settleLeftovers(
  * Calls `ask` for all hosts in parallel. Hosts that do not answer are listed in `unreachable`. Any other error is thrown after all calls have finished, unless
  * `tolerate` is 'any error'.
  */
-export async function reach<T>(
+export async function askAllHosts<T>(
   hosts: readonly LockHost[],
   ask: (host: LockHost) => Promise<T>,
   tolerate: 'losses' | 'any error' = 'losses',
@@ -302,14 +308,14 @@ export async function reach<T>(
   for (const [index, host] of hosts.entries()) {
     const answer = answers[index];
     if (answer?.status === 'fulfilled') results.set(host.id, answer.value);
-    else if (isLoss(answer?.reason) || tolerate === 'any error')
+    else if (isUnanswered(answer?.reason) || tolerate === 'any error')
       unreachable.push({ host: host.id, because: messageOf(answer?.reason) });
     else throw answer?.reason;
   }
   return { results, unreachable };
 }
 
-export function highest(states: ReadonlyMap<HostId, LockState>): number {
+export function highestFence(states: ReadonlyMap<HostId, LockState>): number {
   let fence = 0;
   for (const state of states.values()) fence = Math.max(fence, state.fence, state.holder?.fence ?? 0);
   return fence;

@@ -7,10 +7,10 @@ import { waitFor } from '../ports/wait.ts';
 import { isRiskier } from '../steps/lib/compare.ts';
 import type { Risk } from '../steps/lib/types.ts';
 import { traitsOf } from '../steps/registry.ts';
-import { goneOf } from './connection.ts';
+import { unreachableAmong } from './connection.ts';
 import { rejoin } from './return-of-host.ts';
 import type { RunContext } from './run-context.ts';
-import { awaitHosts, checkOf, interruptedWhile, noteOf, remaining, type StepRun } from './step-run.ts';
+import { awaitHosts, interruptedWhile, noteOf, remaining, type StepRun, verdictOf } from './step-run.ts';
 
 export type Prepared<V> = { is: 'apply'; view: V } | { is: 'satisfied' } | { is: 'refused'; error: KeelsonError };
 
@@ -99,7 +99,7 @@ async function look<V>(
       const verdict = judge(step, ctx, view);
       if (verdict.is !== 'refused') return { is: 'met', value: verdict };
       const doubtful = ctx.deps.views.suspects(view, refs, ctx.deps.view);
-      const hosts = await goneOf(doubtful, ctx.deps.machines, ctx.hard);
+      const hosts = await unreachableAmong(doubtful, ctx.deps.machines, ctx.hard);
       if (hosts.length > 0) return { is: 'met', value: { is: 'gone', hosts } };
       refusal = verdict.error;
       // A machine may have come back between the reading of facts and the reachability check. So unknown facts are read once more.
@@ -121,7 +121,7 @@ async function look<V>(
 
 function judge<V>(step: StepRun<V>, ctx: RunContext<V>, view: V): Verdict<V> {
   const { planned, bound } = step;
-  const check = checkOf(step, view, ctx.deps.views);
+  const check = verdictOf(step, view, ctx.deps.views);
   if (check.is === 'satisfied' && isBlind(step, ctx, view)) {
     const error = new KeelsonError('kube.unreachable', 'no API server of the cluster is ready', {
       action: 'Run keelson status to see why. When an API server is ready, run the same command again.',

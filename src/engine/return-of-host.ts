@@ -3,7 +3,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { Note } from '../model/events.ts';
 import type { HostId } from '../model/ids.ts';
 import { waitFor } from '../ports/wait.ts';
-import { isLoss } from './connection.ts';
+import { isUnanswered } from './connection.ts';
 import { ensureFence } from './lock.ts';
 import { machineOf, type RunContext } from './run-context.ts';
 
@@ -52,7 +52,7 @@ export async function awaitReturn<V>(
       await rejoin(ctx, host, absence.note, signal);
       away.delete(host);
     } catch (error) {
-      if (!isLoss(error) && !isStillStarting(error)) throw error;
+      if (!isUnanswered(error) && !isStillStarting(error)) throw error;
       away.set(host, error.message);
     }
   }

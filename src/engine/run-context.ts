@@ -1,9 +1,9 @@
 import { KeelsonError } from '../model/errors.ts';
 import { type HostId, OPERATOR, type StepId } from '../model/ids.ts';
-import { list } from '../model/text.ts';
+import { joinWords } from '../model/text.ts';
 import type { WriteHost } from '../ports/host.ts';
 import type { Machine } from '../ports/machine.ts';
-import type { Turn, World } from '../ports/world.ts';
+import type { StepContext, Turn } from '../ports/step-context.ts';
 import type { EventLog } from './event-log.ts';
 import { fencedPorts } from './fenced-ports.ts';
 import { type HostGate, hostGate } from './host-gate.ts';
@@ -50,19 +50,19 @@ export function machineOf<V>(ctx: RunContext<V>, id: HostId): Machine {
  * Returns the interfaces that a step uses. All of them refuse writes after the run has lost the cluster's lock. The step's machine rejects a write with an
  * outdated fencing number. Before each write to etcd, an API server or the vault, keelson calls `ctx.kept` to check that it still holds the lock.
  */
-export function worldFor<V>(ctx: RunContext<V>, step: StepId, on: HostId): World {
+export function stepContextFor<V>(ctx: RunContext<V>, step: StepId, on: HostId): StepContext {
   const { pki, clock, random, holder, runLocally = noShell } = ctx.deps;
   const { etcd, kube, vault } = fencedPorts(ctx.deps, () => endsRun(ctx, step, ctx.kept));
   const host =
     on === OPERATOR
       ? operatorHost()
       : guarded(machineOf(ctx, on).bind({ run: holder.run, step, fence: holder.fence }), ctx, step);
-  const note: World['note'] = (text, level) => ctx.log.note(step, text, level);
+  const note: StepContext['note'] = (text, level) => ctx.log.note(step, text, level);
   const output = (text: string): void => ctx.log.output(step, text);
   const idle = AbortSignal.any([ctx.hard, ctx.cancel]);
   const waits = ({ shares }: Turn): void =>
-    note(`waiting until another node is done${shares.length === 0 ? '' : `: it has pods of ${list(shares)}`}`);
-  const takeTurn: World['takeTurn'] = (read) => ctx.turns.take(step, read, waits, idle);
+    note(`waiting until another node is done${shares.length === 0 ? '' : `: it has pods of ${joinWords(shares)}`}`);
+  const takeTurn: StepContext['takeTurn'] = (read) => ctx.turns.take(step, read, waits, idle);
   const { patience = 1 } = ctx.deps.limits;
   return {
     host,

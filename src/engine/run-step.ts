@@ -2,11 +2,11 @@ import type { ErrorCode } from '../model/codes.ts';
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { type HostId, OPERATOR } from '../model/ids.ts';
 import { traitsOf } from '../steps/registry.ts';
-import { goneOf, isLoss } from './connection.ts';
+import { isUnanswered, unreachableAmong } from './connection.ts';
 import { prepare } from './prepare.ts';
-import { type RunContext, worldFor } from './run-context.ts';
+import { type RunContext, stepContextFor } from './run-context.ts';
 import { settle, settleLimitMs } from './settle.ts';
-import { awaitHosts, inStep, noteOf, type StepRun } from './step-run.ts';
+import { awaitHosts, noteOf, type StepRun, withStepAndHost } from './step-run.ts';
 import type { StepEnd } from './types.ts';
 
 const RETRY_PAUSE_MS = 1000;
@@ -90,7 +90,7 @@ async function applyOnce<V>(step: StepRun<V>, ctx: RunContext<V>, view: V): Prom
   const apply = () => {
     ctx.hard.throwIfAborted();
     step.applies += 1;
-    return step.bound.apply(worldFor(ctx, id, on), view);
+    return step.bound.apply(stepContextFor(ctx, id, on), view);
   };
   try {
     await (on === OPERATOR ? apply() : ctx.gate(on).shared(apply));
@@ -105,7 +105,7 @@ async function afterError<V>(step: StepRun<V>, ctx: RunContext<V>, thrown: unkno
   // The first Ctrl-C has interrupted the step while it was only waiting (on the `idle` signal), so the step is not retried.
   if (ctx.cancel.aborted && thrown instanceof Error && thrown.cause === ctx.cancel.reason) {
     const message = thrown instanceof KeelsonError ? thrown.message : 'interrupted while it waited';
-    return { outcome: 'failed', error: inStep(new KeelsonError('interrupted', message), step) };
+    return { outcome: 'failed', error: withStepAndHost(new KeelsonError('interrupted', message), step) };
   }
   const error = asKeelsonError(thrown);
   if (FINAL.has(error.code)) return endedBy(step, ctx, error);
@@ -135,9 +135,9 @@ function endedBy<V>(step: StepRun<V>, ctx: RunContext<V>, thrown: unknown): Step
 async function goneAt<V>(step: StepRun<V>, ctx: RunContext<V>, error: KeelsonError): Promise<readonly HostId[]> {
   const { machines } = ctx.deps;
   const host = error.details.host ?? step.planned.on;
-  if (isLoss(error)) return machines.has(host) ? [host] : [];
+  if (isUnanswered(error)) return machines.has(host) ? [host] : [];
   const watchesAll = step.planned.on === OPERATOR || step.bound.reads.includes('etcd');
-  return goneOf(watchesAll ? machines.keys() : [step.planned.on], machines, ctx.hard);
+  return unreachableAmong(watchesAll ? machines.keys() : [step.planned.on], machines, ctx.hard);
 }
 
 /**
@@ -146,5 +146,5 @@ async function goneAt<V>(step: StepRun<V>, ctx: RunContext<V>, error: KeelsonErr
  */
 function giveUp<V>(step: StepRun<V>, error: KeelsonError): StepEnd {
   const away = error.code === 'step.host-lost' || error.code === 'interrupted';
-  return { outcome: away && step.applies > 0 ? 'unknown' : 'failed', error: inStep(error, step) };
+  return { outcome: away && step.applies > 0 ? 'unknown' : 'failed', error: withStepAndHost(error, step) };
 }

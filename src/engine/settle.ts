@@ -1,9 +1,9 @@
 import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { waitFor } from '../ports/wait.ts';
-import { goneOf } from './connection.ts';
+import { unreachableAmong } from './connection.ts';
 import type { RunContext } from './run-context.ts';
-import { awaitHosts, checkOf, interruptedWhile, remaining, type StepRun } from './step-run.ts';
+import { awaitHosts, interruptedWhile, remaining, type StepRun, verdictOf } from './step-run.ts';
 
 const SETTLE_POLL = { from: 50, to: 400 };
 /**
@@ -46,11 +46,11 @@ export async function settle<V>(step: StepRun<V>, ctx: RunContext<V>, before: V)
       until: async () => {
         const view = await ctx.store.read(refs, ctx.hard);
         unseen = refs.includes('kube') && !views.seesCluster(view);
-        const check = checkOf(step, view, views);
+        const check = verdictOf(step, view, views);
         if (check.is === 'satisfied') return { is: 'met', value: 'settled' };
         if (check.is === 'needed' && check.needsApply === true && step.applies < MOST_APPLIES)
           return { is: 'met', value: 'again' };
-        const gone = await goneOf(views.suspects(view, refs, ctx.deps.view), ctx.deps.machines, ctx.hard);
+        const gone = await unreachableAmong(views.suspects(view, refs, ctx.deps.view), ctx.deps.machines, ctx.hard);
         if (gone.length > 0) return { is: 'met', value: gone };
         const state = remaining(check);
         if (ctx.deps.clock.monotonicMs() - begin < PATIENCE_MS) return { is: 'waiting', state };
@@ -77,7 +77,7 @@ export async function settle<V>(step: StepRun<V>, ctx: RunContext<V>, before: V)
     if (typeof waited.value === 'string') return waited.value;
     lost = true;
     const back = await awaitHosts(step, ctx, waited.value, async () => {
-      return checkOf(step, await ctx.store.read(refs, ctx.hard), views).is === 'satisfied';
+      return verdictOf(step, await ctx.store.read(refs, ctx.hard), views).is === 'satisfied';
     });
     if (back instanceof KeelsonError) throw back;
   }

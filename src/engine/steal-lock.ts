@@ -1,7 +1,7 @@
 import { KeelsonError } from '../model/errors.ts';
 import type { HostId, RunId } from '../model/ids.ts';
 import type { LockHolder, LockHost, LockState } from '../ports/host.ts';
-import { countingOf, describeHolder, highest, inNameOrder, reach } from './lock.ts';
+import { askAllHosts, describeHolder, highestFence, inNameOrder, majorityHosts } from './lock.ts';
 
 export type StolenHost =
   | { host: HostId; is: 'raised'; fence: number }
@@ -33,9 +33,9 @@ export async function stealLock(
   signal: AbortSignal,
 ): Promise<StealReport> {
   const ordered = inNameOrder(hosts);
-  const seen = await reach(ordered, (host) => host.state(signal));
+  const seen = await askAllHosts(ordered, (host) => host.state(signal));
   signal.throwIfAborted();
-  const counting = countingOf(ordered).map(({ id }) => id);
+  const counting = majorityHosts(ordered).map(({ id }) => id);
   const mayBeUnreachable = (host: HostId): boolean => options.except.includes(host) || !counting.includes(host);
   const missing = seen.unreachable.filter((u) => !mayBeUnreachable(u.host));
   if (missing.length > 0) throw unreachableHosts(missing.map((u) => u.host));
@@ -48,7 +48,7 @@ export async function stealLock(
   // If another run also holds locks, that run may be active, so only the locks of the run `lockId` are removed. The new fencing number must exceed
   // `from.fence`, the fencing number of the run `lockId`. `top` is the highest fencing number on any host. If `top` already exceeds `from.fence`, it is not
   // raised, because `top + 1` would shut out the other run too.
-  const top = highest(seen.results);
+  const top = highestFence(seen.results);
   const fence = others.size > 0 && from.fence < top ? top : top + 1;
   const targets = ordered.filter((host) => {
     const state = seen.results.get(host.id);
@@ -56,7 +56,7 @@ export async function stealLock(
   });
   // Since the locks were read above, their holder (`lockId`) may have finished, and another run may have taken a lock. In that case `raise` changes neither
   // that lock nor the host's fencing number.
-  const raised = await reach(targets, (host) => {
+  const raised = await askAllHosts(targets, (host) => {
     const { fence: number } = seen.results.get(host.id) ?? from;
     return host.raise(fence, { run: lockId, seen: number }, signal);
   });

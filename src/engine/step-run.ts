@@ -2,7 +2,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { Note } from '../model/events.ts';
 import { type HostId, OPERATOR } from '../model/ids.ts';
 import type { PlannedStep } from '../plan/types.ts';
-import type { BoundStep, Check } from '../steps/lib/types.ts';
+import type { BoundStep, StepVerdict } from '../steps/lib/types.ts';
 import { awaitReturn } from './return-of-host.ts';
 import type { RunContext } from './run-context.ts';
 import type { Views } from './views.ts';
@@ -34,12 +34,12 @@ export function newStepRun<V>(planned: PlannedStep, bound: BoundStep<V>): StepRu
 }
 
 /** Checks whether the step is needed, satisfied or blocked. As during planning, the step is blocked if a fact that it depends on is unknown. */
-export function checkOf<V>({ planned, bound }: StepRun<V>, view: V, { problem }: Views<V>): Check {
+export function verdictOf<V>({ planned, bound }: StepRun<V>, view: V, { problem }: Views<V>): StepVerdict {
   const finding = problem(bound.reads, view, planned.on);
   return finding === null ? bound.judge(view) : { is: 'blocked', finding };
 }
 
-export function remaining(check: Check): string {
+export function remaining(check: StepVerdict): string {
   if (check.is === 'satisfied') return '';
   return check.is === 'blocked' ? check.finding.message : check.changes.map((c) => c.summary).join('; ');
 }
@@ -83,7 +83,7 @@ export async function awaitHosts<V>(
 }
 
 /** Returns the same error, with the names of the step and its machine. */
-export function inStep(error: KeelsonError, { planned }: Pick<StepRun<unknown>, 'planned'>): KeelsonError {
+export function withStepAndHost(error: KeelsonError, { planned }: Pick<StepRun<unknown>, 'planned'>): KeelsonError {
   const host = error.details.host ?? (planned.on === OPERATOR ? undefined : planned.on);
   return new KeelsonError(error.code, error.message, {
     ...error.details,

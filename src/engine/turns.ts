@@ -1,6 +1,6 @@
 import { KeelsonError } from '../model/errors.ts';
 import type { StepId } from '../model/ids.ts';
-import type { Turn } from '../ports/world.ts';
+import type { Turn } from '../ports/step-context.ts';
 
 /** Limits which parallel steps may work at the same time: a step waits for a free slot (its turn), and keeps it until the step ends. */
 export interface Turns {

@@ -13,8 +13,8 @@ import type { KubeApi } from '../ports/kube-api.ts';
 import type { Machine } from '../ports/machine.ts';
 import type { Random } from '../ports/random.ts';
 import type { JournalWriter, RunStore } from '../ports/run-store.ts';
+import type { RunLocally } from '../ports/step-context.ts';
 import type { Vault } from '../ports/vault.ts';
-import type { RunLocally } from '../ports/world.ts';
 import type { Step, StoredParams } from '../steps/lib/types.ts';
 import type { Views } from './views.ts';
 

@@ -3,11 +3,11 @@ import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { factProblem } from '../plan/facts.ts';
 import { isBootstrapped } from '../ports/vault.ts';
-import { clusterOf } from '../state/cluster-view.ts';
+import { liveCluster } from '../state/cluster-view.ts';
 import { isControlPlane } from '../state/control-plane/control-plane.ts';
 import { factIfKnown } from '../state/fact.ts';
 import { downMinority } from '../state/minority.ts';
-import { suspects } from './connection.ts';
+import { maybeUnreachable } from './connection.ts';
 
 /** The engine's operations on a view (desired state and facts). There is one implementation for clusters on machines, and one for an etcd on Kubernetes. */
 export interface Views<V> {
@@ -41,7 +41,7 @@ export const machineViews: Views<View> = {
   problem: factProblem,
   suspects: (view, refs, first) => {
     const down = downMinority(first);
-    return new Set([...suspects(view, refs)].filter((id) => !down.includes(id)));
+    return new Set([...maybeUnreachable(view, refs)].filter((id) => !down.includes(id)));
   },
   inUse: ({ desired }) => desired.cluster.phase === 'handed-over',
   isBootstrapping: (first, now) =>
@@ -51,7 +51,7 @@ export const machineViews: Views<View> = {
       const fact = factIfKnown(now.facts, id, 'machine');
       return machine.is === 'known' && fact !== undefined && fact.bootId !== machine.value.bootId;
     }),
-  seesCluster: (view) => clusterOf(view) !== null,
+  seesCluster: (view) => liveCluster(view) !== null,
 };
 
 /**

@@ -1,4 +1,4 @@
-import { type Component, components } from '../desired/components.ts';
+import { type Component, staticPodComponents } from '../desired/components.ts';
 import type { Answer } from '../ports/answer.ts';
 import type { ReadCommand } from '../ports/command.ts';
 import { SAME_KUBEADM } from '../ports/commands/etcd/etcd.ts';
@@ -51,7 +51,7 @@ function textsOf(output: string, config: string): Readonly<Record<Component, str
     if (text === undefined) throw new UnreadableFact(`kubeadm has made no manifest of ${name}`);
     return withoutOmitted(text, name, config);
   };
-  return Object.fromEntries(components.map((name) => [name, textOf(name)])) as Record<Component, string>;
+  return Object.fromEntries(staticPodComponents.map((name) => [name, textOf(name)])) as Record<Component, string>;
 }
 
 function decoded(base64: string): string {

@@ -3,7 +3,7 @@ import { runningCluster } from '../../test/scenarios/sim/founded.ts';
 import { configOf, policy, shapeOf, subjectOf } from '../../test/scenarios/sim/world.ts';
 import { makePlan } from '../operations/run/run.ts';
 import type { KubeApi, KubeRef } from '../ports/kube-api.ts';
-import { clusterOf } from '../state/cluster-view.ts';
+import { liveCluster } from '../state/cluster-view.ts';
 import { gatherWorkloads } from './upgrade/gather.ts';
 
 it('lists the pods of machines that leave, and not those of nodes that cluster.yaml never had', async () => {
@@ -32,7 +32,7 @@ async function readWith(change: (kube: KubeApi) => Partial<KubeApi>) {
   const { view } = await sim.clock.drive(
     makePlan(subjectOf(shape), { ...ports, kube }, { kind: 'apply' }, signal, policy),
   );
-  return { cluster: clusterOf(view), workloads: await sim.clock.drive(gatherWorkloads(view, kube, signal)) };
+  return { cluster: liveCluster(view), workloads: await sim.clock.drive(gatherWorkloads(view, kube, signal)) };
 }
 
 const REFUSED = { is: 'refused', status: 500, reason: '', message: 'etcdserver: leader changed' } as const;

@@ -5,7 +5,7 @@ import type { Node } from '../desired/nodes.ts';
 import { asKeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { tryParseCertificate } from '../model/x509.ts';
-import { ask } from '../ports/answer.ts';
+import { runRead } from '../ports/answer.ts';
 import type { Clock } from '../ports/clock.ts';
 import { certificatesIn } from '../ports/commands/kubeadm/kubeadm.ts';
 import type { ReadHost } from '../ports/host.ts';
@@ -59,7 +59,7 @@ async function read(
   const [files, served] = await Promise.all([
     fact(async () => {
       const serving = isServingVerified(view) ? [KUBELET_SERVING.certPath] : [];
-      const { stdout } = await ask(host, certificatesIn([...nodeCertificateFiles(node.role), ...serving]), signal);
+      const { stdout } = await runRead(host, certificatesIn([...nodeCertificateFiles(node.role), ...serving]), signal);
       return parseTexts(stdout);
     }),
     showsOne(view, node) ? fact(() => shown(sources.kube, node, signal)) : null,

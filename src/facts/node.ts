@@ -1,4 +1,4 @@
-import { type Component, components, kubeconfigsOf, renewableKubeconfigs } from '../desired/components.ts';
+import { type Component, kubeconfigsOf, renewableKubeconfigs, staticPodComponents } from '../desired/components.ts';
 import { mayBeNode } from '../desired/managed.ts';
 import { nodeSysctls, ownModules } from '../desired/node-system.ts';
 import type { Answer } from '../ports/answer.ts';
@@ -84,7 +84,7 @@ function argumentsIn(processes: readonly string[], sums: readonly string[]): Rea
   const digests = new Map(sums.map(divided));
   const found = new Map<Component, string[]>();
   for (const [file, name] of processes.map(divided)) {
-    const component = components.find((c) => c.slice(0, NAME_LENGTH) === name);
+    const component = staticPodComponents.find((c) => c.slice(0, NAME_LENGTH) === name);
     const digest = digests.get(file);
     if (component !== undefined && digest !== undefined)
       found.set(component, [...(found.get(component) ?? []), digest]);

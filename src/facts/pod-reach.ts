@@ -7,7 +7,7 @@ import { parseIp } from '../model/ip.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import type { PodShape } from '../model/kube-shapes.ts';
 import { memoize } from '../model/memoize.ts';
-import { ask } from '../ports/answer.ts';
+import { runRead } from '../ports/answer.ts';
 import { dnsProblem, podReach } from '../ports/commands/node/service-reach.ts';
 import type { ReadHost } from '../ports/host.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
@@ -131,7 +131,7 @@ async function testOn(
   const peers = [...servers].filter(([name]) => name !== node.name).slice(0, PEERS);
   const name = `kubernetes.default.svc.${desired.config.spec.network.dnsDomain}`;
   const addresses = [...own, ...peers.map(([, ip]) => ip)];
-  const { stdout } = await ask(host, podReach(resolvConf, name, addresses, pod), signal);
+  const { stdout } = await runRead(host, podReach(resolvConf, name, addresses, pod), signal);
   const said = keyValues(stdout);
   const answers = new Map((said.get('answer') ?? []).map((line) => line.split('|') as [string, string]));
   const [address] = own;

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { components } from '../desired/components.ts';
+import { staticPodComponents } from '../desired/components.ts';
 import { parseJson } from '../model/fields.ts';
 import { type HostId, hostId } from '../model/ids.ts';
 import { hasSecrets } from '../model/redact.ts';
@@ -52,7 +52,7 @@ const schema = z.strictObject({
       components: z.array(
         z.strictObject({
           is: z.literal('made'),
-          texts: z.record(z.enum(components), z.string()),
+          texts: z.record(z.enum(staticPodComponents), z.string()),
           config: z.string(),
           stamp,
         }),
@@ -105,7 +105,7 @@ function isSameOf({ tools, manifests, components: made }: Remembered, other: Rem
     made.every(({ texts, config, stamp: own }, n) => {
       const one = other.components[n];
       if (one?.stamp !== own || one.config !== config) return false;
-      return components.every((name) => one.texts[name] === texts[name]);
+      return staticPodComponents.every((name) => one.texts[name] === texts[name]);
     })
   );
 }

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import type { RunLocally } from '../ports/world.ts';
+import type { RunLocally } from '../ports/step-context.ts';
 
 /** How many characters are kept from the end of a command's output. */
 const KEPT = 64 * 1024;

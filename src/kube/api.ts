@@ -18,6 +18,7 @@ import type {
   KubeUnknownKind,
 } from '../ports/kube-api.ts';
 import { budgetMessage, isBudget, jsonOf, objectOf, refused, retryAfter, saidBy, warningsIn } from './answers.ts';
+import { applyWhole, previewWhole } from './apply-with-ownership.ts';
 import { createAsking } from './asking.ts';
 import { type Body, bodyOf } from './body.ts';
 import { deprecatedIn, writtenIn } from './deprecated.ts';
@@ -28,7 +29,6 @@ import type { Answer, Ask } from './link.ts';
 import type { LinksOptions } from './links.ts';
 import { readChecks } from './readyz.ts';
 import { collectionPath, objectPath, queryOf, type Resource } from './resources.ts';
-import { applyWhole, previewWhole } from './whole.ts';
 
 export interface KubeApiOptions extends LinksOptions, CallLimits {
   /** The maximum size of an answer's body. 64 MiB when absent. */

@@ -71,7 +71,7 @@ export function shortened(text: string, limit: number): string {
 }
 
 /** Returns `a`, `a and b` or `a, b and c`; a long list is cut. */
-export function list(words: readonly string[], most = 5): string {
+export function joinWords(words: readonly string[], most = 5): string {
   const shown = words.length > most ? [...words.slice(0, most - 1), `${words.length - most + 1} more`] : words;
   if (shown.length < 2) return shown.join('');
   return `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;

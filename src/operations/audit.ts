@@ -5,7 +5,7 @@ import { type AuditEvent, parseAuditEvents } from '../facts/audit-events.ts';
 import { lines } from '../facts/probe.ts';
 import { asKeelsonError, type ErrorJson, KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
-import { ask } from '../ports/answer.ts';
+import { runRead } from '../ports/answer.ts';
 import { type AuditFilter, auditEvents } from '../ports/commands/audit-events.ts';
 import type { Subject } from './run/run.ts';
 
@@ -51,7 +51,7 @@ export async function readAudit(
     try {
       const machine = ports.machines.get(host);
       if (machine === undefined) throw new Error(`${host} is not connected`);
-      const found = lines((await ask(machine.read, command, signal)).stdout);
+      const found = lines((await runRead(machine.read, command, signal)).stdout);
       if (found[0] === 'absent') return { source: { host, is: 'no-log' }, events: [] };
       const oldest = /^oldest (\S+)$/.exec(found[0] ?? '')?.[1];
       const matches = oldest === undefined ? found : found.slice(1);

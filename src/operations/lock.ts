@@ -1,5 +1,5 @@
 import type { HeldLock } from '../checks/status/types.ts';
-import { countingOf, describeHolder, reach, refuseHeld } from '../engine/lock.ts';
+import { askAllHosts, describeHolder, majorityHosts, refuseHeld } from '../engine/lock.ts';
 import { type StealReport, stealLock } from '../engine/steal-lock.ts';
 import type { HostId, RunId } from '../model/ids.ts';
 import type { LockHolder, LockState } from '../ports/host.ts';
@@ -27,7 +27,7 @@ export async function readLock(
   signal: AbortSignal,
 ): Promise<LockReport> {
   const locks = [...machines.values()].map((m) => m.lock);
-  const { results, unreachable } = await reach(locks, (lock) => lock.state(signal), 'any error');
+  const { results, unreachable } = await askAllHosts(locks, (lock) => lock.state(signal), 'any error');
   signal.throwIfAborted();
   const hosts = [...machines.keys()].sort().flatMap((host): HostLock[] => {
     const state = results.get(host);
@@ -37,7 +37,7 @@ export async function readLock(
   });
   const holders = [...results.values()].map((state) => state.holder).filter((holder) => holder !== null);
   return {
-    holder: majorityHolder(countingOf(locks).map(({ id }) => results.get(id))),
+    holder: majorityHolder(majorityHosts(locks).map(({ id }) => results.get(id))),
     hosts,
     dead: [...new Set(holders.filter(isDead).map((holder) => holder.run))],
   };
@@ -49,7 +49,7 @@ export async function describeRunAtWork(
   isDead: (holder: LockHolder) => boolean,
   signal: AbortSignal,
 ): Promise<string | null> {
-  const counting = countingOf([...machines.values()].map((m) => m.lock)).map(({ id }) => id);
+  const counting = majorityHosts([...machines.values()].map((m) => m.lock)).map(({ id }) => id);
   const asked = new Map([...machines].filter(([id]) => counting.includes(id)));
   const { holder, dead } = await readLock(asked, isDead, signal);
   return holder === null || dead.includes(holder.run) ? null : describeHolder(holder);
@@ -61,8 +61,8 @@ export async function readHolders(
   isDead: (holder: LockHolder) => boolean,
   signal: AbortSignal,
 ): Promise<readonly HeldLock[]> {
-  const { results } = await reach(
-    countingOf([...machines.values()].map((m) => m.lock)),
+  const { results } = await askAllHosts(
+    majorityHosts([...machines.values()].map((m) => m.lock)),
     (lock) => lock.state(signal),
     'any error',
   );
@@ -122,7 +122,7 @@ export async function releaseDeadLock(
   signal: AbortSignal,
 ): Promise<void> {
   const locks = [...machines.values()].map((m) => m.lock);
-  const { results } = await reach(locks, (lock) => lock.state(signal), 'any error');
+  const { results } = await askAllHosts(locks, (lock) => lock.state(signal), 'any error');
   signal.throwIfAborted();
   await Promise.all(
     locks.map(async (lock) => {

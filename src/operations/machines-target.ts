@@ -1,5 +1,5 @@
 import { nodesOf } from '../desired/nodes.ts';
-import { inventoryIn } from '../facts/inventory.ts';
+import { appliedInventory } from '../facts/inventory.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { type Finding, holdsSteps } from '../model/finding.ts';
 import { hostId } from '../model/ids.ts';
@@ -132,7 +132,7 @@ async function planIntent(
   const made =
     onWait === undefined ? await make() : await planWithMembersBack(make, { clock: ports.clock, note: onWait, signal });
   const { view } = made;
-  if (intent.kind === 'prepare' && made.result.ok && inventoryIn(view) === undefined)
+  if (intent.kind === 'prepare' && made.result.ok && appliedInventory(view) === undefined)
     throw new KeelsonError('usage', 'keelson prepare is for the upgrade of a cluster, but no apply has finished yet', {
       action: 'Run keelson apply to create the cluster.',
     });

@@ -4,7 +4,7 @@ import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { type Finding, holdsSteps } from '../model/finding.ts';
 import type { Grant } from '../model/rbac.ts';
 import type { Plan } from '../plan/types.ts';
-import { clusterOf } from '../state/cluster-view.ts';
+import { liveCluster } from '../state/cluster-view.ts';
 import { revokedGrants } from '../state/control-plane/revoked-rights.ts';
 import { rightsRevoked } from '../steps/access/rights-revoked.ts';
 import { rightsKept } from './findings/revocation-findings.ts';
@@ -88,5 +88,5 @@ export function leftBy(ran: (RunOutcome<View> & { plan: Plan }) | 'nothing-to-do
   const step = ran.plan.steps.find(({ kind }) => kind === rightsRevoked.kind);
   const end = step === undefined ? undefined : ran.steps.get(step.id);
   if (end !== undefined && !('error' in end)) return [];
-  return revokedGrants(clusterOf(ran.view) === null ? before : ran.view);
+  return revokedGrants(liveCluster(ran.view) === null ? before : ran.view);
 }

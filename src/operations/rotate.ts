@@ -3,7 +3,7 @@ import type { RunSignals } from '../engine/types.ts';
 import { setRotationEnded } from '../etcd-cluster/steps/rotation.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { type Finding, holdsSteps } from '../model/finding.ts';
-import { list } from '../model/text.ts';
+import { joinWords } from '../model/text.ts';
 import type { IntentOf, Plan } from '../plan/types.ts';
 import { clusterKeyNames } from '../ports/vault.ts';
 import { encryptionRotated } from '../steps/encryption/encryption-moved.ts';
@@ -256,7 +256,7 @@ function waitsFor(behind: readonly Finding[], last: boolean): string {
 function notProved(away: readonly Finding[]): KeelsonError {
   const hosts = away.flatMap(({ host }) => host ?? []);
   if (hosts.length > 0)
-    return new KeelsonError('rotate.not-proved', `this pass of the rotation has not reached ${list(hosts)}`, {
+    return new KeelsonError('rotate.not-proved', `this pass of the rotation has not reached ${joinWords(hosts)}`, {
       action:
         'Bring these machines back, and run the same command again. If one is permanently lost, remove it from cluster.yaml, and run keelson apply first.',
     });

@@ -1,6 +1,6 @@
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { isOfUpgrade } from '../plan/later.ts';
+import { isOfUpgrade } from '../plan/follow-up.ts';
 import type { PlannedStep, PlanResult } from '../plan/types.ts';
 import { unfinishedAdoption } from '../state/adoption/adoption.ts';
 import { auditGrows } from '../state/control-plane/audit-log.ts';

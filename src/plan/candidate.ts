@@ -17,7 +17,7 @@ export interface Candidate {
 type Given<S> = Record<never, never> extends S ? [params?: S] : [params: S];
 
 /** Adds a step to the list, and returns its key. */
-export type Add = <S extends StoredParams>(
+export type AddStep = <S extends StoredParams>(
   step: Step<S>,
   on: HostId,
   needs: readonly string[],
@@ -25,9 +25,9 @@ export type Add = <S extends StoredParams>(
   ...given: Given<S>
 ) => string;
 
-export function candidateList(): { found: readonly Candidate[]; add: Add } {
+export function candidateList(): { found: readonly Candidate[]; add: AddStep } {
   const found: Candidate[] = [];
-  const add: Add = ({ kind }, on, needs, why, ...[given]) => {
+  const add: AddStep = ({ kind }, on, needs, why, ...[given]) => {
     const params: StoredParams = given ?? {};
     const key = `${[kind, ...Object.values(params)].join('-')}@${on}`;
     found.push({ key, kind, on, params, needs, why });

@@ -1,5 +1,5 @@
 import type { View } from '../facts/types.ts';
-import { nodeOf } from '../state/cluster-view.ts';
+import { desiredNode } from '../state/cluster-view.ts';
 import { liveNode } from '../steps/drain/displaced-pods.ts';
 import { endpointUsed } from '../steps/kubernetes/control-plane/endpoint-change.ts';
 import { kubeletServing } from '../steps/kubernetes/kubelet/kubelet-serving.ts';
@@ -17,5 +17,5 @@ const KINDS = new Set(
 export function changedNodes(result: PlanResult, view: View): readonly string[] {
   const steps = result.ok ? result.plan.steps : [];
   const hosts = new Set(steps.flatMap(({ kind, on }) => (KINDS.has(kind) ? [on] : [])));
-  return [...hosts].flatMap((on) => (liveNode(view, on) === undefined ? [] : [nodeOf(view, on).name]));
+  return [...hosts].flatMap((on) => (liveNode(view, on) === undefined ? [] : [desiredNode(view, on).name]));
 }

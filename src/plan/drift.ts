@@ -1,7 +1,7 @@
 import { OPERATOR } from '../model/ids.ts';
 import { etcdMemberReplace } from '../steps/etcd/etcd-member-join.ts';
 import { traitsOf } from '../steps/registry.ts';
-import { isOfUpgrade } from './later.ts';
+import { isOfUpgrade } from './follow-up.ts';
 import type { PlannedStep, PlanResult } from './types.ts';
 
 /** A group of steps that repair differences from cluster.yaml in one place: on a machine, in the cluster, or in the vault. */

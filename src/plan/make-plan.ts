@@ -1,7 +1,7 @@
 import { digestOf } from '../model/canonical-json.ts';
 import type { Digest, HostId, StepId } from '../model/ids.ts';
 import { withoutSecrets } from '../model/redact.ts';
-import type { BoundStep, Check } from '../steps/lib/types.ts';
+import type { BoundStep, StepVerdict } from '../steps/lib/types.ts';
 import type { Intent, Plan, PlannedStep } from './types.ts';
 
 export function stepId(kind: string, on: HostId, params: unknown): StepId {
@@ -12,7 +12,7 @@ export function stepId(kind: string, on: HostId, params: unknown): StepId {
 export function plannedStep(
   { on, params, why }: Pick<PlannedStep, 'on' | 'params' | 'why'>,
   { kind, ...usual }: Pick<BoundStep, 'kind' | 'title' | 'risk'>,
-  { changes: found, title = usual.title, risk = usual.risk, effect }: Extract<Check, { is: 'needed' }>,
+  { changes: found, title = usual.title, risk = usual.risk, effect }: Extract<StepVerdict, { is: 'needed' }>,
   needs: readonly StepId[] = [],
 ): PlannedStep {
   const id = stepId(kind, on, params);

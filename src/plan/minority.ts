@@ -1,5 +1,5 @@
 import type { View } from '../facts/types.ts';
-import { list } from '../model/text.ts';
+import { joinWords } from '../model/text.ts';
 import { downMinority } from '../state/minority.ts';
 import { traitsOf } from '../steps/registry.ts';
 import type { Stage } from './stage.ts';
@@ -27,7 +27,7 @@ export function withoutMinority(
   const planned = new Set(steps.map(({ id }) => id));
   const left = (whole.wanted ?? []).filter((step) => !planned.has(step.id) && traitsOf(step).onlyWaits !== true);
   const titles = left.map(({ title }) => title);
-  const named = list(
+  const named = joinWords(
     titles.map((title) => `“${title}”`),
     8,
   );

@@ -3,7 +3,7 @@ import { balancerImages } from '../desired/load-balancer.ts';
 import type { Input, Unusable } from '../desired/operator-files.ts';
 import { paths } from '../desired/paths.ts';
 import { CONTAINERD } from '../desired/units.ts';
-import { inventoryIn } from '../facts/inventory.ts';
+import { appliedInventory } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import { type HostId, OPERATOR } from '../model/ids.ts';
 import { kubeletUnit } from '../render/systemd.ts';
@@ -36,9 +36,9 @@ import { controlPlaneComponent } from '../steps/kubernetes/control-plane/control
 import { controlPlaneJoin } from '../steps/kubernetes/kubeadm/control-plane-join.ts';
 import { kubeadmConfigSettings } from '../steps/kubernetes/kubeadm/kubeadm-config-settings.ts';
 import { kubeadmInit } from '../steps/kubernetes/kubeadm/kubeadm-init.ts';
-import { workerJoin } from '../steps/kubernetes/kubeadm/kubeadm-join.ts';
 import { kubeadmPatches } from '../steps/kubernetes/kubeadm/kubeadm-patches.ts';
 import { objectsPutBack } from '../steps/kubernetes/kubeadm/objects-put-back.ts';
+import { workerJoin } from '../steps/kubernetes/kubeadm/worker-join.ts';
 import { kubeletConfig } from '../steps/kubernetes/kubelet/kubelet-config.ts';
 import { nodeKubelet } from '../steps/kubernetes/kubelet/node-kubelet.ts';
 import { nodeKubeletConfig } from '../steps/kubernetes/kubelet/node-kubelet-config.ts';
@@ -90,10 +90,10 @@ export interface Need {
 const always: Condition = () => true;
 
 /** Whether the cluster has its objects, or gets them from a backup. */
-const hasObjects: Condition = (view) => inventoryIn(view) !== undefined || view.desired.cluster.seed !== null;
+const hasObjects: Condition = (view) => appliedInventory(view) !== undefined || view.desired.cluster.seed !== null;
 
 const isSetUp: Condition = (view, on) => {
-  if (inventoryIn(view) === undefined) return false;
+  if (appliedInventory(view) === undefined) return false;
   const node = factIfKnown(view.facts, on, 'node');
   const hasJoined = node !== undefined && node?.kubeconfigs.has('kubelet') !== false;
   return on === OPERATOR || (isKnown(view, on) && hasJoined);
@@ -102,7 +102,7 @@ const isSetUp: Condition = (view, on) => {
 /** Whether no change is under way that relies on new manifests or on restarts: of keys, of addresses, or of an external etcd's members. */
 const isAtRest: Condition = (view, on) => {
   const { rotation, keyRotation, members, leaving, machines, controlPlanes } = view.desired;
-  const recorded = new Map(inventoryIn(view)?.hosts.map(({ name, address }) => [name, address]));
+  const recorded = new Map(appliedInventory(view)?.hosts.map(({ name, address }) => [name, address]));
   return (
     isSetUp(view, on) &&
     (rotation ?? keyRotation ?? endpointChange(view) ?? nextPass(view)) === null &&

@@ -7,18 +7,18 @@ import { quorumMargin } from '../state/etcd/quorum.ts';
 import { hasRepairableCertificates } from '../state/keys/certificates.ts';
 import { isUnreachable } from '../state/nodes/leaving-machine.ts';
 import { etcdCertificates } from '../steps/etcd/etcd-certificates.ts';
-import type { BoundStep, Check, Step } from '../steps/lib/types.ts';
+import type { BoundStep, Step, StepVerdict } from '../steps/lib/types.ts';
 import { traitsOf } from '../steps/registry.ts';
 import { budgetOf } from './budget.ts';
 import type { Candidate } from './candidate.ts';
 import { endpointPause } from './endpoint-pause.ts';
 import { factProblem } from './facts.ts';
-import { laterOf } from './later.ts';
+import { followUpOf } from './follow-up.ts';
 import { plannedStep, sealPlan } from './make-plan.ts';
 import { withoutMinority } from './minority.ts';
 import type { Policy } from './policy.ts';
 import { endsMember } from './rules/ends-member.ts';
-import { forgottenIn, leavingHostOf } from './rules/leaving.ts';
+import { forgottenIn, leavingHostOf } from './rules/member-removal.ts';
 import { renewsWithoutMinority } from './rules/renews-only.ts';
 import type { Stage } from './stage.ts';
 import type { Intent, LeavingMachine, PlannedStep, PlanResult } from './types.ts';
@@ -99,7 +99,7 @@ function planFor(
     ...(workflow.warnings?.(view, intent) ?? []),
   ];
   // A further plan would build on the steps that wait.
-  const later = steps.length < ordered.length ? undefined : laterOf(steps, view, intent);
+  const later = steps.length < ordered.length ? undefined : followUpOf(steps, view, intent);
   const besides = { leaving: leavingIn(steps, view), later };
   return { ok: true, plan: sealPlan(intent, { config, at: now }, steps, besides), warnings };
 }
@@ -127,7 +127,7 @@ function judge(candidate: Candidate, view: View, policy: Policy, lacks: readonly
   if (problem !== null) return { is: 'refused', finding: problem, risk: bound.risk };
   const lacked = lackedBy(candidate, view, lacks);
   // Risky steps run in turn, but none has to wait for its turn behind a worker's step that cannot be judged.
-  const check: Check =
+  const check: StepVerdict =
     lacked?.canJudge === false
       ? { is: 'needed', changes: [], risk: isWorker(view, candidate.on) ? 'safe' : bound.risk }
       : bound.judge(view);

@@ -4,7 +4,7 @@ import type { Finding } from '../model/finding.ts';
 import type { Digest, HostId, StepId } from '../model/ids.ts';
 import type { BackupKeys, KeyId } from '../ports/history.ts';
 import type { ClusterKeyName } from '../ports/vault.ts';
-import type { Change, Later, Risk } from '../steps/lib/types.ts';
+import type { Change, FollowUp, Risk } from '../steps/lib/types.ts';
 
 export type Intent =
   /** `held` lists the nodes that this run does not upgrade. `remove` names the objects with data that helm may delete. Empty lists are absent. */
@@ -119,7 +119,7 @@ export interface Plan {
   /** The machines that leave; absent when there are none. */
   leaving?: readonly LeavingMachine[];
   /** The work that is left for the next plan; absent when this plan does everything. */
-  later?: Later;
+  later?: FollowUp;
   steps: readonly PlannedStep[];
 }
 

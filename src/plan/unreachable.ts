@@ -1,11 +1,11 @@
-import { inventoryIn } from '../facts/inventory.ts';
+import { appliedInventory } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
 import { finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { isInReboot } from '../state/nodes/reboot.ts';
-import { postponedFinding, postponedWorkers } from './held.ts';
+import { postponedFinding, postponedWorkers } from './excluded-nodes.ts';
 import type { Intent } from './types.ts';
 
 const LEAVES_OUT: ReadonlySet<Intent['kind']> = new Set(['apply', 'prepare', 'adopt', 'revoke', 'reboot', 'rotate']);
@@ -15,12 +15,12 @@ const LEAVES_OUT: ReadonlySet<Intent['kind']> = new Set(['apply', 'prepare', 'ad
  * nothing in the cluster depends on a worker. `reboot` does not skip a worker that has not come back from its reboot, because the next worker would probably
  * not come back either.
  */
-export function awayWorkers(view: View, intent: Intent): readonly HostId[] {
+export function unreachableWorkers(view: View, intent: Intent): readonly HostId[] {
   const { desired, facts } = view;
   if (!LEAVES_OUT.has(intent.kind) || !isBootstrapped(desired.cluster.phase)) return [];
   // A machine is never skipped if the last apply recorded it in another role, even if cluster.yaml now lists it as a worker. A former control plane may still
   // be a voting member of etcd.
-  const others = inventoryIn(view)?.hosts.filter(({ roles }) => !roles.includes('worker')) ?? [];
+  const others = appliedInventory(view)?.hosts.filter(({ roles }) => !roles.includes('worker')) ?? [];
   const workers = desired.nodes.filter(
     ({ role, host }) =>
       role === 'worker' &&
@@ -37,7 +37,7 @@ export function awayWorkers(view: View, intent: Intent): readonly HostId[] {
 
 /** Returns the view for which a plan is made. It does not include the workers that the plan skips. */
 export function plannedView(all: View, intent: Intent): View {
-  const reached = withoutUnreachable(all, awayWorkers(all, intent));
+  const reached = withoutUnreachable(all, unreachableWorkers(all, intent));
   return withoutUnreachable(reached, postponedWorkers(reached, intent));
 }
 
@@ -60,7 +60,7 @@ export function withoutUnreachable(view: View, away: readonly HostId[]): View {
 const NOT_ASKED = { because: 'it did not answer', code: undefined, action: undefined };
 
 /** Returns the warning about a worker that the plan skips. The warning appears in the plan, and again at the end of the run. */
-export function awayFinding(view: View, host: HostId, { kind }: Intent = { kind: 'apply' }): Finding {
+export function skippedWorkerWarning(view: View, host: HostId, { kind }: Intent = { kind: 'apply' }): Finding {
   const fact = view.facts.hosts.get(host)?.machine;
   if (fact?.is === 'known') return postponedFinding(view, host);
   const { because, code = 'host.unreachable', action: advice } = fact?.is === 'unknown' ? fact : NOT_ASKED;

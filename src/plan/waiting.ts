@@ -1,12 +1,12 @@
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
 import type { StepId } from '../model/ids.ts';
-import { list } from '../model/text.ts';
+import { joinWords } from '../model/text.ts';
 import { situationOf } from '../state/situation.ts';
 import type { Candidate } from './candidate.ts';
 import { type Need, needs, unusableIn } from './needs.ts';
 import type { Intent, PlannedStep } from './types.ts';
-import { awayFinding } from './unreachable.ts';
+import { skippedWorkerWarning } from './unreachable.ts';
 
 /** Something that a plan has to do without, and the steps that need it. */
 export interface Lack {
@@ -25,7 +25,7 @@ export interface Wait {
 export function lacksIn(view: View, intent: Intent): readonly Lack[] {
   const inputs = Map.groupBy(unusableIn(view), ({ finding }) => finding.message);
   return [
-    ...view.desired.away.map(({ id }) => ({ finding: awayFinding(view, id, intent), needs: [] })),
+    ...view.desired.away.map(({ id }) => ({ finding: skippedWorkerWarning(view, id, intent), needs: [] })),
     ...[...inputs.values()].flatMap((same) =>
       same.slice(0, 1).map(
         ({ finding }): Lack => ({
@@ -71,7 +71,7 @@ export function withoutWaits(
       ? kind === 'apply' && situationOf(view).goal === 'converge' && situationOf(view).layout !== 'installer'
       : kind === 'apply' || kind === 'rotate';
     if (!goesOn) return { ...lack.finding, severity: 'error', waiting };
-    const named = list(
+    const named = joinWords(
       waiting.map((title) => `“${title}”`),
       8,
     );

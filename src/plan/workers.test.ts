@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { hostId, OPERATOR, type StepId } from '../model/ids.ts';
 import { plannedStep } from '../testing/views/plan.ts';
 import type { PlannedStep } from './types.ts';
-import { goesOn } from './workers.ts';
+import { mayStartAfterFailure } from './workers.ts';
 
 function step(kind: string, on: string, risk: PlannedStep['risk'] = 'safe'): PlannedStep {
   const host = on === 'operator' ? OPERATOR : hostId(on);
@@ -19,7 +19,7 @@ const steps = [
   step('nodes-ready', 'operator'),
 ];
 const goingOn = (inUse: boolean, failed: PlannedStep[]): string[] =>
-  steps.filter(goesOn(failed, steps, inUse)).map(({ id }) => id);
+  steps.filter(mayStartAfterFailure(failed, steps, inUse)).map(({ id }) => id);
 const after = (...failed: PlannedStep[]): string[] => goingOn(false, failed);
 
 it('lets all others go on when a worker fails, and disturbs nobody then', () => {

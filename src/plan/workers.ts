@@ -11,7 +11,7 @@ export function joinsWorker(step: Pick<PlannedStep, 'kind'>): boolean {
  * the quorum may depend on their repair. During a bootstrap, work continues only if all failures were on workers, because no machine depends on a worker. In
  * both cases only safe steps start, so that no client is disturbed. Steps that depend on a failed step never start.
  */
-export function goesOn(
+export function mayStartAfterFailure(
   failed: readonly PlannedStep[],
   steps: readonly PlannedStep[],
   inUse: boolean,

@@ -24,7 +24,7 @@ export function answerOf(command: ReadCommand, result: ReadResult | undefined, h
 }
 
 /** Runs one read command on a machine. Rejects with the errors of {@link answerOf} and of the machine's `runAll`. */
-export async function ask(host: ReadHost, command: ReadCommand, signal: AbortSignal): Promise<Answer> {
+export async function runRead(host: ReadHost, command: ReadCommand, signal: AbortSignal): Promise<Answer> {
   const [result] = await host.runAll([command], signal);
   return answerOf(command, result, host.id);
 }

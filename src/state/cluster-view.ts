@@ -5,7 +5,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 
 /** Returns the cluster as the Kubernetes API reports it; null while no API server answers. */
-export function clusterOf({ facts }: View): KubeClusterFact | null {
+export function liveCluster({ facts }: View): KubeClusterFact | null {
   return facts.kube.is === 'known' ? facts.kube.value.cluster : null;
 }
 
@@ -15,8 +15,8 @@ export function isNodeOf({ machineId, replaced }: Leaving, node: KubeNodeFact): 
 }
 
 /** Returns the Node with this name. The Node of an old machine with the same name does not count. */
-export function nodeFactOf(view: View, name: string): KubeNodeFact | undefined {
-  const node = clusterOf(view)?.nodes.get(name);
+export function liveNodeNamed(view: View, name: string): KubeNodeFact | undefined {
+  const node = liveCluster(view)?.nodes.get(name);
   const former = view.desired.leaving.find(({ host, replaced }) => replaced && host === name);
   return former !== undefined && node !== undefined && isNodeOf(former, node) ? undefined : node;
 }
@@ -28,7 +28,7 @@ export function nodeVanished(on: HostId, name: string): KeelsonError {
 }
 
 /** Returns this machine's node settings from cluster.yaml. */
-export function nodeOf({ desired }: View, on: HostId): Node {
+export function desiredNode({ desired }: View, on: HostId): Node {
   const node = desired.nodes.find((n) => n.host === on);
   if (node === undefined) throw new Error(`${on} is no node of the configuration`);
   return node;

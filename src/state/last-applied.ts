@@ -1,4 +1,4 @@
-import { inventoryIn } from '../facts/inventory.ts';
+import { appliedInventory } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { rememberedByIdentity } from '../model/memoize.ts';
@@ -52,7 +52,7 @@ export function isKnown(view: View, host: HostId): boolean {
 /** Returns the machines of the last finished apply, in the order of its cluster.yaml; null without an inventory. */
 export function appliedLast(view: View): readonly HostId[] | null {
   return (
-    inventoryIn(view)
+    appliedInventory(view)
       ?.hosts.filter(({ replaced }) => replaced !== true)
       .map(({ name }) => name) ?? null
   );

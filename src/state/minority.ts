@@ -1,6 +1,6 @@
 import { etcdCa } from '../desired/certificates.ts';
 import { clusterKeyFiles } from '../desired/cluster-keys.ts';
-import { inventoryIn } from '../facts/inventory.ts';
+import { appliedInventory } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { quorumOf } from '../model/quorum.ts';
@@ -57,7 +57,7 @@ function hasPass(view: View, on: HostId): boolean {
 function isUnchanging(view: View): boolean {
   const { cluster, machines, leaving } = view.desired;
   const { goal, layout } = situationOf(view);
-  const recorded = inventoryIn(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
+  const recorded = appliedInventory(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
   return (
     cluster.phase === 'handed-over' &&
     goal !== 'bootstrap' &&

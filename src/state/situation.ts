@@ -4,7 +4,7 @@ import { quorumOf } from '../model/quorum.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { needsConversion } from './adoption/conversion.ts';
 import { wasEverComplete } from './cluster-complete.ts';
-import { clusterOf } from './cluster-view.ts';
+import { liveCluster } from './cluster-view.ts';
 import { lossOf } from './etcd/lost-member.ts';
 import { currentLists, memberLists } from './etcd/member-lists.ts';
 import { holdsData, presentMembers } from './etcd/new-member.ts';
@@ -61,7 +61,7 @@ function goalOf(view: View): Goal {
 }
 
 function apiOf(view: View): Situation['api'] {
-  if (clusterOf(view) !== null) return 'answers';
+  if (liveCluster(view) !== null) return 'answers';
   return view.desired.nodes.length > 0 && wasEverComplete(view) ? 'silent' : 'absent';
 }
 
@@ -83,7 +83,7 @@ function needsCertificates(view: View): boolean {
   if (config.spec.etcd.topology !== 'stacked' || currentLists(view).length > 0) return false;
   const isLost = members.some(({ host }) => lossOf(view, host) !== null);
   // An API server whose own certificate has expired may work too, although keelson cannot ask it.
-  if (clusterOf(view) === null) return isLost && members.some(({ host }) => hasExpiredServer(view, host));
+  if (liveCluster(view) === null) return isLost && members.some(({ host }) => hasExpiredServer(view, host));
   return isLost || leaving.some(({ member }) => member !== null);
 }
 

@@ -4,14 +4,14 @@ import type { SettingMistake } from '../config/rules/component-settings.ts';
 import { plannedRules } from '../config/rules/planned.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import { mistakeFinding, settingMistakes } from '../desired/setting-mistakes.ts';
-import { inventoryIn } from '../facts/inventory.ts';
+import { appliedInventory } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
 
 /** Whether the last apply already had each of the mistakes that `plannedRules` find in cluster.yaml. */
 export function areMistakesApplied(view: View): boolean {
   const { desired } = view;
-  if (inventoryIn(view)?.configDigest === configDigest(desired.config)) return true;
+  if (appliedInventory(view)?.configDigest === configDigest(desired.config)) return true;
   const applied = appliedConfig(view);
   const mistakesIn = (config: ClusterConfig) =>
     plannedRules
@@ -39,7 +39,7 @@ function certainMistakes({ desired }: View, config = desired.config): readonly S
 /** Returns the mistakes of `settingMistakes` that the cluster does not have yet. Without a record of the last apply, a running cluster may have all of them. */
 export function newSettingMistakes(view: View): readonly SettingMistake[] {
   const all = certainMistakes(view);
-  if (all.length === 0 || (inventoryIn(view) === undefined && view.desired.cluster.phase === 'new')) return all;
+  if (all.length === 0 || (appliedInventory(view) === undefined && view.desired.cluster.phase === 'new')) return all;
   const old = certainMistakes(view, appliedConfig(view)).map(({ message, key = message }) => key);
   // A cluster that keelson has created has no adopted flags, even if that record is missing.
   const { cluster, config } = view.desired;
@@ -50,7 +50,7 @@ export function newSettingMistakes(view: View): readonly SettingMistake[] {
 
 /** Warns about the mistakes of a running cluster. The planner or the preflight checks refuse new ones, and the upgrade checks those of the next version. */
 export function mistakeWarnings(view: View): readonly Finding[] {
-  if (inventoryIn(view)?.kubernetesVersion !== view.desired.config.spec.kubernetesVersion) return [];
+  if (appliedInventory(view)?.kubernetesVersion !== view.desired.config.spec.kubernetesVersion) return [];
   const all = certainMistakes(view);
   if (all.length === 0) return [];
   const refused = newSettingMistakes(view).flatMap(({ refusesPlan, message }) => (refusesPlan ? message : []));

@@ -1,14 +1,14 @@
 import { hostId } from '../model/ids.ts';
 import type { CommandResult } from '../ports/host.ts';
-import type { World } from '../ports/world.ts';
+import type { StepContext } from '../ports/step-context.ts';
 
 type PortName = 'host' | 'etcd' | 'kube' | 'pki' | 'vault' | 'clock' | 'random';
 
 /** The parts of a `World` that a test provides: some methods of some ports, and any other fields. */
-type WorldParts = { [Name in PortName]?: Partial<World[Name]> } & Partial<Omit<World, PortName>>;
+type WorldParts = { [Name in PortName]?: Partial<StepContext[Name]> } & Partial<Omit<StepContext, PortName>>;
 
 /** Returns a `World` with these parts. Calling any other method of a port throws an error that names the method. */
-export function worldWith({ host, etcd, kube, pki, vault, clock, random, ...more }: WorldParts = {}): World {
+export function worldWith({ host, etcd, kube, pki, vault, clock, random, ...more }: WorldParts = {}): StepContext {
   const { signal } = new AbortController();
   return {
     host: portWith('host', { id: hostId('cp-0'), ...host }),
@@ -19,7 +19,7 @@ export function worldWith({ host, etcd, kube, pki, vault, clock, random, ...more
     vault: portWith('vault', vault),
     clock: portWith('clock', clock),
     random: portWith('random', random),
-    runLocally: portWith<World>('world').runLocally,
+    runLocally: portWith<StepContext>('world').runLocally,
     takeTurn: async () => {},
     signal,
     idle: signal,

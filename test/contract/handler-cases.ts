@@ -1,7 +1,7 @@
 import { parse as parseYaml, stringify } from 'yaml';
 import { desire } from '../../src/desired/desire.ts';
 import type { Desired } from '../../src/desired/types.ts';
-import { absentPackages, brokenRepositories, saidBy } from '../../src/diagnosis/apt-words.ts';
+import { absentPackages, brokenRepositories, saidBy } from '../../src/diagnosis/apt-output.ts';
 import { balancerUseProbe } from '../../src/facts/balancer-use.ts';
 import { etcdDataProbe, parseTexts } from '../../src/facts/files.ts';
 import { machineProbe } from '../../src/facts/machine.ts';

@@ -3,7 +3,7 @@ import { ensureBundle } from '../../lab/bundle/index.ts';
 import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { createLab, type Lab } from '../../lab/index.ts';
 import { becomeRedHat } from '../../lab/red-hat.ts';
-import { absentPackages } from '../../src/diagnosis/dnf-words.ts';
+import { absentPackages } from '../../src/diagnosis/dnf-output.ts';
 import { inspectFiles } from '../../src/ports/commands/files/files.ts';
 import { DNF_REPOSITORY } from '../../src/ports/commands/software/dnf.ts';
 import { packageTrial } from '../../src/ports/commands/software/package-trial.ts';

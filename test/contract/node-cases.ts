@@ -1,6 +1,6 @@
 import { parseAllDocuments } from 'yaml';
 import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
-import { components } from '../../src/desired/components.ts';
+import { staticPodComponents } from '../../src/desired/components.ts';
 import { componentsOf } from '../../src/facts/components.ts';
 import { INSTALLED } from '../../src/facts/kube-installed.ts';
 import { nodeIn } from '../../src/facts/node.ts';
@@ -128,7 +128,7 @@ export const nodeCases = {
       const found = componentsOf(made, config, []);
       const shown =
         found.is === 'made'
-          ? components.map((name) => {
+          ? staticPodComponents.map((name) => {
               const command = manifestCommand(found.texts[name]);
               return [command[0], command.filter((argument) => /^--(?:etcd-servers|leader-elect)=/.test(argument))];
             })

@@ -8,7 +8,7 @@ import type { View } from '../../src/facts/types.ts';
 import { OPERATOR } from '../../src/model/ids.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import { systemClock as clock } from '../../src/operations/open/local.ts';
-import type { Check, Step } from '../../src/steps/lib/types.ts';
+import type { Step, StepVerdict } from '../../src/steps/lib/types.ts';
 import { STACKED } from '../../src/testing/views/nodes.ts';
 import { known, openVault, scene } from '../../src/testing/views/scene.ts';
 import { worldWith } from '../../src/testing/world.ts';
@@ -17,7 +17,7 @@ import type { Servers } from './servers.ts';
 /** A step that applies objects, for one cluster.yaml. Each call reads the cluster again. */
 export interface ObjectStep {
   readonly view: () => Promise<View>;
-  readonly check: () => Promise<Check>;
+  readonly check: () => Promise<StepVerdict>;
   /** Returns the step's lines in the plan, or its refusal. */
   readonly plan: () => Promise<string[]>;
   /** Runs the step, and throws if it is still needed afterwards. */

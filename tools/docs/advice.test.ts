@@ -31,7 +31,7 @@ const FILES: Readonly<Record<string, string>> = {
   'etcd-cluster/plan/rotate.ts': 'the advice begins with a backup',
   'etcd-cluster/steps/rebuilt.ts': NEVER_USED,
   'plan/refusals/changes/changes.ts': NEVER_USED,
-  'plan/refusals/etcd/expired-remains.ts': 'the machine has no data, or the first apply has not ended',
+  'plan/refusals/etcd/expired-kubeadm-certificates.ts': 'the machine has no data, or the first apply has not ended',
   'plan/refusals/ownership/foreign-nodes.ts': 'the machine has only copies, or keys that a rotation has dropped',
   'plan/refusals/etcd/lost-data.ts': NEVER_USED,
   'steps/machine/host-record.ts': OF_OTHERS,

@@ -25,7 +25,7 @@ export const linuxOnly: readonly string[] = [
   'src/operations/bundle/http.test.ts',
   'src/operations/open/{company-cas,software}.test.ts',
   'src/pki/{ca,issuer}.test.ts',
-  'src/plan/refusals/vault/authority.test.ts',
+  'src/plan/refusals/vault/unusable-etcd-ca.test.ts',
   'src/vault/vault.test.ts',
   'test/contract/etcd-admin.test.ts',
 ];

@@ -8,7 +8,7 @@ import { at, parsedFields } from '../../render/fields.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
 import { SYSTEM_NAMESPACE } from '../../state/control-plane/administrators.ts';
 import type { Symptom } from '../causes.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 
 /** The subjects that stand for a whole class of clients, the widest first. */
 const EVERYBODY: readonly (readonly [who: string, ...subjects: string[]])[] = [
@@ -29,7 +29,7 @@ export function openGrants(grants: readonly LiveGrant[]): readonly Symptom[] {
     const [first] = open;
     if (first === undefined) return [];
     const is = open.some(({ power, namespace }) => power === 'everything' && !namespace) ? 'is' : 'can become';
-    const bindings = list([...new Set(open.map((grant) => sanitizedLine(bindingText(grant))))]);
+    const bindings = joinWords([...new Set(open.map((grant) => sanitizedLine(bindingText(grant))))]);
     const kind = first.namespace === undefined ? 'clusterrolebinding' : `-n ${first.namespace} rolebinding`;
     const action = `Give the clients that need it their own binding, and remove ${first.subject.name}: kubectl edit ${kind} ${sanitizedLine(first.binding)}`;
     const message = `${who} ${is} an administrator, through the binding ${bindings}`;
@@ -58,7 +58,7 @@ export function isOpenKubelet({ argv, config }: Omit<KubeletSettings, 'host'>): 
 export function openKubelets(kubelets: readonly KubeletSettings[]): readonly Symptom[] {
   const on = kubelets.filter(isOpenKubelet).map(({ host }) => host);
   if (on.length === 0) return [];
-  const message = `anybody who reaches the kubelet on ${list(on)} can run commands in its pods: it allows all anonymous requests`;
+  const message = `anybody who reaches the kubelet on ${joinWords(on)} can run commands in its pods: it allows all anonymous requests`;
   const action =
     'Set authentication.anonymous.enabled: false and authorization.mode: Webhook in the kubelet’s configuration, remove the flags that override them, and restart the kubelet.';
   return [{ ...finding('status.open-access', 'error', message, { action }), on }];
@@ -66,7 +66,7 @@ export function openKubelets(kubelets: readonly KubeletSettings[]): readonly Sym
 
 export function lastingTokenFindings(ids: readonly string[]): readonly Finding[] {
   if (ids.length === 0) return [];
-  const message = `the bootstrap token ${list(ids.map(sanitizedLine))} never expires: whoever has it can join a machine to the cluster`;
+  const message = `the bootstrap token ${joinWords(ids.map(sanitizedLine))} never expires: whoever has it can join a machine to the cluster`;
   const action = `Run kubeadm token delete ${ids.map(sanitizedLine).join(' ')}, and create a token for each join.`;
   return [finding('inspect.credential', 'warning', message, { action })];
 }
@@ -75,14 +75,14 @@ export function keysOnWorkers(workers: readonly { host: HostId; files: Iterable<
   const key = `${paths.pkiDirectory}/ca.key`;
   const on = workers.filter(({ files }) => [...files].includes(key)).map(({ host }) => host);
   if (on.length === 0) return [];
-  const message = `the key of the cluster’s CA is on the worker ${list(on)}: whoever is root there can become an administrator`;
+  const message = `the key of the cluster’s CA is on the worker ${joinWords(on)}: whoever is root there can become an administrator`;
   const action = `Check that the control planes have this key, and delete ${key} on the workers.`;
   return [finding('inspect.credential', 'warning', message, { action })];
 }
 
 export function etcdKeysOnWorkers(on: readonly HostId[]): readonly Finding[] {
   if (on.length === 0) return [];
-  const message = `Kubespray has left a client key of etcd in /etc/ssl/etcd on the worker ${list(on)}: whoever is root there can read and change all Secrets`;
+  const message = `Kubespray has left a client key of etcd in /etc/ssl/etcd on the worker ${joinWords(on)}: whoever is root there can read and change all Secrets`;
   const action =
     'Check that the pod network does not store its data in etcd itself. Then run keelson rotate etcd-ca on the adopted cluster, which revokes these keys.';
   return [finding('inspect.credential', 'warning', message, { action })];

@@ -3,7 +3,7 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { Symptom } from '../causes.ts';
 import type { ApiServerReport } from '../status/types.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 
 type Readiness = Omit<ApiServerReport, 'host' | 'address'>;
 
@@ -42,7 +42,7 @@ export function serverFindings(servers: readonly Server[], isUp: boolean): reado
     return [finding('status.api-server-unknown', 'error', message, { host })];
   });
   if (isUp) return single;
-  const each = list(servers.map((server) => `${server.host} (${troubleOf(server)})`));
+  const each = joinWords(servers.map((server) => `${server.host} (${troubleOf(server)})`));
   const unreached = `keelson cannot reach a ready API server through its SSH connections to the control planes: ${each}`;
   const none = servers.every(({ ready }) => ready === false)
     ? finding('status.no-api-server', 'error', `no API server is ready: ${each}`)
@@ -52,5 +52,5 @@ export function serverFindings(servers: readonly Server[], isUp: boolean): reado
 
 function troubleOf({ failing, problem }: Readiness): string {
   if (problem !== null) return sanitizedLine(problem);
-  return failing.length === 0 ? 'it does not say why' : `${list(failing.map(sanitizedLine))} failed`;
+  return failing.length === 0 ? 'it does not say why' : `${joinWords(failing.map(sanitizedLine))} failed`;
 }

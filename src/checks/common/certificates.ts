@@ -2,7 +2,7 @@ import { finding, type Severity } from '../../model/finding.ts';
 import type { Validity } from '../../state/keys/renewal.ts';
 import type { Symptom } from '../causes.ts';
 import type { CertificateReport } from '../status/types.ts';
-import { list, plural, span } from '../text.ts';
+import { joinWords, plural, span } from '../text.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -56,7 +56,7 @@ export function expiryFindings(all: readonly JudgedCertificate[], now: number): 
     if (!first?.severity) return [];
     const { severity, action, title, fault } = first;
     const [names, hosts] = [[...new Set(same.map(({ name }) => name))], [...new Set(same.map(({ host }) => host))]];
-    const what = title ?? `${list(names, 4)} on ${list(hosts)}`;
+    const what = title ?? `${joinWords(names, 4)} on ${joinWords(hosts)}`;
     const isSameDay = same.every(({ notAfter }) => notAfter.slice(0, 10) === first.notAfter.slice(0, 10));
     const end = `${isSameDay ? '' : 'first '}${expiryText(first, now, isSameDay && !fault && names.length > 1)}`;
     const message = `${what}${fault ? ` ${fault}. It` : isSameDay ? '' : ': the'} ${end}`;

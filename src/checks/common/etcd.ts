@@ -4,7 +4,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { size } from '../../model/text.ts';
 import type { MemberStatus } from '../../ports/etcd-admin.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 
 /** The status of an etcd member that has answered. */
 export interface Answered extends MemberStatus {
@@ -32,7 +32,7 @@ export function alarmFindings(all: readonly Answered[]): readonly Finding[] {
     })),
   );
   return [...Map.groupBy(raised, ({ type }) => type)].map(([type, same]) => {
-    const by = list([...new Set(same.map((alarm) => alarm.by))].sort());
+    const by = joinWords([...new Set(same.map((alarm) => alarm.by))].sort());
     const { code = 'status.alarm', means = 'keelson does not know this alarm' } = EXPLAINED[type] ?? {};
     return finding(code, 'error', `alarm ${sanitizedLine(type)} raised by ${by}: ${means}`);
   });

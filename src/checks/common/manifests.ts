@@ -3,7 +3,7 @@ import { paths } from '../../desired/paths.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { Symptom } from '../causes.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 
 /** Reports static pods without a manifest, which the kubelet stops at once. Those in `invalid` have a file that holds no pod. */
 export function missingManifests(
@@ -11,7 +11,7 @@ export function missingManifests(
   { invalid = [], ...details }: { host: HostId; action?: string | undefined; invalid?: readonly string[] },
 ): readonly Symptom[] {
   if (missing.length === 0) return [];
-  const files = list(missing.map((pod) => `${invalid.includes(pod) ? 'valid ' : ''}${pod}.yaml`));
+  const files = joinWords(missing.map((pod) => `${invalid.includes(pod) ? 'valid ' : ''}${pod}.yaml`));
   const effect = missing.length === 1 ? `its ${missing[0]} does not run` : 'these do not run';
   const message = `${paths.manifestDirectory} on ${details.host} has no ${files}: ${effect}`;
   const found = finding('status.manifest-missing', 'error', message, details);

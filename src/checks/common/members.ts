@@ -2,7 +2,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import type { Symptom } from '../causes.ts';
-import { list, plural, sanitizedLine } from '../text.ts';
+import { joinWords, plural, sanitizedLine } from '../text.ts';
 import type { Answered } from './etcd.ts';
 
 /** The answers of etcd's members. */
@@ -48,10 +48,10 @@ function noQuorum({ members, quorum, withoutQuorum: action }: Heard): Symptom {
   const silent = silentMembers({ members });
   const leaderless = members.flatMap(({ host, isLeaderless }) => (isLeaderless ? [host] : []));
   if (quorum.held === null) {
-    const away = `${list(silent)} ${silent.length === 1 ? 'does' : 'do'} not answer`;
+    const away = `${joinWords(silent)} ${silent.length === 1 ? 'does' : 'do'} not answer`;
     if (leaderless.length === 0)
       return finding('status.out-of-reach', 'error', `${away}: cannot tell whether etcd takes writes`);
-    const message = `${away}, and ${list(leaderless)} ${leaderless.length === 1 ? 'sees' : 'see'} no leader: etcd probably takes no writes`;
+    const message = `${away}, and ${joinWords(leaderless)} ${leaderless.length === 1 ? 'sees' : 'see'} no leader: etcd probably takes no writes`;
     return { ...finding('status.out-of-reach', 'error', message, { action }), part: 'quorum' };
   }
   const [answering, needed] = [members.length - silent.length, quorumOf(quorum.voters)];
@@ -65,7 +65,7 @@ function noQuorum({ members, quorum, withoutQuorum: action }: Heard): Symptom {
 export function splitFindings(all: readonly Answered[]): readonly Finding[] {
   const clusters = [...Map.groupBy(all, ({ clusterId }) => clusterId)];
   if (clusters.length < 2) return [];
-  const parts = clusters.map(([id, members]) => `${id} on ${list(members.map(({ host }) => host))}`).join('; ');
+  const parts = clusters.map(([id, members]) => `${id} on ${joinWords(members.map(({ host }) => host))}`).join('; ');
   const action =
     'First make a backup copy of each member’s data directory. Then find out which etcd cluster has your data, and stop the members of the other clusters.';
   return [finding('status.cluster-split', 'error', `etcd has split into separate clusters: ${parts}`, { action })];

@@ -1,10 +1,10 @@
 import type { KubeNodeFact } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 
 export function pressureText(node: string, pressures: readonly string[]): string {
-  return `node ${node} is evicting pods, and accepts no new ones: ${list(pressures.map(sanitizedLine))}`;
+  return `node ${node} is evicting pods, and accepts no new ones: ${joinWords(pressures.map(sanitizedLine))}`;
 }
 
 /** Reports a node that is not Ready, or is under pressure. `why` must be fit to print. */

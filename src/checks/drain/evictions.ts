@@ -2,10 +2,10 @@ import type { PodBudget } from '../../facts/upgrade/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { selects } from '../../model/label-selector.ts';
 import { isDnsBudget } from '../../render/dns.ts';
-import { nodeFactOf } from '../../state/cluster-view.ts';
+import { liveNodeNamed } from '../../state/cluster-view.ts';
 import { isInMaintenance } from '../../state/nodes/cordoned.ts';
 import { hasNoController, isAccepted, mayBeBound, podName } from '../../state/nodes/leaving-pods.ts';
-import { list, plural } from '../text.ts';
+import { joinWords, plural } from '../text.ts';
 import type { DrainInput, LeavingPod } from './types.ts';
 
 /** Finds pods that would block the drain of their node, or would lose data when they are evicted. */
@@ -18,9 +18,14 @@ export function evictions(input: DrainInput): readonly Finding[] {
 
 function alone(leaving: readonly LeavingPod[]): Finding[] {
   return [...Map.groupBy(leaving.filter(hasNoController), ({ host }) => host)].map(([host, pods]) =>
-    finding('drain.alone', 'error', `no controller would recreate these pods of ${host}: ${list(pods.map(podName))}`, {
-      host,
-    }),
+    finding(
+      'drain.alone',
+      'error',
+      `no controller would recreate these pods of ${host}: ${joinWords(pods.map(podName))}`,
+      {
+        host,
+      },
+    ),
   );
 }
 
@@ -47,7 +52,7 @@ function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
     const [budget, ...more] = own;
     if (budget === undefined) continue;
     if (more.length > 0) {
-      const names = list(own.map(({ name }) => name));
+      const names = joinWords(own.map(({ name }) => name));
       const message = `${podName(pod)} on ${pod.host} can never be evicted, because it has several PodDisruptionBudgets: ${names}`;
       found.push(finding('drain.budget', blocking, message, { host: pod.host, action: ONE_BUDGET }));
     } else if (budget.disruptionsAllowed === 0 && (pod.ready || !budget.letsUnreadyGo)) {
@@ -61,7 +66,7 @@ function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
     const why = isForEver
       ? `it requires ${desiredHealthy} of its ${expectedPods} pods to be healthy`
       : 'some of its pods are not ready';
-    const places = list(pods.map((pod) => `${pod.name} on ${pod.host}`));
+    const places = joinWords(pods.map((pod) => `${pod.name} on ${pod.host}`));
     const message = `PodDisruptionBudget ${namespace}/${name} allows no eviction, because ${why}: ${places}`;
     const [host, ...others] = new Set(pods.map((pod) => pod.host));
     const details = { action: WITH_ROOM, ...(host === undefined || others.length > 0 ? {} : { host }) };
@@ -78,11 +83,11 @@ function pinnedToCordoned({ view, purpose, leaving }: DrainInput): Finding[] {
     (pod) =>
       purpose !== 'removal' &&
       mayBeBound(pod) &&
-      nodeFactOf(view, pod.node)?.unschedulable === true &&
+      liveNodeNamed(view, pod.node)?.unschedulable === true &&
       !isInMaintenance(view, pod.host),
   );
   return [...Map.groupBy(pinned, ({ host }) => host)].map(([host, pods]) => {
-    const message = `${host} was cordoned by somebody else, so keelson will not uncordon it after the drain. These pods may be unable to run on another node, and would then stay down: ${list(pods.map(podName))}`;
+    const message = `${host} was cordoned by somebody else, so keelson will not uncordon it after the drain. These pods may be unable to run on another node, and would then stay down: ${joinWords(pods.map(podName))}`;
     return finding('drain.worse-off', 'warning', message, {
       host,
       action: `Uncordon ${host} first, so that the pods can return to it. Or leave it out with --except ${host}.`,
@@ -93,7 +98,7 @@ function pinnedToCordoned({ view, purpose, leaving }: DrainInput): Finding[] {
 function localData(leaving: readonly LeavingPod[]): Finding[] {
   const pods = leaving.filter((pod) => pod.hasEmptyDir && !hasNoController(pod));
   if (pods.length === 0) return [];
-  const places = list(pods.map((pod) => `${podName(pod)} on ${pod.host}`));
+  const places = joinWords(pods.map((pod) => `${podName(pod)} on ${pod.host}`));
   const lose = pods.length === 1 ? 'loses' : 'lose';
   return [
     finding(

@@ -2,7 +2,7 @@ import type { PlacedPod, PodWebhook } from '../../facts/upgrade/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { admits, serves, webhookTitle } from '../../state/nodes/pod-webhooks.ts';
 import { workersAtOnce } from '../../state/nodes/worker-budget.ts';
-import { list } from '../text.ts';
+import { joinWords } from '../text.ts';
 import type { DrainInput } from './types.ts';
 
 /**
@@ -39,7 +39,7 @@ function problemsOf(hook: PodWebhook, { view, purpose, hasBegun, workloads, leav
     return [finding('upgrade.webhook', 'error', message, { host })];
   }
   if (others.length >= workersAtOnce(view)) return [];
-  const message = `${title} has all its pods on ${list([host, ...others])}, which will be drained. The webhook must admit its own new pods, so one of its pods must always run. keelson therefore evicts them one at a time`;
+  const message = `${title} has all its pods on ${joinWords([host, ...others])}, which will be drained. The webhook must admit its own new pods, so one of its pods must always run. keelson therefore evicts them one at a time`;
   const action = 'Make sure that another node can run a pod of the webhook. Otherwise the drain fails.';
   return [finding('upgrade.webhook', 'warning', message, { action })];
 }

@@ -2,7 +2,7 @@ import { verdictOf } from '../../adoption/describe.ts';
 import { controllerOf, listedIn } from '../../adoption/draft.ts';
 import { finding } from '../../model/finding.ts';
 import { holdsOf } from '../../state/adoption/holds.ts';
-import { list, plural } from '../text.ts';
+import { joinWords, plural } from '../text.ts';
 import { hostsOf } from './common.ts';
 import type { Answer, InspectInput } from './types.ts';
 
@@ -27,9 +27,14 @@ export function adoption({ survey, managed, login }: InspectInput): Answer {
       // The topic Backups names the image for restores.
       ...verdict.warnings.filter(({ code }) => code !== 'backup.restore-image'),
       ...holds.map(({ name, hosts: on, what, blocks, lift }) => ({
-        ...finding('inspect.adoption', 'info', `hold ${name}${on.length === 0 ? '' : ` on ${list(on)}`}: ${what}`, {
-          action: lift,
-        }),
+        ...finding(
+          'inspect.adoption',
+          'info',
+          `hold ${name}${on.length === 0 ? '' : ` on ${joinWords(on)}`}: ${what}`,
+          {
+            action: lift,
+          },
+        ),
         details: [`keelson may refuse: ${blocks.join(', ')}`],
       })),
       ...[...leftOut].map(([controller, machines]) =>
@@ -57,7 +62,7 @@ export function adoption({ survey, managed, login }: InspectInput): Answer {
     ],
     unchecked: [
       ...('unread' in managed ? [`holds: ${managed.unread}`] : []),
-      ...(unread.length === 0 ? [] : [`holds on ${list(unread)}: no answer`]),
+      ...(unread.length === 0 ? [] : [`holds on ${joinWords(unread)}: no answer`]),
       ...(survey.api.is === 'unknown' ? ['which other machines the cluster has: name them all for keelson adopt'] : []),
     ],
   };

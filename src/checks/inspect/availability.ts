@@ -1,7 +1,7 @@
 import { kubeadmConfigIn } from '../../adoption/draft.ts';
 import { textOf } from '../../adoption/kubeadm-defaults.ts';
 import { manifestCopies } from '../../adoption/refusals.ts';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import { nodeFact } from '../../facts/kube.ts';
 import { flagsOn, isLoopback, manifestPaths, parseHostPorts, type Seen, seenIn } from '../../facts/survey/cluster.ts';
@@ -103,7 +103,7 @@ function manifests(survey: Survey): readonly Symptom[] {
   const action = 'Put a valid manifest back. kubeadm keeps those before each upgrade in /etc/kubernetes/tmp.';
   return [
     ...seenIn(survey, 'control-plane').flatMap(({ id: host, seen }) => {
-      const pods = [...components, ...(lacksStackedEtcd(seen) ? (['etcd'] as const) : [])];
+      const pods = [...staticPodComponents, ...(lacksStackedEtcd(seen) ? (['etcd'] as const) : [])];
       const missing = pods.filter((pod) => manifestWords(seen.manifests.get(manifestPaths[pod]) ?? '').length === 0);
       const invalid = missing.filter((pod) => seen.manifests.has(manifestPaths[pod]));
       return missingManifests(missing, { host, action, invalid });
@@ -122,7 +122,7 @@ function lacksStackedEtcd(seen: Seen['seen']): boolean {
 /** Compares the components' processes with their manifests. */
 function processes(survey: Survey): readonly Symptom[] {
   return seenIn(survey, 'control-plane').flatMap(({ id: host, seen }) =>
-    components.flatMap((component): Symptom[] => {
+    staticPodComponents.flatMap((component): Symptom[] => {
       const running = seen.node.componentArguments.get(component) ?? [];
       const text = seen.manifests.get(manifestPaths[component]) ?? '';
       if (manifestWords(text).length === 0) return [];

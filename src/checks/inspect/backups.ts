@@ -5,7 +5,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { furtherImage, restoreImageWarnings } from '../../state/etcd/restore-image.ts';
 import { factIfKnown } from '../../state/fact.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { hostsOf, unseenIn } from './common.ts';
 import type { Answer, InspectInput } from './types.ts';
 
@@ -32,7 +32,7 @@ export function backups(input: InspectInput): Answer {
     },
   );
   return {
-    summary: names.length === 0 ? 'none found' : `found ${list(names, 3)}`,
+    summary: names.length === 0 ? 'none found' : `found ${joinWords(names, 3)}`,
     findings: [
       ...(names.length === 0 ? [none] : []),
       ...restoreImages(input),

@@ -3,7 +3,7 @@ import { seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey, SurveyedMachine } from '../../facts/survey/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { compareVersions } from '../../model/version.ts';
-import { list } from '../text.ts';
+import { joinWords } from '../text.ts';
 import type { Answer } from './types.ts';
 
 export const DAY_MS = 86_400_000;
@@ -28,7 +28,7 @@ export function asWarning<T extends Finding>(found: T): T {
 }
 
 export function hostsOf(machines: readonly { id: string }[]): string {
-  return list([...new Set(machines.map(({ id }) => id))]);
+  return joinWords([...new Set(machines.map(({ id }) => id))]);
 }
 
 /** Returns the versions of the API servers' images, the oldest first. */

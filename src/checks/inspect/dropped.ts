@@ -2,14 +2,14 @@ import { kubeadmConfigIn } from '../../adoption/draft.ts';
 import { addonResources, mapsIn } from '../../adoption/kubeadm-defaults.ts';
 import { extraNames } from '../../adoption/names.ts';
 import { installerOf } from '../../adoption/refusals.ts';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { type StaticPod, seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey } from '../../facts/survey/types.ts';
 import type { Fields } from '../../model/fields.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { at, parsedFields } from '../../render/fields.ts';
-import { list, plural, sanitizedLine } from '../text.ts';
+import { joinWords, plural, sanitizedLine } from '../text.ts';
 import { notChecked, unseenIn } from './common.ts';
 import {
   type Difference,
@@ -40,7 +40,9 @@ export function droppedSettings(survey: Survey): readonly DroppedSetting[] {
   const [config, shared] = [kubeadmConfigIn(survey), sharedKubeletConfig(survey)];
   if (!isReadable(config)) return [];
   // kubeadm does not upgrade an external etcd.
-  const pods: readonly StaticPod[] = at(config, ['etcd', 'external']) ? components : [...components, 'etcd'];
+  const pods: readonly StaticPod[] = at(config, ['etcd', 'external'])
+    ? staticPodComponents
+    : [...staticPodComponents, 'etcd'];
   const all = [
     ...pods.flatMap((component) =>
       seenIn(survey, 'control-plane').flatMap((machine) =>
@@ -96,12 +98,12 @@ function findingOf(same: readonly DroppedSetting[]): InspectedFinding {
   const [{ component, hosts }] = same as [DroppedSetting];
   const data = same.find(({ kind, becomes }) => kind === 'volume' && becomes !== undefined);
   if (data !== undefined) {
-    const message = `an upgrade would start etcd on ${list(hosts)} with the old or empty directory ${data.becomes}, and lose the data in ${data.name}`;
+    const message = `an upgrade would start etcd on ${joinWords(hosts)} with the old or empty directory ${data.becomes}, and lose the data in ${data.name}`;
     const action = `Before an upgrade, set etcd.local.dataDir to ${data.name} in the ConfigMap kubeadm-config. All control planes must have their data there.`;
     return { ...finding('inspect.dropped', 'error', message, { action }), details: same.map(lineOf) };
   }
   if (isOfDropIn(same[0])) {
-    const message = `the kubelet on ${list(hosts)} would lose its flags in 10-kubeadm.conf, because the next package of kubeadm replaces that file`;
+    const message = `the kubelet on ${joinWords(hosts)} would lose its flags in 10-kubeadm.conf, because the next package of kubeadm replaces that file`;
     const action =
       'Before an upgrade, move them to KUBELET_EXTRA_ARGS in /etc/default/kubelet, or in /etc/sysconfig/kubelet with rpm packages.';
     return { ...finding('inspect.dropped', 'warning', message, { action }), details: same.map(lineOf) };
@@ -109,7 +111,7 @@ function findingOf(same: readonly DroppedSetting[]): InspectedFinding {
   const vital = same.find(({ name, value }) => value !== null && VITAL.test(name));
   const verb = same.some(({ value }) => value === null) ? 'change' : 'lose';
   const effect = vital?.name.includes('encryption') ? 'could not read its encrypted Secrets' : 'may not find its data';
-  const message = `${component}${hosts.length === 0 ? '' : ` on ${list(hosts)}`} would ${verb} ${same.length === 1 ? 'this setting' : 'these settings'}${vital === undefined ? '' : `, and then ${effect}`}`;
+  const message = `${component}${hosts.length === 0 ? '' : ` on ${joinWords(hosts)}`} would ${verb} ${same.length === 1 ? 'this setting' : 'these settings'}${vital === undefined ? '' : `, and then ${effect}`}`;
   const action =
     hosts.length === 0
       ? 'Save these settings, and apply them again after each upgrade.'
@@ -125,7 +127,7 @@ function lostNames(survey: Survey, config: Fields): readonly InspectedFinding[] 
   const names = extraNames(seenIn(survey, 'control-plane'), 'apiserver.crt', [String(config.controlPlaneEndpoint)]);
   const lost = names.filter((name) => !(Array.isArray(given) && given.includes(name)));
   if (lost.length === 0) return [];
-  const message = `only the API servers’ certificates have the SANs ${list(lost.map(sanitizedLine), 10)}. Renewals and upgrades keep them, but a new control plane would lack them, because kubeadm-config does not list them`;
+  const message = `only the API servers’ certificates have the SANs ${joinWords(lost.map(sanitizedLine), 10)}. Renewals and upgrades keep them, but a new control plane would lack them, because kubeadm-config does not list them`;
   const action = 'Add them to apiServer.certSANs in the ConfigMap kubeadm-config.';
   return [finding('inspect.dropped', 'info', message, { action })];
 }
@@ -149,7 +151,7 @@ export function dropped(survey: Survey): Answer {
         'Check whether they contain the settings that this report lists. An upgrade that uses them again keeps those settings.',
     },
   );
-  const owners = list([...new Set(settings.map(({ component }) => component))]);
+  const owners = joinWords([...new Set(settings.map(({ component }) => component))]);
   return {
     summary:
       settings.length === 0

@@ -7,7 +7,7 @@ import { flagValue } from '../../render/flags.ts';
 import { spaceBounds } from '../../state/etcd/etcd-space.ts';
 import { alarmFindings, databaseFindings } from '../common/etcd.ts';
 import { type Heard, learnerFinding, memberDown, quorumFindings, splitFindings } from '../common/members.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { hostsOf } from './common.ts';
 import type { Answer } from './types.ts';
 
@@ -136,7 +136,7 @@ function oddMembers(survey: Survey): readonly Finding[] {
       return [{ ...learnerFinding({ id, name, peerUrls }, answersIn(survey), { action }), severity: 'warning' }];
     }
     if (!isLoopback(parseHostPorts(peerUrls[0])[0]?.address ?? '')) return [];
-    const message = `${member} has a loopback address in its peer URL ${sanitizedLine(list(peerUrls))}, so no other member can join`;
+    const message = `${member} has a loopback address in its peer URL ${sanitizedLine(joinWords(peerUrls))}, so no other member can join`;
     const action = `Run etcdctl member update ${id} --peer-urls=URL. If the member’s certificates or static pod manifest lack the machine’s address, put it there first.`;
     return [finding('inspect.fragile', 'warning', message, { action })];
   });

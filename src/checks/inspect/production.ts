@@ -6,7 +6,7 @@ import { limitDemands } from '../production/limits.ts';
 import { peopleDemands } from '../production/people.ts';
 import type { DemandCheck, ProductionInput, Verdict } from '../production/types.ts';
 import { workerDemands } from '../production/workers.ts';
-import { list } from '../text.ts';
+import { joinWords } from '../text.ts';
 import { notChecked, unseenIn } from './common.ts';
 import type { Answer, InspectInput } from './types.ts';
 
@@ -70,7 +70,7 @@ export function production({ survey, managed, grants }: InspectInput): Answer {
       ),
     ),
     unchecked: [
-      ...(unknown.length === 0 ? [] : [`${list(unknown)}: the API did not answer`]),
+      ...(unknown.length === 0 ? [] : [`${joinWords(unknown)}: the API did not answer`]),
       ...unseenIn(survey, 'control-plane', 'etcd'),
     ],
   };

@@ -1,6 +1,6 @@
 import { kubeadmConfigIn } from '../../adoption/draft.ts';
 import { extraArgsIn, textOf } from '../../adoption/kubeadm-defaults.ts';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { nodeFact } from '../../facts/kube.ts';
 import { flagsOn, type Seen, seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey } from '../../facts/survey/types.ts';
@@ -13,7 +13,7 @@ import type { NameValue } from '../../render/kubeadm-config.ts';
 import { drainFindings } from '../drain/index.ts';
 import { diskSpace } from '../preflight/disk.ts';
 import { REFUSES_CGROUP_V1 } from '../preflight/platform.ts';
-import { list, plural } from '../text.ts';
+import { joinWords, plural } from '../text.ts';
 import { upgradeNotes } from '../upgrade/advice.ts';
 import { deprecated } from '../upgrade/deprecated.ts';
 import { runtime } from '../upgrade/runtime.ts';
@@ -58,7 +58,7 @@ export function upgrade({ survey, managed }: InspectInput): Answer {
       ...all.flatMap(({ code, message }) => (code === 'check.unknown' ? message : [])),
       ...(isKnown ? [] : [`removed flags and feature gates: keelson knows 1.${OLDEST_ADOPTED} to 1.${NEWEST_MINOR}`]),
       ...('unread' in managed ? [`drains, APIs in use, disks, kubelets and containerd: ${managed.unread}`] : []),
-      ...(unread.length === 0 ? [] : [`disks and kubelet flags on ${list(unread.map(([id]) => id))}: no answer`]),
+      ...(unread.length === 0 ? [] : [`disks and kubelet flags on ${joinWords(unread.map(([id]) => id))}: no answer`]),
       ...unseenIn(survey, 'control-plane', 'worker'),
     ],
   };
@@ -109,7 +109,7 @@ function placesOf(survey: Survey): readonly Place[] {
   const config = kubeadmConfigIn(survey);
   const textOf = (flags: readonly NameValue[]): string => flags.map((f) => `--${f.name}=${f.value}`).join('\n');
   const where = 'the ConfigMap kube-system/kubeadm-config';
-  const ofComponents = components.flatMap((pod): Place[] => {
+  const ofComponents = staticPodComponents.flatMap((pod): Place[] => {
     const [extra, kinds] = [extraArgsIn(config, pod), ['gate', 'api', pod] as const];
     const byHand = Map.groupBy(seenIn(survey, 'control-plane'), ({ seen }) =>
       textOf(flagsOn(seen, pod).filter((f) => f.name !== 'advertise-address' && !textOf(extra).includes(textOf([f])))),
@@ -125,7 +125,7 @@ function placesOf(survey: Survey): readonly Place[] {
 function etcdFlags(survey: Survey, to: string): readonly Finding[] {
   const gone = extraArgsIn(kubeadmConfigIn(survey), 'etcd').filter(({ name }) => /^experimental-[\w-]+$/.test(name));
   if (gone.length === 0 || minorOf(nearestMinor(to).etcd) < 7) return [];
-  const message = `kubeadm-config gives etcd ${list(gone.map(({ name }) => `--${name}`))}, which etcd 3.7 no longer knows`;
+  const message = `kubeadm-config gives etcd ${joinWords(gone.map(({ name }) => `--${name}`))}, which etcd 3.7 no longer knows`;
   const action =
     'Before the upgrade, replace each flag in the ConfigMap kubeadm-config with the flag or feature gate that succeeds it. etcd 3.6 already accepts the replacements.';
   return [finding('upgrade.setting', 'error', message, { action })];
@@ -156,7 +156,7 @@ function versions(survey: Survey, next: number): readonly Finding[] {
   const mixed = finding(
     'status.kubernetes-skew',
     'warning',
-    `the control planes run different versions of Kubernetes: ${list(all)}`,
+    `the control planes run different versions of Kubernetes: ${joinWords(all)}`,
     {
       action: 'An upgrade has stopped halfway. Finish it with kubeadm upgrade node on the older machines.',
     },

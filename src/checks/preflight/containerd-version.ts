@@ -7,7 +7,7 @@ import { compareVersions, isSameMinor } from '../../model/version.ts';
 import { keepsRuntime } from '../../state/adoption/adopted-software.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { versionChangeOf } from '../../state/software/upgrade.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { ofEachKubelet } from './types.ts';
 
 const ADVICE = {
@@ -47,7 +47,7 @@ export function oldContainerd(view: View, host: HostId, offered?: string): reado
   const supported =
     advised.length === 1
       ? `${oldest} and later`
-      : list(
+      : joinWords(
           advised.map((one) => `${one}+`),
           advised.length,
         );

@@ -14,7 +14,7 @@ import { etcdQuota } from '../../state/etcd/etcd-space.ts';
 import { imagesOf } from '../../state/software/bundle-images.ts';
 import { intermediateMinors } from '../../state/software/upgrade.ts';
 import { changeOn, isPreparedFor } from '../../state/software/workers-behind.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { ofEachHost, ofEachKubelet, type Subject } from './types.ts';
 
 const MiB = 2 ** 20;
@@ -188,7 +188,7 @@ function parts(here: readonly Room[], which: 'need' | 'want'): string {
   if (first === undefined) return '';
   // If only one thing needs the space, its size is left out, because the message already contains the total.
   if (more.length === 0) return ` for ${first.what}`;
-  return `: ${list([first, ...more].map(({ what, bytes }) => `${size(bytes)} for ${what}`))}`;
+  return `: ${joinWords([first, ...more].map(({ what, bytes }) => `${size(bytes)} for ${what}`))}`;
 }
 
 const GONE_AT_REBOOT = ['tmpfs', 'ramfs'];
@@ -202,7 +202,7 @@ export const fileSystem = ofEachHost('check.file-system', ({ id, view, member, p
   const data = member === null ? undefined : disks.get(dataDir);
   return [
     ...[...Map.groupBy(readOnly, ([, disk]) => disk.mount)].map(([mount, at]) =>
-      say('error', `${mount} on ${id}, which holds ${list(at.map(([path]) => path))}, is read-only`),
+      say('error', `${mount} on ${id}, which holds ${joinWords(at.map(([path]) => path))}, is read-only`),
     ),
     data !== undefined && GONE_AT_REBOOT.includes(data.type)
       ? say(

@@ -1,4 +1,4 @@
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { hasJoined, isIgnored, ofEachHost } from './types.ts';
 
 /** The controllers of cgroup v2 that kubeadm requires. Source: validators/types_unix.go of k8s.io/system-validators. */
@@ -12,14 +12,14 @@ export const kernel = ofEachHost('check.kernel', (subject, say) => {
   const isNew = !hasJoined(subject);
   const controllers = say(
     isNew && !isIgnored(subject, 'SystemVerification') ? 'error' : 'warning',
-    `the kernel of ${id} lacks cgroup controllers that Kubernetes needs: ${list(missing)}`,
+    `the kernel of ${id} lacks cgroup controllers that Kubernetes needs: ${joinWords(missing)}`,
     `Boot it with the kernel parameters ${missing.map((name) => `cgroup_enable=${name}`).join(' ')}, or with a kernel that has these controllers.`,
   );
   // A missing module is an error only if the pod network needs it. `overlay` gives only a warning, because containerd may use another snapshotter.
   const stopsNetwork = view.desired.podNetwork.modules.some((name) => missingModules.includes(name));
   const modules = say(
     isNew && stopsNetwork ? 'error' : 'warning',
-    `the kernel of ${id} cannot load ${list(missingModules)}`,
+    `the kernel of ${id} cannot load ${joinWords(missingModules)}`,
     'Install the modules of the running kernel. On Red Hat-based systems, also install kernel-modules-extra. If an update has removed the modules, reboot the machine.',
   );
   return [missing.length === 0 ? null : controllers, missingModules.length === 0 ? null : modules];

@@ -12,7 +12,7 @@ import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { parseIp } from '../../model/ip.ts';
 import { fileExists } from '../../state/fact.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { type Check, isOurs, ofEachHost, type Say, type Subject, subjects } from './types.ts';
 
 type EtcdPorts = ClusterConfig['spec']['etcd']['ports'];
@@ -241,7 +241,7 @@ export const foreignEtcd = ofEachHost('check.foreign-etcd', (subject, say) => {
   return [
     say(
       'error',
-      `an etcd that is not this cluster’s runs on ${id}, on ${list(foreign.map((l) => `${l.address}:${l.port}`))}`,
+      `an etcd that is not this cluster’s runs on ${id}, on ${joinWords(foreign.map((l) => `${l.address}:${l.port}`))}`,
     ),
   ];
 });
@@ -255,7 +255,7 @@ export const foreignNode = ofEachHost('check.foreign-node', (subject, say) => {
   const running = NODE_PROGRAMS.filter((name) => preflight.listeners?.some((l) => l.process === name));
   const signs = [...(preflight.nodeFiles ?? []).map((path) => `has ${path}`), ...running.map((name) => `runs ${name}`)];
   if (signs.length === 0) return [];
-  return [say('error', `${id} already belongs to a Kubernetes cluster: it ${list(signs)}`)];
+  return [say('error', `${id} already belongs to a Kubernetes cluster: it ${joinWords(signs)}`)];
 });
 
 export const hostKeys: Check = {

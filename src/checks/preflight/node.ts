@@ -1,10 +1,10 @@
 import { contains, formatPrefix, overlap, type Prefix, parsePrefix } from '../../config/fields/prefix.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { FitnessFact } from '../../facts/preflight/types.ts';
 import type { View } from '../../facts/types.ts';
 import { parseIp } from '../../model/ip.ts';
 import { size } from '../../model/text.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { hasJoined, isIgnored, ofEachHost } from './types.ts';
 
 // The minimum values that kubeadm requires: https://github.com/kubernetes/kubernetes/blob/v1.36.3/cmd/kubeadm/app/constants/constants.go
@@ -64,8 +64,8 @@ export const networks = ofEachHost('check.networks', (subject, say) => {
       const wanted = parsePrefix(one.trim());
       const hits = wanted === null ? [] : taken.filter((way) => conflictsWith(wanted, way));
       if (wanted === null || hits.length === 0) return [];
-      const message = `spec.network.${field} ${one} overlaps ${list(hits.map((hit) => sanitizedLine(hit.text)))} of ${id}`;
-      const running = inventoryIn(view)?.hosts;
+      const message = `spec.network.${field} ${one} overlaps ${joinWords(hits.map((hit) => sanitizedLine(hit.text)))} of ${id}`;
+      const running = appliedInventory(view)?.hosts;
       if (running === undefined) return say('error', message);
       if (!running.some(({ address }) => contains(wanted, parseIp(address) ?? new Uint8Array())))
         return say('error', message, 'The cluster’s networks cannot change, so move that network of the machine.');

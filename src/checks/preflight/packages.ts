@@ -1,5 +1,5 @@
 import { lacksBundle } from '../../desired/operator-files.ts';
-import { brokenRepositories, saidBy } from '../../diagnosis/apt-words.ts';
+import { brokenRepositories, saidBy } from '../../diagnosis/apt-output.ts';
 import { aptFailure, dnfFailure, isKubernetes } from '../../diagnosis/package-failure.ts';
 import type { TrialFact } from '../../facts/preflight/types.ts';
 import type { KeelsonError } from '../../model/errors.ts';

@@ -7,7 +7,7 @@ import { size } from '../../model/text.ts';
 import { minorOf } from '../../model/version.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { nextBoot } from '../../state/nodes/next-boot.ts';
-import { list, sanitizedLine, span } from '../text.ts';
+import { joinWords, sanitizedLine, span } from '../text.ts';
 import {
   type Check,
   hasJoined,
@@ -87,9 +87,12 @@ export const tools = ofEachHost('check.tools', ({ id, view, facts, preflight }, 
   const needed = missing.filter((tool) => !ONLY_FOR_CHECKS.includes(tool));
   const helpful = missing.filter((tool) => ONLY_FOR_CHECKS.includes(tool));
   return [
-    needed.length > 0 ? say('error', `${id} lacks ${list(needed, 20)}`) : null,
+    needed.length > 0 ? say('error', `${id} lacks ${joinWords(needed, 20)}`) : null,
     helpful.length > 0
-      ? say('warning', `${id} lacks ${list(helpful)}: ports, or connections between machines, are not checked there`)
+      ? say(
+          'warning',
+          `${id} lacks ${joinWords(helpful)}: ports, or connections between machines, are not checked there`,
+        )
       : null,
     lacksIptables
       ? say('warning', `${id} lacks iptables: keelson reset cannot remove the rules for Services there`)
@@ -121,7 +124,7 @@ export const cgroupVersion = ofEachKubelet('check.cgroup', (subject, say) => {
       say(
         'error',
         `${id} uses cgroup v1, ${effect}`,
-        `Write ${list(missing)} under spec in cluster.yaml, or boot the machine with cgroup v2 (systemd.unified_cgroup_hierarchy=1).`,
+        `Write ${joinWords(missing)} under spec in cluster.yaml, or boot the machine with cgroup v2 (systemd.unified_cgroup_hierarchy=1).`,
       ),
     ];
   }

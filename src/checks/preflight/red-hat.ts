@@ -1,6 +1,6 @@
 import { podSubnetsOf } from '../../config/fields/network.ts';
 import { overlap, parsePrefix } from '../../config/fields/prefix.ts';
-import { list } from '../text.ts';
+import { joinWords } from '../text.ts';
 import { ofEachHost } from './types.ts';
 
 /** firewalld rejects packets between pods, even if all ports are open, unless one of its zones trusts the pod network. */
@@ -40,7 +40,7 @@ export const selinux = ofEachHost('check.selinux', ({ id, view, node, preflight 
     off.length > 0
       ? say(
           'error',
-          `SELinux on ${id} denies the load balancer its connections: ${list(off)} ${off.length === 1 ? 'is' : 'are'} off`,
+          `SELinux on ${id} denies the load balancer its connections: ${joinWords(off)} ${off.length === 1 ? 'is' : 'are'} off`,
           `On ${id}, run: setsebool -P ${off.map((name) => `${name}=1`).join(' ')}`,
         )
       : null,

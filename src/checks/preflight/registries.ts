@@ -1,6 +1,6 @@
 import { hostIn } from '../../desired/registries.ts';
 import { imagePulls, type Pull } from '../../state/software/image-pulls.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { ofEachKubelet } from './types.ts';
 
 const SAYS: Readonly<Record<number, string>> = {
@@ -38,7 +38,7 @@ export const pullable = ofEachKubelet('check.images', ({ id, view, preflight: { 
       : '';
     return say(
       isCertain ? 'error' : 'warning',
-      `${id} ${isCertain ? 'cannot' : 'may be unable to'} pull ${list(pulls.map(({ image }) => sanitizedLine(image)))}: ${why}`,
+      `${id} ${isCertain ? 'cannot' : 'may be unable to'} pull ${joinWords(pulls.map(({ image }) => sanitizedLine(image)))}: ${why}`,
       `${action}${sandbox}`,
     );
   });

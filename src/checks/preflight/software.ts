@@ -11,7 +11,7 @@ import { isMarked } from '../../state/owner.ts';
 import { containerdLacks, unfitContainerd } from '../../state/software/containerd-needs.ts';
 import { isKeelsonsToWrite, isSomebodysConfig } from '../../state/software/containerd-owner.ts';
 import { changeOn } from '../../state/software/workers-behind.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { ofEachKubelet, type Say, type Subject } from './types.ts';
 
 export const runtime = ofEachKubelet('check.runtime', (subject, say) => {
@@ -200,7 +200,7 @@ function ofNode(subject: Subject, say: Say): (Finding | null)[] {
   if (software.source === 'bundle') {
     const lacking = lackingIn(software.bundle.manifest.images.map((image) => image.name));
     if (lacking.length === 0) return [];
-    return [say('error', `the bundle holds no image of ${list(lacking, 8)}, which ${id} needs`)];
+    return [say('error', `the bundle holds no image of ${joinWords(lacking, 8)}, which ${id} needs`)];
   }
   // `images` is undefined when the list of images could not be read.
   const missing = facts.images === undefined ? [] : lackingIn(facts.images ?? []);
@@ -209,7 +209,7 @@ function ofNode(subject: Subject, say: Say): (Finding | null)[] {
   return [
     say(
       'info',
-      `${id} does not have the images of ${list(missing, 8)} yet: its runtime will pull them`,
+      `${id} does not have the images of ${joinWords(missing, 8)} yet: its runtime will pull them`,
       `Check that the machine reaches ${sanitizedLine(registry)}, or load the images with ctr -n k8s.io images import.`,
     ),
   ];
@@ -228,7 +228,7 @@ export const images = ofEachKubelet('check.images', (subject, say) => {
     const names = manifest.images.map((image) => image.name);
     return [
       etcd !== null && !names.includes(etcd)
-        ? say('error', `kubeadm on ${id} asks for ${sanitizedLine(etcd)}; the bundle holds ${list(names)}`)
+        ? say('error', `kubeadm on ${id} asks for ${sanitizedLine(etcd)}; the bundle holds ${joinWords(names)}`)
         : null,
       sandboxImageOf(manifest) === undefined
         ? say('error', 'the bundle holds no pause image, which every pod needs')
@@ -244,8 +244,8 @@ export const images = ofEachKubelet('check.images', (subject, say) => {
   return [
     say(
       'info',
-      `${id} does not have ${list(missing.map(sanitizedLine))} yet: its runtime will pull ${missing.length === 1 ? 'it' : 'them'}`,
-      `Check that the machine reaches ${list(registries.map(sanitizedLine))}, or load the images with ctr -n k8s.io images import.`,
+      `${id} does not have ${joinWords(missing.map(sanitizedLine))} yet: its runtime will pull ${missing.length === 1 ? 'it' : 'them'}`,
+      `Check that the machine reaches ${joinWords(registries.map(sanitizedLine))}, or load the images with ctr -n k8s.io images import.`,
     ),
   ];
 });

@@ -8,13 +8,13 @@ import type { HostFacts, KubeClusterFact, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { grantedBy, grantsIn } from '../../model/rbac.ts';
 import { manifestCommand } from '../../render/manifest.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { argumentsDigest } from '../../state/control-plane/arguments-digest.ts';
 import { componentProblem } from '../../state/control-plane/component-health.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { encryptionLacks, noteIn, recordedEncryption } from '../../state/keys/encryption.ts';
 import { backups, lastBackup } from '../status/backups.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { NO_API } from './live.ts';
 import type { ProductionInput, Verdict } from './types.ts';
 
@@ -51,7 +51,7 @@ function onEach(
     if (files?.is !== 'known' || units?.is !== 'known' || node?.is !== 'known') return null;
     return holds({ files: files.value, units: units.value, node: node.value }, on);
   });
-  const having = (answer: boolean | null): string => list(hosts.filter((_on, n) => answers[n] === answer));
+  const having = (answer: boolean | null): string => joinWords(hosts.filter((_on, n) => answers[n] === answer));
   if (answers.includes(false)) return lacks(`${lack} on ${having(false)}`, next);
   return answers.includes(null) ? unseen(`${having(null)} did not answer`) : null;
 }
@@ -63,7 +63,7 @@ const coreOf = (view: View): readonly HostId[] => [...new Set([...membersOf(view
 const ofCluster =
   (doubt: (cluster: KubeClusterFact, input: ProductionInput) => Verdict | null): Doubt =>
   (input) => {
-    const cluster = clusterOf(input.view);
+    const cluster = liveCluster(input.view);
     return cluster === null ? NO_API : doubt(cluster, input);
   };
 
@@ -98,7 +98,7 @@ const tainted = ofCluster(({ nodes }, { view }) => {
     ({ role, name }) =>
       role === 'control-plane' && nodes.get(name)?.taints.every(({ effect }) => effect === 'PreferNoSchedule') === true,
   );
-  return open.length === 0 ? null : lacks(`no taint keeps pods off ${list(open.map(({ name }) => name))}`);
+  return open.length === 0 ? null : lacks(`no taint keeps pods off ${joinWords(open.map(({ name }) => name))}`);
 });
 
 const endpointAnswers: Doubt = ({ view }) => {
@@ -122,7 +122,7 @@ const backedUp: Doubt = ({ view, now }) => {
   if (last === null) return unseen('the first backup is not complete yet');
   if (last.targets.length === 0)
     return lacks('the last backup went to no target', 'keelson backup create --to-targets');
-  const targets = list(last.targets.map(({ target }) => sanitizedLine(target)));
+  const targets = joinWords(last.targets.map(({ target }) => sanitizedLine(target)));
   return { is: 'met', found: `the last backup is from ${last.at}, and has reached ${targets}` };
 };
 
@@ -142,7 +142,7 @@ const runsSupported = ofCluster(({ nodes }, { view: { facts }, now }) => {
     ...[...nodes.values()].map(({ kubeletVersion }) => kubeletVersion),
   ]);
   const ended = [...versions].filter((one) => one !== '' && Date.parse(supportedUntil(one) ?? '') <= now.getTime());
-  return ended.length === 0 ? null : lacks(`the cluster still runs ${list(ended)}, whose support has ended`);
+  return ended.length === 0 ? null : lacks(`the cluster still runs ${joinWords(ended)}, whose support has ended`);
 });
 
 const encrypts: Doubt = (input) => {
@@ -173,7 +173,7 @@ const joinedByKeelson = ofCluster(({ nodes }, { view: { desired } }) => {
   const own = new Set<string>([...desired.nodes.map(({ name }) => name), ...desired.leaving.map(({ host }) => host)]);
   const others = [...nodes.keys()].filter((name) => !own.has(name));
   if (others.length === 0) return null;
-  return { is: 'yours', found: `${list(others)} joined without keelson`, next: 'check such machines yourself' };
+  return { is: 'yours', found: `${joinWords(others)} joined without keelson`, next: 'check such machines yourself' };
 });
 
 /**

@@ -1,6 +1,6 @@
 import { networkManifests } from '../../desired/network.ts';
 import { ordinaryGrants, SYSTEM_NAMESPACE } from '../../state/control-plane/administrators.ts';
-import { list } from '../text.ts';
+import { joinWords } from '../text.ts';
 import { NO_API } from './live.ts';
 import type { ProductionInput, Verdict } from './types.ts';
 
@@ -22,7 +22,7 @@ export function podSecurity({ view: { desired }, use, grants }: ProductionInput)
     .toSorted(([a], [b]) => a.localeCompare(b));
   if (open.length === 0) return { is: 'met', found: 'no namespace with editors admits privileged pods' };
   const where = open
-    .map(([name, own]) => `${name} (${list([...new Set(own.map(({ subject }) => subject.name))], 3)})`)
+    .map(([name, own]) => `${name} (${joinWords([...new Set(own.map(({ subject }) => subject.name))], 3)})`)
     .join(', ');
   const needsPrivileges = new Set([
     SYSTEM_NAMESPACE,
@@ -43,7 +43,7 @@ export function podSecurity({ view: { desired }, use, grants }: ProductionInput)
     return {
       is: 'missing',
       found,
-      next: `${list(names)} must admit such pods: move these editors to other namespaces, or to access.admins`,
+      next: `${joinWords(names)} must admit such pods: move these editors to other namespaces, or to access.admins`,
     };
   const isSet = confines(namespaces.find(({ name }) => name === first)?.podSecurity);
   return {

@@ -1,6 +1,6 @@
 import type { LiveUse, NodeUse, Room } from '../../facts/live-use.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { NO_API, ofLive } from './live.ts';
 import type { DemandCheck, ProductionInput, Verdict } from './types.ts';
 
@@ -92,7 +92,7 @@ function enough({ nodes }: LiveUse): Verdict {
 
 function detector({ config, use, view }: ProductionInput): Verdict {
   const name = 'node-problem-detector';
-  const pods = clusterOf(view)?.workloads.find((workload) => workload.name === name);
+  const pods = liveCluster(view)?.workloads.find((workload) => workload.name === name);
   if (pods === undefined && config.spec.addons?.includes(name) !== true)
     return {
       is: 'yours',
@@ -108,6 +108,6 @@ function detector({ config, use, view }: ProductionInput): Verdict {
 function health(input: ProductionInput): Verdict {
   const sick = (input.use?.nodes ?? []).filter(({ troubles }) => troubles.length > 0);
   if (sick.length === 0) return detector(input);
-  const found = list(sick.map(({ name, troubles }) => `${name} (${troubles.map(sanitizedLine).join(', ')})`));
+  const found = joinWords(sick.map(({ name, troubles }) => `${name} (${troubles.map(sanitizedLine).join(', ')})`));
   return { is: 'missing', found: `trouble on ${found}`, next: 'keelson status names the next step' };
 }

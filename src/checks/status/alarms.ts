@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { corruptMembers } from '../../state/etcd/corrupt-members.ts';
 import { type Answered, alarmFindings } from '../common/etcd.ts';
-import { list } from '../text.ts';
+import { joinWords } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
 export function statuses(view: View): readonly Answered[] {
@@ -33,5 +33,5 @@ export const alarms: StatusCheck = ({ view }) =>
 function whose(view: View): string {
   const corrupt = corruptMembers(view);
   if (corrupt === null) return '; keelson cannot tell whose data is right';
-  return corrupt.length === 0 ? '' : `; the data of ${list(corrupt)} differs from that of most members`;
+  return corrupt.length === 0 ? '' : `; the data of ${joinWords(corrupt)} differs from that of most members`;
 }

@@ -20,7 +20,7 @@ import { type CertificateFault, certificateFaults, ofMember } from '../../state/
 import { sinceIssue } from '../../state/keys/renewal.ts';
 import type { Symptom } from '../causes.ts';
 import { expiryFindings, urgencyOf } from '../common/certificates.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { severityBefore } from './company-cas.ts';
 import { lostData } from './data.ts';
 import { insteadOfApply } from './refused.ts';
@@ -174,7 +174,7 @@ export const serviceAccountKeys: StatusCheck = ({ view, plan }) => {
     (a, b) => b.length - a.length,
   );
   return others.flat().map(({ host }) => {
-    const message = `${path} on ${host} differs from that on ${list(usual.map((one) => one.host))}: API servers refuse some of the pods’ tokens as Unauthorized`;
+    const message = `${path} on ${host} differs from that on ${joinWords(usual.map((one) => one.host))}: API servers refuse some of the pods’ tokens as Unauthorized`;
     const action =
       'Run keelson apply, which puts the same key on all control planes. Then restart the pods that are still refused.';
     return finding('status.certificate-damaged', 'error', message, { host, action, ...insteadOfApply(plan) });
@@ -241,7 +241,7 @@ function ofFaults(faults: readonly CertificateFault[], found: Finding): Symptom[
 function unusable(host: HostId, faults: readonly CertificateFault[]): string {
   const parts = [...Map.groupBy(faults, ({ why }) => why)].map(
     ([why, same]) =>
-      `${list(same.map(({ path }) => path.slice(path.lastIndexOf('/') + 1)))} on ${host} cannot be used: ${sanitizedLine(why)}`,
+      `${joinWords(same.map(({ path }) => path.slice(path.lastIndexOf('/') + 1)))} on ${host} cannot be used: ${sanitizedLine(why)}`,
   );
   return parts.join('; ');
 }
@@ -261,7 +261,7 @@ export const certificatesServed: StatusCheck = ({ view, certificates }) => {
       finding(
         'status.certificate-served',
         'error',
-        `${host} serves a certificate that differs from ${list(files.map((f) => sanitizedLine(f.path)))}`,
+        `${host} serves a certificate that differs from ${joinWords(files.map((f) => sanitizedLine(f.path)))}`,
         { host, ...(isOfApiServer ? { action: READ_AGAIN } : {}) },
       ),
     ),

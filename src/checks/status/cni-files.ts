@@ -1,7 +1,7 @@
 import type { Cause } from '../../diagnosis/component-cause.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { nodeOf } from '../../state/cluster-view.ts';
+import { desiredNode } from '../../state/cluster-view.ts';
 import { CNI_FOLDER, foreignNetwork } from '../../state/network/foreign-networks.ts';
 import { sanitizedLine } from '../text.ts';
 import { nodeStateOf } from './kubernetes.ts';
@@ -12,7 +12,7 @@ export function unloadedNetwork(view: View, host: HostId, complaint: string): Ca
   const state = nodeStateOf(view, host);
   if (state === null || !complaint.includes('NetworkPluginNotReady')) return undefined;
   const { isFlannel, isInstalled, cniFile } = view.desired.podNetwork;
-  const { name } = nodeOf(view, host);
+  const { name } = desiredNode(view, host);
   const rewrite = isFlannel
     ? `A new flannel pod writes ${cniFile} again: kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${name}`
     : `${isInstalled ? 'Restart' : 'Install a pod network, or restart'} the pod network’s pod on ${name}, which writes the file.`;

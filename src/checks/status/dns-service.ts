@@ -6,7 +6,7 @@ import { finding } from '../../model/finding.ts';
 import { settingIn } from '../../render/cluster-configuration.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
 import { unitOn } from '../../state/adoption/adopted.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { lostObjects } from '../../state/control-plane/lost-objects.ts';
 import { textOn } from '../../state/fact.ts';
 import type { StatusCheck } from './types.ts';
@@ -14,14 +14,14 @@ import { failingWorkloads } from './workloads.ts';
 
 /** Finds a DNS Service without ready endpoints, whichever program should answer behind it. */
 export const dnsService: StatusCheck = ({ view, kubernetes }) => {
-  const service = clusterOf(view)?.installed?.dnsService;
+  const service = liveCluster(view)?.installed?.dnsService;
   if (service === undefined || service.isServed || kubernetes === null) return [];
   if (view.desired.config.spec.upgrade?.skipCoreDNS === true) return [];
   // Other checks name these causes.
   if (lostObjects(view).some(({ of }) => of === 'coredns')) return [];
   if (failingWorkloads(kubernetes).some(({ name }) => name === 'coredns')) return [];
   if (!isAsked(view, service.address ?? serviceAddresses(view.desired.config).dns)) return [];
-  const isMissing = clusterOf(view)?.installed?.absent.some(({ ref }) => ref.kind === 'Service');
+  const isMissing = liveCluster(view)?.installed?.absent.some(({ ref }) => ref.kind === 'Service');
   const what = isMissing ? 'is missing' : 'has no ready endpoints';
   const found = finding('status.workload', 'error', `the Service kube-dns ${what}, so DNS lookups in pods fail`, {
     action:

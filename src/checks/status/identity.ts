@@ -2,7 +2,7 @@ import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { type EtcdPhase, isBootstrapped } from '../../ports/vault.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { GO_ON, lostData, recordOf, traces } from './data.ts';
 import { withoutQuorum } from './members.ts';
 import type { StatusCheck } from './types.ts';
@@ -31,7 +31,11 @@ export const vault: StatusCheck = ({ view }) => {
     const whose = owners(view);
     if (whose.length === 0) return strangersEtcd(view);
     return [
-      finding('safety.vault-lost', 'error', `there is no vault here, but machines belong to ${list(whose)}; ${shown}`),
+      finding(
+        'safety.vault-lost',
+        'error',
+        `there is no vault here, but machines belong to ${joinWords(whose)}; ${shown}`,
+      ),
     ];
   }
   if (fact.value.hasCaKey || view.desired.cluster.phase === 'new') return [];
@@ -42,15 +46,15 @@ export const vault: StatusCheck = ({ view }) => {
 /** Returns a text such as `etcd runs on etcd-0 and etcd-1; etcd-2 could not be looked at`. */
 function whatRuns(view: View): string {
   const { running, unknown } = traces(view);
-  const runs = running.length === 0 ? 'no running etcd was found' : `etcd runs on ${list(running)}`;
-  return unknown.length === 0 ? runs : `${runs}; ${list(unknown)} could not be looked at`;
+  const runs = running.length === 0 ? 'no running etcd was found' : `etcd runs on ${joinWords(running)}`;
+  return unknown.length === 0 ? runs : `${runs}; ${joinWords(unknown)} could not be looked at`;
 }
 
 /** Finds an etcd whose owner is unknown: there is no vault on this computer, and no host record on the etcd's machine. */
 function strangersEtcd(view: View): Finding[] {
   const { running, data } = traces(view);
   if (running.length + data.length === 0) return [];
-  const what = running.length > 0 ? `etcd runs on ${list(running)}` : `${list(data)} hold etcd’s data`;
+  const what = running.length > 0 ? `etcd runs on ${joinWords(running)}` : `${joinWords(data)} hold etcd’s data`;
   const message = `${what}, but neither a vault on this computer nor a record on the machines says which cluster this etcd belongs to`;
   return [finding(running.length > 0 ? 'check.foreign-etcd' : 'safety.foreign-data', 'error', message)];
 }
@@ -69,7 +73,7 @@ export const founding: StatusCheck = ({ view }) => {
     if (running.length + data.length > 0) return [];
     // The machines' host keys are stored in the vault. So without a vault keelson may fail to connect to machines that do belong to a cluster.
     if (unknown.length > 0) {
-      const message = `cannot tell whether ${name} exists already: there is no vault here, and ${list(unknown)} could not be asked`;
+      const message = `cannot tell whether ${name} exists already: there is no vault here, and ${joinWords(unknown)} could not be asked`;
       return [{ ...finding('status.not-founded', 'error', message, { action: VAULT_OR_MACHINES }), part: 'vault' }];
     }
   }

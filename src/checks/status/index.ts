@@ -8,7 +8,6 @@ import type { Symptom } from '../causes.ts';
 import { guarded } from '../finding.ts';
 import { alarms } from './alarms.ts';
 import { backups } from './backups.ts';
-import { behind } from './behind.ts';
 import {
   authorityEndsFirst,
   certificateAges,
@@ -22,6 +21,7 @@ import { companyCas } from './company-cas.ts';
 import { databaseSize, uncompacted } from './database.ts';
 import { room } from './disk-space.ts';
 import { dnsService } from './dns-service.ts';
+import { drift } from './drift.ts';
 import { clusterId, founding, refusals, replaceable, unopened, vault } from './identity.ts';
 import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
@@ -44,6 +44,7 @@ import {
   notMade,
   staticPods,
 } from './nodes.ts';
+import { behind } from './outdated-nodes.ts';
 import { podReach } from './pod-reach.ts';
 import { proxies } from './proxies.ts';
 import { reboots } from './reboots.ts';
@@ -55,7 +56,6 @@ import { standbys } from './standbys.ts';
 import { supportEnds } from './support-ends.ts';
 import type { StatusCheck, StatusInput } from './types.ts';
 import { unread } from './unread.ts';
-import { drift } from './upkeep.ts';
 import { waiting } from './waiting.ts';
 import { workloads } from './workloads.ts';
 

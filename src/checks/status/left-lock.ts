@@ -1,6 +1,6 @@
 import { finding } from '../../model/finding.ts';
 import type { RunId } from '../../model/ids.ts';
-import { list, plural, sanitizedLine, span } from '../text.ts';
+import { joinWords, plural, sanitizedLine, span } from '../text.ts';
 import type { HeldLock, StatusCheck } from './types.ts';
 
 /** A cluster lock of this age is stale, because no run lasts a day. The scheduled renewals on the machines also stop waiting for a lock after a day. */
@@ -15,7 +15,7 @@ export const leftLock: StatusCheck = ({ locks, now }) => {
       byRun.set(holder.run, [...(byRun.get(holder.run) ?? []), lock]);
   }
   return [...byRun].map(([run, held]) => {
-    const hosts = list(held.map(({ host }) => host));
+    const hosts = joinWords(held.map(({ host }) => host));
     const [{ holder, isDead }] = held as [HeldLock];
     const age = now - Date.parse(holder.since);
     const days = Math.floor(age / DAY_MS);

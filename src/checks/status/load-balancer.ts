@@ -8,7 +8,7 @@ import { factIfKnown } from '../../state/fact.ts';
 import { endpointWord } from '../../state/network/endpoint.ts';
 import { hasAddress } from '../../state/network/virtual-ip.ts';
 import type { Symptom } from '../causes.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import type { EndpointReport, StatusCheck, StatusInput } from './types.ts';
 
 /** Returns the state of the API's endpoint. null when clients use the address of the only control plane. */
@@ -55,7 +55,7 @@ export const loadBalancer: StatusCheck = ({ view, kubernetes, strangers, logs })
 };
 
 function strangerFinding(mac: string, { virtualIp, holders }: EndpointReport): Finding {
-  const message = `a machine that cluster.yaml does not list (MAC ${mac}) has the virtual IP ${virtualIp}, which is also on ${list(holders)}`;
+  const message = `a machine that cluster.yaml does not list (MAC ${mac}) has the virtual IP ${virtualIp}, which is also on ${joinWords(holders)}`;
   const action =
     'Switch that machine off, because some clients reach it instead of the right one. If it was removed from this cluster, run keelson hosts trust NAME=ADDRESS, then keelson reset NAME=ADDRESS.';
   return finding('status.virtual-ip', 'error', message, { action });
@@ -65,7 +65,7 @@ function endpointFindings(endpoint: string, report: EndpointReport): Symptom[] {
   const { from, answers, problem, virtualIp, holders, allAsked } = report;
   const found: Symptom[] = [];
   if (virtualIp !== null && holders.length > 1) {
-    const message = `${list(holders)} hold ${virtualIp} at the same time: they do not receive VRRP packets from each other`;
+    const message = `${joinWords(holders)} hold ${virtualIp} at the same time: they do not receive VRRP packets from each other`;
     found.push({ ...finding('status.virtual-ip', 'error', message), isOwn: true });
   }
   if (virtualIp !== null && holders.length === 0 && allAsked)
@@ -91,7 +91,7 @@ function balancerFindings({ desired, facts }: View, logs: StatusInput['logs']): 
     const idle = [HAPROXY, KEEPALIVED].filter((name) => units.get(name)?.active !== 'active');
     if (idle.length === 0) return [];
     const [error] = idle.flatMap((name) => logs.get(host)?.errors.get(name) ?? []);
-    const message = `${list(idle)} on ${host} ${idle.length === 1 ? 'does' : 'do'} not run: ${error === undefined ? 'this machine cannot hold the virtual IP' : sanitizedLine(error)}`;
+    const message = `${joinWords(idle)} on ${host} ${idle.length === 1 ? 'does' : 'do'} not run: ${error === undefined ? 'this machine cannot hold the virtual IP' : sanitizedLine(error)}`;
     return [finding('status.load-balancer', 'warning', message, { host })];
   });
 }

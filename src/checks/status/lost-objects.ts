@@ -10,7 +10,7 @@ import {
   nameOfObject,
 } from '../../state/control-plane/lost-objects.ts';
 import type { Part, Symptom } from '../causes.ts';
-import { list } from '../text.ts';
+import { joinWords } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
 const APPLY = 'Run keelson apply, which puts back what is missing.';
@@ -52,7 +52,7 @@ function leftAlone(lost: LostObject): readonly Symptom[] {
 
 function symptomOf(of: Installed, lost: readonly LostObject[]): Symptom {
   const names = lost.map(({ ref }) => nameOfObject(ref)).toSorted((a, b) => rank(a) - rank(b));
-  const missing = `${list(names, 3)} ${names.length === 1 ? 'is' : 'are'} missing`;
+  const missing = `${joinWords(names, 3)} ${names.length === 1 ? 'is' : 'are'} missing`;
   const has = (kind: string): boolean => lost.some(({ ref }) => ref.kind === kind);
   if (of === 'coredns') {
     const isScaledDown = lost.some((one) => one.isScaledDown);

@@ -3,7 +3,7 @@ import { finding } from '../../model/finding.ts';
 import { parseIp } from '../../model/ip.ts';
 import { movesIn } from '../../state/network/relocation.ts';
 import type { Symptom } from '../causes.ts';
-import { list, span } from '../text.ts';
+import { joinWords, span } from '../text.ts';
 import { nodeStateOf } from './kubernetes.ts';
 import { ofCluster } from './nodes.ts';
 import { insteadOfApply } from './refused.ts';
@@ -61,7 +61,7 @@ export const nodeSystems = ofCluster(({ view, plan }) =>
       ? podSysctls(view.desired).filter((name) => sysctls.get(name) === '0')
       : [];
     if (off.length === 0) return [];
-    const message = `${list(off)} ${off.length === 1 ? 'is' : 'are'} 0 on ${host}, so its pods do not reach other nodes or Services`;
+    const message = `${joinWords(off)} ${off.length === 1 ? 'is' : 'are'} 0 on ${host}, so its pods do not reach other nodes or Services`;
     const action =
       'Run keelson apply, which sets it. If a file in /etc/sysctl.d or /etc/sysctl.conf sets it to 0, remove that line.';
     return [

@@ -1,11 +1,13 @@
 import { posix } from 'node:path';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import { copyFindings } from '../common/manifests.ts';
 import type { StatusCheck } from './types.ts';
 
 /** Matches names such as `etcd.yaml.backup`, `etcd.old.yaml` and `etcd-orig.yaml`, but not those of other pods, such as `etcd-backup.yaml`. */
-const OF_POD = new RegExp(`^(${['etcd', 'kube-vip', ...components].join('|')})(?:\\.|[-_ ](?:bak|old|orig|copy)\\b)`);
+const OF_POD = new RegExp(
+  `^(${['etcd', 'kube-vip', ...staticPodComponents].join('|')})(?:\\.|[-_ ](?:bak|old|orig|copy)\\b)`,
+);
 
 /** Finds copies of manifests by their names, because `status` does not read their text. */
 export const manifestCopies: StatusCheck = ({ view }) =>

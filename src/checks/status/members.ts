@@ -17,7 +17,7 @@ import {
   silentMembers,
   splitFindings,
 } from '../common/members.ts';
-import { list, plural, sanitizedLine } from '../text.ts';
+import { joinWords, plural, sanitizedLine } from '../text.ts';
 import { GO_ON, lostData } from './data.ts';
 import { causeFinding } from './nodes.ts';
 import { insteadOfApply } from './refused.ts';
@@ -40,7 +40,7 @@ export const membersDown: StatusCheck = (input) => {
     if (member.health === 'unknown') {
       // The member is skipped if its machine is unreachable, because another finding already reports that.
       if (!reached || cluster.quorum.held === null) return [];
-      const message = `cannot tell whether member ${member.host} is healthy: ${list(member.problems, 3)}`;
+      const message = `cannot tell whether member ${member.host} is healthy: ${joinWords(member.problems, 3)}`;
       const details = { host: member.host, ...(isSlow(view, member.host) ? { action: LOOK_AT_IT } : {}) };
       return [finding('status.member-unknown-health', 'error', message, details)];
     }
@@ -65,7 +65,11 @@ function illMember(input: StatusInput, host: HostId, problems: readonly string[]
     return exits.isOwn || !cluster.quorumSeen ? exits : { ...exits, action: `${exits.action} ${rejoin}` };
   }
   const complaint = logs.get(host)?.errors.get('etcd');
-  return memberDown(heardIn(input), host, { why: list(problems, 3), action: insteadOfApply(plan).action, complaint });
+  return memberDown(heardIn(input), host, {
+    why: joinWords(problems, 3),
+    action: insteadOfApply(plan).action,
+    complaint,
+  });
 }
 
 const REJOIN = 'Run keelson apply: it sets the data aside, and the member gets a new copy from the others.';
@@ -107,11 +111,11 @@ export function withoutQuorum(input: StatusInput): string {
   const spoilt = spoiltMembers(input);
   if (voters - spoilt.length < needed) return spoilt.length < voters ? `${RESTORE} ${FROM_MEMBER}` : RESTORE;
   const silent = silentMembers({ members: membersIn(input) }).filter((host) => !spoilt.includes(host));
-  const back = `Bring back etcd on ${list(silent) || 'the members'}, with the data that is there.`;
+  const back = `Bring back etcd on ${joinWords(silent) || 'the members'}, with the data that is there.`;
   const away = silent.filter((host) => input.view.facts.hosts.get(host)?.machine.is !== 'known');
   if (away.length === voters || voters - spoilt.length - away.length >= needed) return back;
   const destroyed = away.map((host) => ` --destroyed ${host}`).join('');
-  return `Bring back ${list(away)}: etcd then continues by itself. Only if the disks are permanently lost, run keelson restore --from-member${destroyed}, and then remove the machines from cluster.yaml.`;
+  return `Bring back ${joinWords(away)}: etcd then continues by itself. Only if the disks are permanently lost, run keelson restore --from-member${destroyed}, and then remove the machines from cluster.yaml.`;
 }
 
 const LOOK_AT_IT =
@@ -184,7 +188,7 @@ export const quorum: StatusCheck = (input) => {
     if (found.code !== 'status.quorum-lost') return found;
     const gone = spoiltMembers(input);
     if (voters - gone.length < needed)
-      return { ...found, message: `${found.message}, and the data of ${list(gone)} is gone` };
+      return { ...found, message: `${found.message}, and the data of ${joinWords(gone)} is gone` };
     // During the first apply, the etcd members are restarted as static pods one by one, so a missing member is normal.
     if (view.desired.cluster.phase !== 'founded') return found;
     const message = `the first keelson apply is not finished, and etcd has no quorum now: ${healthy} of ${plural(voters, 'voter')} healthy, ${needed} needed`;
@@ -209,7 +213,7 @@ export const versionSkew: StatusCheck = ({ cluster }) => {
   );
   if (versions.size < 2) return [];
   const parts = [...versions].map(
-    ([version, members]) => `${sanitizedLine(version)} on ${list(members.map((m) => sanitizedLine(m.name)))}`,
+    ([version, members]) => `${sanitizedLine(version)} on ${joinWords(members.map((m) => sanitizedLine(m.name)))}`,
   );
-  return [finding('status.version-skew', 'warning', `members run different versions of etcd: ${list(parts)}`)];
+  return [finding('status.version-skew', 'warning', `members run different versions of etcd: ${joinWords(parts)}`)];
 };

@@ -1,7 +1,7 @@
 import { metricsOn } from '../../desired/metrics.ts';
 import { finding } from '../../model/finding.ts';
 import { fileExists } from '../../state/fact.ts';
-import { list } from '../text.ts';
+import { joinWords } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
 /** Finds stopped systemd sockets that should serve metrics for `spec.monitoring`. Prometheus then reports a component as down although it works. */
@@ -13,7 +13,10 @@ export const metrics: StatusCheck = ({ view }) =>
       ({ socket, socketPath }) => fileExists(files.value, socketPath) && units.value.get(socket)?.active !== 'active',
     );
     if (stopped.length === 0) return [];
-    const [sources, sockets] = [list(stopped.map(({ source }) => source)), list(stopped.map(({ socket }) => socket))];
+    const [sources, sockets] = [
+      joinWords(stopped.map(({ source }) => source)),
+      joinWords(stopped.map(({ socket }) => socket)),
+    ];
     const message = `${id} does not serve the metrics of ${sources}, because systemd has stopped ${sockets}`;
     return [finding('status.metrics-closed', 'warning', message, { host: id })];
   });

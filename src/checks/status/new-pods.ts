@@ -2,7 +2,7 @@ import type { Desired } from '../../desired/types.ts';
 import { type DeadWebhook, type NewPods, NO_ADDRESS_LEFT } from '../../facts/new-pods.ts';
 import { finding } from '../../model/finding.ts';
 import type { Symptom } from '../causes.ts';
-import { list, quoted, sanitizedLine } from '../text.ts';
+import { joinWords, quoted, sanitizedLine } from '../text.ts';
 import { hostsOf, ofCluster } from './nodes.ts';
 
 /** The CNI plug-in host-local keeps a file for each address here, with the id of the pod's sandbox in it. */
@@ -53,7 +53,7 @@ export const newPods = ofCluster(({ view, newPods: found }, { nodes }) => {
 function unscheduled({ unscheduled: pods }: NewPods): Symptom[] {
   const [first] = pods;
   if (first === undefined) return [];
-  const names = list(
+  const names = joinWords(
     pods.map(({ pod }) => sanitizedLine(pod)),
     2,
   );
@@ -63,7 +63,7 @@ function unscheduled({ unscheduled: pods }: NewPods): Symptom[] {
 }
 
 function webhookFinding({ name, why, namespaces, configuration }: DeadWebhook): Symptom {
-  const where = list(namespaces);
+  const where = joinWords(namespaces);
   const message = `the admission webhook ${sanitizedLine(name)} does not answer (${sanitizedLine(why)}), so no pod can be created in ${where}`;
   const action =
     configuration === null

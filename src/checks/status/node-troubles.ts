@@ -2,20 +2,20 @@ import { KUBELET_DIRECTORY, RUNTIME_DIRECTORY } from '../../facts/preflight/disk
 import type { DiskFact } from '../../facts/preflight/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { size } from '../../model/text.ts';
-import { nodeFactOf } from '../../state/cluster-view.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { liveNodeNamed } from '../../state/cluster-view.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { brokenDisks } from './disk-space.ts';
 import { ofCluster } from './nodes.ts';
 
 /** Reports node conditions that other programs have set, such as node-problem-detector. They are only warnings, because the node still runs pods. */
 export const nodeConditions = ofCluster(({ view }, { nodes }) =>
   nodes.flatMap(({ name, host }): Finding[] => {
-    const troubles = nodeFactOf(view, name)?.troubles ?? [];
+    const troubles = liveNodeNamed(view, name)?.troubles ?? [];
     if (troubles.length === 0) return [];
     const each = troubles.map(
       ({ type, message }) => `${sanitizedLine(type)}${message === '' ? '' : ` (${sanitizedLine(message)})`}`,
     );
-    const message = `node ${sanitizedLine(name)} reports ${list(each)}`;
+    const message = `node ${sanitizedLine(name)} reports ${joinWords(each)}`;
     return [finding('status.node-condition', 'warning', message, host === null ? {} : { host })];
   }),
 );
@@ -30,7 +30,7 @@ export const nodeDisks = ofCluster((input) => {
   const members = new Set(view.desired.members.map(({ host }) => host));
   return view.desired.nodes.flatMap(({ host, name }): Finding[] => {
     const disks = room.get(host)?.disks;
-    if (members.has(host) || disks?.is !== 'known' || nodeFactOf(view, name) === undefined) return [];
+    if (members.has(host) || disks?.is !== 'known' || liveNodeNamed(view, name) === undefined) return [];
     if (brokenDisks(input, host).length > 0) return [];
     return [KUBELET_DIRECTORY, RUNTIME_DIRECTORY].flatMap((path) => {
       const disk = disks.value.get(path);

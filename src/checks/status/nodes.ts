@@ -1,5 +1,5 @@
 import { controlPlaneCertificateFiles } from '../../desired/cluster-keys.ts';
-import { componentKubeconfigs, components } from '../../desired/components.ts';
+import { componentKubeconfigs, staticPodComponents } from '../../desired/components.ts';
 import { KUBELET } from '../../desired/units.ts';
 import { type Cause, isOwnFault } from '../../diagnosis/component-cause.ts';
 import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
@@ -9,7 +9,7 @@ import type { HostId } from '../../model/ids.ts';
 import { minorOf } from '../../model/version.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
-import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
+import { liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
 import { notJoined } from '../../state/etcd/new-member.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { isNetworkSeen } from '../../state/network/network-seen.ts';
@@ -19,7 +19,7 @@ import type { Symptom } from '../causes.ts';
 import { serverFindings } from '../common/api-servers.ts';
 import { missingManifests } from '../common/manifests.ts';
 import { nodeFindings } from '../common/nodes.ts';
-import { list, quoted, sanitizedLine } from '../text.ts';
+import { joinWords, quoted, sanitizedLine } from '../text.ts';
 import { unloadedNetwork } from './cni-files.ts';
 import { MISSING, nodeStateOf } from './kubernetes.ts';
 import { insteadOfApply } from './refused.ts';
@@ -68,7 +68,7 @@ export function hostsOf({ desired }: StatusInput['view'], names: readonly (strin
 
 /** Returns the machines on which CoreDNS runs. */
 export function dnsHosts(view: StatusInput['view']): HostId[] {
-  return hostsOf(view, clusterOf(view)?.dns?.pods.map(({ node }) => node) ?? []);
+  return hostsOf(view, liveCluster(view)?.dns?.pods.map(({ node }) => node) ?? []);
 }
 
 /** Makes the finding for a component whose logs show why it does not run. */
@@ -98,7 +98,7 @@ export const staticPods = ofCluster(({ view, plan }) => {
     const state = role === 'control-plane' ? nodeStateOf(view, host) : null;
     // kubeadm writes admin.conf before the manifests. A machine without admin.conf is not a control plane yet.
     if (state === null || !state.kubeconfigs.has('admin') || state.kubeadmPids.length > 0) return [];
-    const pods = [...components, ...(stacked && !isEtcdSystemdUnit(view, host) ? ['etcd'] : [])];
+    const pods = [...staticPodComponents, ...(stacked && !isEtcdSystemdUnit(view, host) ? ['etcd'] : [])];
     const missing = pods.filter((name) => !state.manifests.has(name));
     return missingManifests(missing, { host, ...insteadOfApply(plan) });
   });
@@ -146,7 +146,7 @@ export const kubeconfigs = ofCluster(({ view, plan }, kubernetes) =>
     const own = role === 'control-plane' ? componentKubeconfigs : [];
     const missing = ['kubelet' as const, ...own].filter((file) => !state.kubeconfigs.has(file));
     if (missing.length === 0) return [];
-    const files = list(missing.map((file) => `${file}.conf`));
+    const files = joinWords(missing.map((file) => `${file}.conf`));
     const lost = missing.includes('kubelet') && !state.kubeletCertificate;
     const advice = lost ? { action: JOIN_AGAIN } : insteadOfApply(plan);
     return [
@@ -163,7 +163,7 @@ export const nodeNetworks = ofCluster(({ view, plan }) => {
   // keelson does not test a pod network that the user installs.
   if (!view.desired.podNetwork.isInstalled) return [];
   return view.desired.nodes.flatMap(({ host, name }): Symptom[] => {
-    const node = nodeFactOf(view, name);
+    const node = liveNodeNamed(view, name);
     if (node?.ready !== true) return [];
     const former = nodeStateOf(view, host) === null ? null : formerSubnet(view, host);
     if (former !== null) {
@@ -201,7 +201,7 @@ export const nodes = ofCluster((input, kubernetes) => {
         ),
       ];
     }
-    const node = nodeFactOf(view, name);
+    const node = liveNodeNamed(view, name);
     if (node?.ready === true) return nodeFindings(name, node, { host });
     if (ready === null) return [];
     // An existing node always has a kubelet version, even before it is Ready. So a missing version means that the node does not exist.

@@ -5,10 +5,10 @@ import { type PodReach, TIMED_OUT } from '../../facts/pod-reach.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { nodeOf } from '../../state/cluster-view.ts';
+import { desiredNode } from '../../state/cluster-view.ts';
 import { RESTART_FLANNEL } from '../../state/network/flannel-address.ts';
 import type { Symptom } from '../causes.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { dnsHosts, ofCluster } from './nodes.ts';
 
 type Tested = readonly (readonly [HostId, PodReach])[];
@@ -93,12 +93,12 @@ function brokenPaths(view: View, tested: Tested): readonly Finding[] {
   return [
     ...unreached.map((name) => found(name, `no other node reaches the CoreDNS pod on ${sanitizedLine(name)}`)),
     ...tested.flatMap(([host, { peers }]) => {
-      const { name } = nodeOf(view, host);
+      const { name } = desiredNode(view, host);
       const lost = [...peers].flatMap(([peer, answers]) =>
         answers || unreached.includes(peer) ? [] : [sanitizedLine(peer)],
       );
       if (lost.length === 0 || unreached.includes(name)) return [];
-      return [found(name, `${name} does not reach the pods on ${list(lost)}`)];
+      return [found(name, `${name} does not reach the pods on ${joinWords(lost)}`)];
     }),
   ];
 }
@@ -120,7 +120,7 @@ function silentDns(view: View, tested: Tested): readonly Finding[] {
   return [...new Set(failing.map(({ address }) => address))].map((address) => {
     const same = failing.filter((one) => one.address === address);
     const hosts = same.map(({ host }) => host);
-    const message = `pods on ${list(hosts, 3)} cannot resolve names: their DNS address ${address} ${same[0]?.problem}`;
+    const message = `pods on ${joinWords(hosts, 3)} cannot resolve names: their DNS address ${address} ${same[0]?.problem}`;
     const action =
       address === service
         ? 'Look at the pods of kube-proxy on these nodes, and at those of CoreDNS: kubectl -n kube-system get pods -o wide.'

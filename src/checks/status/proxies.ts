@@ -5,7 +5,7 @@ import { bypassesProxy } from '../../desired/proxy.ts';
 import { serviceAddresses } from '../../desired/service-addresses.ts';
 import type { Desired } from '../../desired/types.ts';
 import { finding } from '../../model/finding.ts';
-import { list } from '../text.ts';
+import { joinWords } from '../text.ts';
 import { nodeStateOf } from './kubernetes.ts';
 import { ofCluster } from './nodes.ts';
 
@@ -17,7 +17,7 @@ export const proxies = ofCluster(({ view }) => {
       const { calls = [], action = '' } = components[name] ?? {};
       const lacking = calls.filter((address) => !bypassesProxy(address, noProxy));
       if (lacking.length === 0) return [];
-      const message = `${name} on ${host} runs with HTTPS_PROXY, and its NO_PROXY lacks ${list(lacking, 3)}: its requests into the cluster go to the proxy`;
+      const message = `${name} on ${host} runs with HTTPS_PROXY, and its NO_PROXY lacks ${joinWords(lacking, 3)}: its requests into the cluster go to the proxy`;
       return [finding('check.proxy', 'warning', message, { host, action })];
     }),
   );

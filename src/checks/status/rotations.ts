@@ -2,7 +2,7 @@ import { commandOf, keyTitles } from '../../desired/key-rotation.ts';
 import type { View } from '../../facts/types.ts';
 import { hasExpired } from '../../model/authority.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { KeyRotation } from '../../ports/key-rotation.ts';
 import { chainIn, type Rotation } from '../../ports/rotation.ts';
@@ -23,7 +23,7 @@ export const rotations: StatusCheck = ({ view, locks }) => {
       finding(
         'status.keys-stolen',
         'error',
-        `the cluster still trusts keys that are stolen: ${list(namesOf(stolen))}`,
+        `the cluster still trusts keys that are stolen: ${joinWords(namesOf(stolen))}`,
         { action },
       ),
     ];
@@ -82,7 +82,7 @@ function ofEncryption(view: View): Finding[] {
 
 function ofKeys(rotation: KeyRotation): Finding {
   const { pass, back, begunAt, others } = rotation;
-  const what = list([...others.keys()].map((name) => keyTitles[name]));
+  const what = joinWords([...others.keys()].map((name) => keyTitles[name]));
   const state = back === true ? 'is being undone' : `is at pass ${NUMBERS[pass]} of 3`;
   const action = `Run ${commandOf(rotation)} to go on. keelson rotate --status shows the progress.`;
   return finding('status.rotation', 'info', `the rotation of ${what} began on ${begunAt.slice(0, 10)}, and ${state}`, {

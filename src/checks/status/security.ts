@@ -5,7 +5,7 @@ import type { LiveGrant } from '../../facts/live-grants.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { bindingText, grantedBy, subjectText } from '../../model/rbac.ts';
 import { bindingNames } from '../../render/rights.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { otherAdministrators } from '../../state/control-plane/administrators.ts';
 import { factIfKnown, fileExists } from '../../state/fact.ts';
 import { historyOf, namesOf } from '../../state/history.ts';
@@ -17,7 +17,7 @@ import {
   openGrants,
   openKubelets,
 } from '../common/access.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { nodeStateOf } from './kubernetes.ts';
 import type { StatusCheck } from './types.ts';
 
@@ -40,7 +40,7 @@ export const administrators: StatusCheck = ({ view: { desired }, grants = [] }) 
       (grant.subject.kind !== 'ServiceAccount' || bindingNames.includes(grant.binding)),
   );
   const unnamed = others.filter((grant) => !isOfKubespray(grant));
-  const names = list(unnamed.map((grant) => sanitizedLine(`${subjectText(grant)} (${bindingText(grant)})`)));
+  const names = joinWords(unnamed.map((grant) => sanitizedLine(`${subjectText(grant)} (${bindingText(grant)})`)));
   const message = `cluster.yaml does not name these administrators: ${names}`;
   return [
     ...(unnamed.length === 0 ? [] : [finding('status.other-administrators', 'warning', message)]),
@@ -92,7 +92,7 @@ export const credentials: StatusCheck = ({ view }) => {
   );
   const withEtcdKey = workers.flatMap(({ host, hasEtcdKey }) => (hasEtcdKey && !isRevoked ? [host] : []));
   return [
-    ...lastingTokenFindings(clusterOf(view)?.lastingTokens ?? []),
+    ...lastingTokenFindings(liveCluster(view)?.lastingTokens ?? []),
     ...keysOnWorkers(workers),
     ...etcdKeysOnWorkers(withEtcdKey),
   ];
@@ -102,7 +102,7 @@ export const credentials: StatusCheck = ({ view }) => {
 export const networkPolicies: StatusCheck = ({ ignoredPolicies = [] }) => {
   if (ignoredPolicies === null) return [notListed('the NetworkPolicies')];
   if (ignoredPolicies.length === 0) return [];
-  const names = list(ignoredPolicies.slice(0, 3).map(sanitizedLine));
+  const names = joinWords(ignoredPolicies.slice(0, 3).map(sanitizedLine));
   const message = `flannel enforces no NetworkPolicy, so ${ignoredPolicies.length > 3 ? 'policies such as ' : ''}${names} ${ignoredPolicies.length === 1 ? 'has' : 'have'} no effect`;
   return [finding('status.policies-ignored', 'warning', message)];
 };

@@ -1,6 +1,6 @@
 import type { Fact, HostFactName } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
 /** Names of facts for messages. */
@@ -38,7 +38,7 @@ export const unread: StatusCheck = ({ view }) =>
       finding(
         'check.unknown',
         'warning',
-        `keelson could not read the following on ${host}: ${list(same.map(({ what }) => what))} (${sanitizedLine(because)})`,
+        `keelson could not read the following on ${host}: ${joinWords(same.map(({ what }) => what))} (${sanitizedLine(because)})`,
         { host, action: `Fix the cause on ${host}, then run keelson status again.` },
       ),
     );

@@ -1,6 +1,6 @@
 import type { DeadApiService, Waiting, WaitingClaim, WaitingNamespace } from '../../facts/waiting-objects.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { list, sanitizedLine, span } from '../text.ts';
+import { joinWords, sanitizedLine, span } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
 /** A pending or terminating object is reported only after this time. Until then, a controller may still be working on it. */
@@ -18,7 +18,7 @@ export const waiting: StatusCheck = ({ waiting: objects, now }) => {
     ...(objects.claims === null ? ['volume claims'] : []),
     ...(objects.namespaces === null ? ['namespaces'] : []),
   ];
-  const notListed = `the API server did not list ${list(unread)}, so keelson cannot tell whether any of them are stuck`;
+  const notListed = `the API server did not list ${joinWords(unread)}, so keelson cannot tell whether any of them are stuck`;
   return [
     ...services(late(objects.services), now),
     ...claims(late(objects.claims), now),
@@ -31,7 +31,7 @@ export const waiting: StatusCheck = ({ waiting: objects, now }) => {
 
 /** Returns `the Service shop/web has waited 5 min`, or `the Services a and b have waited up to 3 h`. */
 function waited(noun: string, all: readonly Waiting[], now: number): string {
-  const names = list(all.map(({ name }) => sanitizedLine(name)));
+  const names = joinWords(all.map(({ name }) => sanitizedLine(name)));
   const longest = span(now - Math.min(...all.map(({ since }) => since)));
   return all.length === 1
     ? `the ${noun} ${names} has waited ${longest}`
@@ -47,7 +47,7 @@ function services(all: readonly Waiting[], now: number): Finding[] {
 function claims(all: readonly WaitingClaim[], now: number): Finding[] {
   const byClass = Map.groupBy(all, ({ className }) => className !== null);
   return [...byClass].map(([isNamed, same]) => {
-    const classes = list([...new Set(same.map(({ className }) => sanitizedLine(className ?? '')))]);
+    const classes = joinWords([...new Set(same.map(({ className }) => sanitizedLine(className ?? '')))]);
     const why = isNamed ? `there is no StorageClass ${classes}` : 'the cluster has no default StorageClass';
     return finding('status.claim-waits', 'warning', `${waited('claim', same, now)} for a volume: ${why}`);
   });
@@ -85,8 +85,8 @@ function causeOf(namespace: WaitingNamespace, dead: readonly DeadApiService[]): 
       why:
         dead.length === 1
           ? `the API service ${names[0]} does not answer`
-          : `the API services ${list(names)} do not answer`,
-      action: `Repair the pods behind the Service ${list(dead.map(({ service }) => sanitizedLine(service)))}. If you have removed that program: kubectl delete apiservice ${names.join(' ')}`,
+          : `the API services ${joinWords(names)} do not answer`,
+      action: `Repair the pods behind the Service ${joinWords(dead.map(({ service }) => sanitizedLine(service)))}. If you have removed that program: kubectl delete apiservice ${names.join(' ')}`,
     };
   }
   if (discovery !== null)
@@ -102,7 +102,7 @@ function causeOf(namespace: WaitingNamespace, dead: readonly DeadApiService[]): 
     };
   if (content === null && finalizers.length > 0)
     return {
-      why: `it has the finalizer ${list(finalizers.map(sanitizedLine))}`,
+      why: `it has the finalizer ${joinWords(finalizers.map(sanitizedLine))}`,
       action: `${start}, remove the finalizer from the namespace.`,
     };
   return { why: sanitizedLine(content ?? 'the controller manager gives no reason'), action: describe(name) };

@@ -2,7 +2,7 @@ import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { Part, Symptom } from '../causes.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { dnsHosts, hostsOf, podAdvice } from './nodes.ts';
 import type { KubernetesReport, StatusCheck, WorkloadReport } from './types.ts';
 
@@ -62,7 +62,7 @@ function failure(workload: WorkloadReport, [first, ...others]: readonly PodTroub
     return finding('status.workload', severityOf(workload), what, {
       action: `Look at its pods: kubectl -n ${namespace} get pods -o wide, and kubectl describe of those that are not ready.`,
     });
-  const alike = list(
+  const alike = joinWords(
     others.map(({ pod }) => sanitizedLine(pod)),
     3,
   );

@@ -1,7 +1,7 @@
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { certificatesOf } from '../status/certificates.ts';
-import { list, span } from '../text.ts';
+import { joinWords, span } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
 const DAY_MS = 86_400_000;
@@ -13,7 +13,7 @@ export const certificates: UpgradeCheck = ({ view, facts, now }) => {
   );
   return [...Map.groupBy(ending, ({ host }) => host)].map(([host, own]): Finding => {
     const left = Math.min(...own.map(({ notAfter }) => Date.parse(notAfter))) - now;
-    const names = list([...new Set(own.map(({ path }) => path.slice(path.lastIndexOf('/') + 1)))]);
+    const names = joinWords([...new Set(own.map(({ path }) => path.slice(path.lastIndexOf('/') + 1)))]);
     const when = left > 0 ? `expire in ${span(left)}` : `expired ${span(-left)} ago`;
     const action = `Run keelson apply, which renews them before it upgrades ${host}.`;
     return finding('upgrade.certificate', 'warning', `certificates on ${host} ${when}: ${names}`, { host, action });

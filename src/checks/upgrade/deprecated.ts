@@ -1,7 +1,7 @@
 import { finding } from '../../model/finding.ts';
 import { minorOf } from '../../model/version.ts';
 import type { KubeWritten } from '../../ports/kube-api.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /** Finds APIs that clients use, and that the new version no longer serves. */
@@ -30,7 +30,7 @@ function writers(written: readonly KubeWritten[]): string {
     const objects = new Set(
       written.filter(({ manager }) => manager === name).map(({ object }) => sanitizedLine(object)),
     );
-    return `${sanitizedLine(name)} has written ${list([...objects])}`;
+    return `${sanitizedLine(name)} has written ${joinWords([...objects])}`;
   });
   return told.length === 0 ? '' : `: ${told.join('; ')}`;
 }

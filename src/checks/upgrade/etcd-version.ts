@@ -17,7 +17,7 @@ import {
 } from '../../state/etcd/etcd-change.ts';
 import { lossOf } from '../../state/etcd/lost-member.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import { mustGoOn } from './health.ts';
 import type { UpgradeCheck } from './types.ts';
 
@@ -78,9 +78,9 @@ function changesTooEarly(view: View, stop: string, from: string): readonly Findi
   const othersBehind = [...hosts, ...leaving].some((on) => !joining.includes(on) && isBehind(on));
   const message =
     joining.length > 0 && othersBehind
-      ? `${list(joining)} would join with etcd 3.${minorOf(stop) + 1}, but the other members need ${stop} before that`
+      ? `${joinWords(joining)} would join with etcd 3.${minorOf(stop) + 1}, but the other members need ${stop} before that`
       : isExternal && leaving.some(isBehind)
-        ? `${list(leaving)} must leave before the other members get etcd 3.${minorOf(stop) + 1}`
+        ? `${joinWords(leaving)} must leave before the other members get etcd 3.${minorOf(stop) + 1}`
         : null;
   const action = `Set spec.kubernetesVersion back to ${from}, with the software of that version, and run keelson apply. Upgrade afterwards.`;
   return message === null ? [] : [finding('upgrade.etcd', 'error', message, { action })];

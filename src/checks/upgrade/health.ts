@@ -1,7 +1,7 @@
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
+import { liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
 import { unhealthyInstances } from '../../state/control-plane/component-health.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
@@ -28,13 +28,13 @@ export const health: UpgradeCheck = ({ view, change }) => {
       finding('upgrade.unhealthy', severity, `the member of etcd on ${host} does not work: ${why}`, { host, action }),
     ];
   });
-  const servers = components.flatMap((component) =>
+  const servers = staticPodComponents.flatMap((component) =>
     unhealthyInstances(view, component).map(({ host, why }) =>
       finding('upgrade.unhealthy', severity, `${component} on ${host} does not work: ${why}`, { host, action }),
     ),
   );
   const nodes = view.desired.nodes.flatMap(({ host, name, role }) => {
-    const node = nodeFactOf(view, name);
+    const node = liveNodeNamed(view, name);
     if (node === undefined || node.ready) return [];
     const own = begun && role === 'control-plane' ? { action } : {};
     return [finding('upgrade.unhealthy', 'warning', `the node ${name} is not Ready: ${node.why}`, { host, ...own })];
@@ -58,7 +58,7 @@ function unlisted(view: View, severity: Finding['severity']): readonly Finding[]
     ...leaving.map(({ host }) => host),
     ...away.map(({ id }) => id),
   ]);
-  return [...(clusterOf(view)?.nodes ?? [])]
+  return [...(liveCluster(view)?.nodes ?? [])]
     .filter(([name, { ready, labels }]) => ready && labels[CONTROL_PLANE_LABEL] !== undefined && !known.has(name))
     .map(([name]) =>
       finding(
@@ -78,7 +78,7 @@ function unlisted(view: View, severity: Finding['severity']): readonly Finding[]
  */
 function underPressure(view: View): readonly Finding[] {
   return view.desired.nodes.flatMap(({ host, name, role }) => {
-    const { pressures = [] } = nodeFactOf(view, name) ?? {};
+    const { pressures = [] } = liveNodeNamed(view, name) ?? {};
     if (pressures.length === 0) return [];
     const message = pressureText(name, pressures);
     const action = `Free the resource that ${host} is short of, and wait until keelson status no longer reports the pressure: the kubelet needs five minutes. Then run the same command again.`;

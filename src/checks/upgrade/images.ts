@@ -11,7 +11,7 @@ import {
 import { factIfKnown } from '../../state/fact.ts';
 import { needsManualInstall } from '../../state/software/awaited-programs.ts';
 import { imageName, runsOn } from '../../state/software/bundle-images.ts';
-import { list, sanitizedLine } from '../text.ts';
+import { joinWords, sanitizedLine } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /** Names the images of the new version that nodes must pull. This is no error, because keelson cannot tell whether a node reaches a registry. */
@@ -32,12 +32,12 @@ export const images: UpgradeCheck = ({ view, change: { to }, facts }) => {
     if (present === undefined || present === null) continue;
     const there = [...present, ...bundled];
     const missing = known.filter((image) => runsOn(imageName(image), role, topology) && !there.includes(image));
-    const names = list(missing.map(sanitizedLine), missing.length);
+    const names = joinWords(missing.map(sanitizedLine), missing.length);
     if (names !== '') lacking.set(names, [...(lacking.get(names) ?? []), host]);
   }
   const action = 'Without a registry, load these images first: ctr -n k8s.io images import FILE.';
   return [...lacking].map(([names, hosts]) =>
-    finding('check.images', 'info', `${list(hosts)} will pull ${names}`, { action }),
+    finding('check.images', 'info', `${joinWords(hosts)} will pull ${names}`, { action }),
   );
 };
 

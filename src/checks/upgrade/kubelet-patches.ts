@@ -7,7 +7,7 @@ import type { HostId } from '../../model/ids.ts';
 import { fieldDifferences } from '../../render/fields.ts';
 import { merge } from '../../render/merge.ts';
 import { factIfKnown } from '../../state/fact.ts';
-import { list } from '../text.ts';
+import { joinWords } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /**
@@ -23,7 +23,7 @@ export const kubeletPatches: UpgradeCheck = ({ view }) => {
       finding(
         'upgrade.setting',
         'warning',
-        `the kubelet on ${list(nodes.map(({ host }) => host))} does not have the values that your kubeadm patches set for ${fields}, and the upgrade will not apply them`,
+        `the kubelet on ${joinWords(nodes.map(({ host }) => host))} does not have the values that your kubeadm patches set for ${fields}, and the upgrade will not apply them`,
         {
           action: `Patches apply only when a node joins. Move these fields to spec.kubelet or to a group in spec.groups, or set them in ${paths.nodeKubeletConfig} and run keelson apply.`,
         },

@@ -2,7 +2,7 @@ import { placedEntries } from '../../config/extra-args.ts';
 import type { PatchesByHost } from '../../config/kubelet/machines.ts';
 import { layersOf } from '../../config/node-layers.ts';
 import { formatPath } from '../../config/yaml/path.ts';
-import { componentFields, components } from '../../desired/components.ts';
+import { componentFields, staticPodComponents } from '../../desired/components.ts';
 import {
   FIRST_WITH_GATE_DEPENDENCIES,
   type Gone,
@@ -15,7 +15,7 @@ import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { minorOf } from '../../model/version.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { sanitizedLine } from '../text.ts';
 import type { UpgradeCheck, UpgradeInput } from './types.ts';
 
@@ -100,7 +100,7 @@ function isNamed({ kind, name }: Gone, text: string): boolean {
 function configPlaces(view: View): readonly Place[] {
   const { spec } = view.desired.config;
   const { controlPlane } = spec;
-  const arguments_ = components.flatMap((component) => {
+  const arguments_ = staticPodComponents.flatMap((component) => {
     const entries = placedEntries({ spec }, componentFields[component]).filter(({ value }) => value !== null);
     return [...Map.groupBy(entries, ({ path }) => formatPath(path.slice(0, -1)))].map(([where, list]): Place => {
       const text = list.map(({ name, value }) => `--${name}=${value}`).join('\n');
@@ -165,7 +165,7 @@ function patchPlaces(patches: PatchesByHost): readonly Place[] {
  * upgrade corrects each node's config.yaml.
  */
 function configMaps(view: View): readonly Place[] {
-  const cluster = clusterOf(view);
+  const cluster = liveCluster(view);
   const texts = [
     { name: 'kubelet-config', text: cluster?.kubeletConfig },
     { name: 'kube-proxy', text: cluster?.kubeProxy?.config },

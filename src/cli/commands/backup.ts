@@ -11,7 +11,7 @@ import { withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
 import { loginOf } from '../unmanaged.ts';
-import { count, harmlessReport, list, bytes as size } from '../views/human/text.ts';
+import { harmlessReport, joinAllWords, pluralize, bytes as size } from '../views/human/text.ts';
 
 const TELL_MS = 10_000;
 
@@ -96,7 +96,7 @@ function keyLines({ out }: Session, report: Pick<BackupReport, 'machines' | 'gap
   const { machines, gaps = [], partial } = harmlessReport(report);
   if (machines === undefined) return [];
   return [
-    `It holds the cluster’s private keys, with the files of ${list(machines.map(({ name }) => name))}.`,
+    `It holds the cluster’s private keys, with the files of ${joinAllWords(machines.map(({ name }) => name))}.`,
     ...(partial === true ? [out.yellow('etcd had no quorum: the most recent writes may be missing.')] : []),
     ...gaps.map(({ message }) => `${out.yellow('!')} It lacks ${message}`),
   ];
@@ -151,7 +151,7 @@ export const backupOpen: Handler = async (session, [file], { to }) => {
   const instructions = join(folder, 'RESTORE.txt');
   if (opened.includes(instructions) && opened.includes(join(folder, 'etcd.db'))) {
     await session.print(document('BackupFiles', { files: opened }), () => [
-      `wrote ${count(opened.length, 'file')} to ${folder}. They hold the cluster’s private keys and Secrets: delete them afterwards.`,
+      `wrote ${pluralize(opened.length, 'file')} to ${folder}. They hold the cluster’s private keys and Secrets: delete them afterwards.`,
       `next: read ${instructions}`,
     ]);
     return 0;

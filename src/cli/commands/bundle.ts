@@ -5,7 +5,7 @@ import type { Handler } from '../define.ts';
 import { word } from '../next-command.ts';
 import { openOptions } from '../open.ts';
 import type { Session } from '../session.ts';
-import { count, bytes as size } from '../views/human/text.ts';
+import { pluralize, bytes as size } from '../views/human/text.ts';
 
 const TELL_MS = 10_000;
 
@@ -86,5 +86,5 @@ function reportLines(report: BundleReport): string[] {
 function lineOf(report: BundleReport): string {
   const { directory, kubernetesVersion, architecture, content, files, images, sizeBytes, fetchedBytes } = report;
   const what = content === 'etcd' ? 'machines of etcd' : 'whole clusters';
-  return `${directory} ${fetchedBytes === 0 ? 'is whole already' : 'is whole'}: Kubernetes ${kubernetesVersion} for ${what} on ${architecture}, ${count(files.length, 'program')} and ${count(images.length, 'image')}, ${size(sizeBytes)}`;
+  return `${directory} ${fetchedBytes === 0 ? 'is whole already' : 'is whole'}: Kubernetes ${kubernetesVersion} for ${what} on ${architecture}, ${pluralize(files.length, 'program')} and ${pluralize(images.length, 'image')}, ${size(sizeBytes)}`;
 }

@@ -6,7 +6,7 @@ import type { Handler } from '../define.ts';
 import { nextCommand } from '../next-command.ts';
 import { openOptions } from '../open.ts';
 import type { Session } from '../session.ts';
-import { count } from '../views/human/text.ts';
+import { pluralize } from '../views/human/text.ts';
 import { hostKeyLines } from '../views/human/trust.ts';
 
 /**
@@ -93,7 +93,7 @@ async function mayRecord(session: Session, fresh: readonly ScannedHost[]): Promi
   const open = fresh.filter(({ result }) => result.is === 'seen' && result.matches !== true);
   if (open.length === 0 || session.options.yes) return;
   const prompter = session.ask('--yes, or --fingerprint HOST=FINGERPRINT for each machine');
-  const question = `Have you compared the fingerprints? Record ${count(open.length, 'key')} as ${open.map((f) => f.host ?? f.place).join(', ')}?`;
+  const question = `Have you compared the fingerprints? Record ${pluralize(open.length, 'key')} as ${open.map((f) => f.host ?? f.place).join(', ')}?`;
   if (!(await prompter.confirm(question)))
     throw new KeelsonError('usage', 'you did not confirm the host keys, so nothing was recorded', {
       action: 'Compare the fingerprints with those that the machines’ consoles show. Then run the same command again.',
@@ -141,7 +141,7 @@ async function finish(session: Session, { scan, recorded, replaced }: Trusted, n
   }));
   const failed = scan.scanned.flatMap(({ result }) => (result.is === 'failed' ? [result.error] : []));
   await session.print(document('HostKeys', { cluster: scan.cluster, file: scan.knownHostsFile, hosts }), () => [
-    ...(recorded.size > 0 ? [`${count(recorded.size, 'key')} recorded in ${scan.knownHostsFile}.`] : []),
+    ...(recorded.size > 0 ? [`${pluralize(recorded.size, 'key')} recorded in ${scan.knownHostsFile}.`] : []),
     ...(recorded.size === 0 && failed.length === 0 ? ['Nothing new to record.'] : []),
     ...[...replaced].map(
       (name) => `${name} is another machine from now on: keelson plan shows how it takes the old one’s place.`,

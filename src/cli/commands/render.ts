@@ -6,7 +6,7 @@ import type { Handler } from '../define.ts';
 import { nextCommand } from '../next-command.ts';
 import { openOptions, withCluster } from '../open.ts';
 import type { Session } from '../session.ts';
-import { count } from '../views/human/text.ts';
+import { pluralize } from '../views/human/text.ts';
 
 export const render: Handler = async (session, [directory], options) => {
   const { readEtcdCluster } = await import('../../operations/etcd-cluster/read.ts');
@@ -45,7 +45,7 @@ async function renderMachines(session: Session, { text }: { text?: string }, fol
       );
       const written = report.files.filter((f) => f.file !== null);
       await session.print(document('Rendered', report), () => [
-        `${count(written.length, 'file')} in ${report.directory}; files.txt there lists all, also the ${report.files.length - written.length} that are made elsewhere.`,
+        `${pluralize(written.length, 'file')} in ${report.directory}; files.txt there lists all, also the ${report.files.length - written.length} that are made elsewhere.`,
       ]);
       return 0;
     },
@@ -60,7 +60,7 @@ async function renderForPrometheus(session: Session, { text }: { text?: string }
       const { renderMonitoring } = await import('../../operations/render/render-monitoring.ts');
       const report = await renderMonitoring({ config, ...folder });
       await session.print(document('RenderedMonitoring', report), () => [
-        `${count(report.files.length, 'file')} in ${report.directory}:`,
+        `${pluralize(report.files.length, 'file')} in ${report.directory}:`,
         '  prometheus.yaml       a whole configuration for Prometheus, which loads alerts.yaml',
         '  scrape-configs.yaml   only its jobs, for a Prometheus that you have already',
         '  alerts.yaml           the alert rules',
@@ -81,7 +81,7 @@ async function renderManifests(
   const { renderEtcdCluster } = await import('../../operations/etcd-cluster/render.ts');
   const report = await renderEtcdCluster({ config, ...options });
   await session.print(document('RenderedManifests', report), () => [
-    `${count(report.objects.length, 'manifest')} in ${report.directory}.`,
+    `${pluralize(report.objects.length, 'manifest')} in ${report.directory}.`,
     `next: kubectl apply -k ${report.directory}`,
     ...(options.founded
       ? []

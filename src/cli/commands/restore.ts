@@ -7,7 +7,7 @@ import { nextCommand } from '../next-command.ts';
 import { openOptions } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
-import { count, harmlessReport, list } from '../views/human/text.ts';
+import { harmlessReport, joinAllWords, pluralize } from '../views/human/text.ts';
 import { namesTyped } from './apply.ts';
 import { progressOf, vaultLine } from './backup.ts';
 import { tellDoubt } from './backup-targets.ts';
@@ -98,12 +98,12 @@ async function trustMachines(session: Session, open: TargetOptions, isUnpacked: 
   if (session.options.yes)
     throw new KeelsonError(
       'host.key-changed',
-      `the SSH host keys of ${list(changed.map(({ host, place }) => host ?? place))} differ from those in the vault`,
+      `the SSH host keys of ${joinAllWords(changed.map(({ host, place }) => host ?? place))} differ from those in the vault`,
       {
         action: `If the old machines are permanently lost, run ${nextCommand(session.options, 'hosts trust --replace-all')}. Then run the same command again.`,
       },
     );
   const { scan, recorded } = await trustHosts(session, open, all, true);
-  session.tell(`${count(recorded.size, 'key')} recorded in ${scan.knownHostsFile}.`);
+  session.tell(`${pluralize(recorded.size, 'key')} recorded in ${scan.knownHostsFile}.`);
   for (const { result } of scan.scanned) if (result.is === 'failed') throw result.error;
 }

@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import type { Imported } from '../../operations/init-from.ts';
 import type { Session } from '../session.ts';
-import { count, escapeControls, wrap } from '../views/human/text.ts';
+import { escapeControls, pluralize, wrap } from '../views/human/text.ts';
 import { checkBundle, checkVirtualIp, entrance, type Given, hostsOf, source, word } from './given.ts';
 
 /** Converts another tool's file, given with `--from`, into a cluster.yaml. Asks no questions: the flags supply what the file lacks. */
@@ -57,7 +57,7 @@ export function importLines(
   const lost = notCarriedOver.filter(({ effect }) => effect === 'protection');
   const others = notCarriedOver.slice(lost.length);
   const head =
-    lost.length === 0 ? [] : [out.bold(`Lost protection: ${count(lost.length, 'setting')}`), ...linesOf(lost)];
+    lost.length === 0 ? [] : [out.bold(`Lost protection: ${pluralize(lost.length, 'setting')}`), ...linesOf(lost)];
   const tail = notes.flatMap((note) => wrap(note, columns));
   const fits = (n: number) =>
     others[n]?.effect !== 'none' && head.length + linesOf(others.slice(0, n + 1)).length + tail.length + 2 <= LINES;
@@ -65,7 +65,7 @@ export function importLines(
   while (shown < others.length && fits(shown)) shown++;
   return [
     ...head,
-    ...(others.length === 0 ? [] : [out.bold(`Not carried over: ${count(others.length, 'setting')}`)]),
+    ...(others.length === 0 ? [] : [out.bold(`Not carried over: ${pluralize(others.length, 'setting')}`)]),
     ...linesOf(others.slice(0, shown)),
     ...(verbose || notCarriedOver.length === 0
       ? []

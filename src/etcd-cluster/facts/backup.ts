@@ -3,7 +3,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import type { Vault, VaultState } from '../../ports/vault.ts';
 import { type BackupFileKey, backupFileKeys } from '../render/backup.ts';
-import { isOurs, metadataOf, namesOf } from '../render/names.ts';
+import { isOurs, metadataOf, objectNames } from '../render/names.ts';
 import { live } from './objects.ts';
 
 export interface BackupFact {
@@ -29,7 +29,7 @@ export async function readBackup(
 
 /** Returns the Secret that contains the backup program. Only its metadata is filled in, not its data. */
 export function backupSecret(config: EtcdClusterConfig): KubeObject {
-  return { apiVersion: 'v1', kind: 'Secret', metadata: metadataOf(config, namesOf(config).backup) };
+  return { apiVersion: 'v1', kind: 'Secret', metadata: metadataOf(config, objectNames(config).backup) };
 }
 
 /**
@@ -43,7 +43,7 @@ export async function backupRemains(
   config: EtcdClusterConfig,
   isReset: boolean,
 ): Promise<readonly KubeObject[]> {
-  const cronJob = { apiVersion: 'batch/v1', kind: 'CronJob', metadata: metadataOf(config, namesOf(config).backup) };
+  const cronJob = { apiVersion: 'batch/v1', kind: 'CronJob', metadata: metadataOf(config, objectNames(config).backup) };
   const isWanted = config.spec.backup !== undefined;
   const left = [...(isWanted ? [] : [cronJob]), ...(isWanted && !isReset ? [] : [backupSecret(config)])];
   const found = await Promise.all(

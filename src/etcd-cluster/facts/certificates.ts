@@ -2,7 +2,7 @@ import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import { publicKeySha256 } from '../../model/x509.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { leavesOf, trustObject } from '../render/certificates.ts';
-import { isOurs, namesOf } from '../render/names.ts';
+import { isOurs, objectNames } from '../render/names.ts';
 import type { TlsForm } from '../render/tls-form.ts';
 import { live } from './objects.ts';
 
@@ -36,7 +36,7 @@ export async function readSecrets(
   call: KubeCall,
   config: EtcdClusterConfig,
 ): Promise<SecretFacts> {
-  const { ca, peerCertificate, clientCertificate, otherCertificate } = namesOf(config);
+  const { ca, peerCertificate, clientCertificate, otherCertificate } = objectNames(config);
   const found = await Promise.all(
     [ca, peerCertificate, clientCertificate, otherCertificate].map(async ({ secret: name }) => {
       const { namespace } = config.metadata;
@@ -56,7 +56,7 @@ export async function readSecrets(
  * these certificates by itself.
  */
 export function isCaNew(config: EtcdClusterConfig, secrets: SecretFacts): boolean {
-  const { peerCertificate, clientCertificate } = namesOf(config);
+  const { peerCertificate, clientCertificate } = objectNames(config);
   return hasOtherSigner(config, secrets, [peerCertificate, clientCertificate]);
 }
 
@@ -66,7 +66,7 @@ export function isCaNew(config: EtcdClusterConfig, secrets: SecretFacts): boolea
  * The certificate exists only for a change of issuer: members load the CA from its Secret, so that they trust the new issuer too.
  */
 export function isOtherOutdated(config: EtcdClusterConfig, secrets: SecretFacts): boolean {
-  return hasOtherSigner(config, secrets, [namesOf(config).otherCertificate]);
+  return hasOtherSigner(config, secrets, [objectNames(config).otherCertificate]);
 }
 
 function hasOtherSigner(
@@ -74,7 +74,7 @@ function hasOtherSigner(
   secrets: SecretFacts,
   leaves: readonly { secret: string }[],
 ): boolean {
-  const key = publicKeySha256(secrets.get(namesOf(config).ca.secret)?.certificate ?? '');
+  const key = publicKeySha256(secrets.get(objectNames(config).ca.secret)?.certificate ?? '');
   const signers = leaves.map(({ secret }) => publicKeySha256(secrets.get(secret)?.ca ?? ''));
   return key !== null && signers.some((signer) => signer !== null && signer !== key);
 }

@@ -2,7 +2,7 @@ import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';
-import { metadataOf, namesOf, selector } from '../render/names.ts';
+import { metadataOf, objectNames, selector } from '../render/names.ts';
 
 interface Policy {
   podSelector?: { matchLabels?: Readonly<Record<string, string>>; matchExpressions?: readonly unknown[] };
@@ -23,7 +23,7 @@ export async function isEgressClosed(
   const listed = await listAll(api, call, kind, { namespace: config.metadata.namespace });
   if (listed.is !== 'ok') return false;
   const labels = { ...config.spec.pods.labels, ...metadataOf(config, '').labels, ...selector(config) };
-  const { egress, backup } = namesOf(config);
+  const { egress, backup } = objectNames(config);
   const others = listed.objects.filter(({ metadata: { name } }) => name !== egress && name !== backup);
   return others.some((policy) => closes(policy, labels));
 }

@@ -1,6 +1,6 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { namesOf, podNames } from '../render/names.ts';
+import { objectNames, podNames } from '../render/names.ts';
 import {
   formOfPod,
   formOfSet,
@@ -38,7 +38,7 @@ export function formAfter(config: EtcdClusterConfig, { set, pods, secrets, isHel
     return isReady(pod) && hasLatest(set, pod);
   });
   if (isHeld || !isSettled) return now;
-  const isOwn = wanted.issuers.includes(`Issuer/${namesOf(config).ca.name}`);
+  const isOwn = wanted.issuers.includes(`Issuer/${objectNames(config).ca.name}`);
   const [present = '', other] = now.issuers;
   // The members are changing to a new CA, and already trust it. But cert-manager has since given that CA another key, so the members would reject the
   // certificates that it issues now. The change therefore starts again, with only the present issuer.

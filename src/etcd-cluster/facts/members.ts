@@ -4,7 +4,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { EtcdAdmin, EtcdEndpoint, EtcdMember } from '../../ports/etcd-admin.ts';
 import { leavesOf } from '../render/certificates.ts';
-import { isReachedBy, MOST_MEMBERS, namesOf, podNames, ports } from '../render/names.ts';
+import { isReachedBy, MOST_MEMBERS, objectNames, podNames, ports } from '../render/names.ts';
 import type { TlsForm } from '../render/tls-form.ts';
 import type { SecretFacts } from './certificates.ts';
 
@@ -66,7 +66,7 @@ export async function shownBy(
   pod: string,
   signal: AbortSignal,
 ): Promise<ShownCertificate[]> {
-  const { clientCertificate, peerCertificate } = namesOf(config);
+  const { clientCertificate, peerCertificate } = objectNames(config);
   const endpoint = memberEndpoint(config, pod);
   const asked = leavesOf(config, tls).map(async ({ name, secret }): Promise<ShownCertificate[]> => {
     const ask = {
@@ -100,7 +100,7 @@ export async function lateCertificates(
   pods: readonly string[],
   signal: AbortSignal,
 ): Promise<LateCertificate[]> {
-  const { clientCertificate, peerCertificate } = namesOf(known.config);
+  const { clientCertificate, peerCertificate } = objectNames(known.config);
   const { clients, peers } = known.tls;
   const expected = [
     ...(clients === 'plain' ? [] : [clientCertificate.name]),

@@ -7,7 +7,7 @@ import { bootstrappedObject } from '../render/bootstrap.ts';
 import { secretObjects, trustObject } from '../render/certificates.ts';
 import { backupEgress } from '../render/guards.ts';
 import { etcdSetObjects } from '../render/index.ts';
-import { isOurs, labelledAs, namesOf } from '../render/names.ts';
+import { isOurs, labelledAs, objectNames } from '../render/names.ts';
 import type { TlsForm } from '../render/tls-form.ts';
 
 /**
@@ -101,7 +101,7 @@ export async function othersThan(
   config: EtcdClusterConfig,
   { tls, isReset }: { tls: TlsForm; isReset: boolean },
 ): Promise<readonly KubeObject[]> {
-  const names = namesOf(config);
+  const names = objectNames(config);
   const everywhere = { clients: 'tls', peers: 'tls', issuers: [`Issuer/${names.ca.name}`, 'Issuer/other'] } as const;
   const everything = etcdSetObjects(
     { ...config, spec: { ...config.spec, access: { type: 'ClusterIP' } } },

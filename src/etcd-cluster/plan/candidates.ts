@@ -3,7 +3,7 @@ import { type Digest, KUBERNETES, type StepId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { plannedStep, sealPlan } from '../../plan/make-plan.ts';
 import type { Intent, PlannedStep, PlanResult } from '../../plan/types.ts';
-import type { Later, Step, StoredParams } from '../../steps/lib/types.ts';
+import type { FollowUp, Step, StoredParams } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { isReady, podIn } from '../state/set.ts';
@@ -26,7 +26,7 @@ export function sealed(
   intent: Intent,
   config: Digest,
   now: string,
-  later?: Later,
+  later?: FollowUp,
 ): PlanResult {
   const steps: PlannedStep[] = [];
   const blocked: Finding[] = [];

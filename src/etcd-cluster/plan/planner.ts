@@ -8,6 +8,7 @@ import { afterBootstrap, bootstrapEndsNow, failedBootstrap } from '../state/boot
 import { haveFormerCa, isTrustCut, outdatedLeaves, ownLeaves, replacedLeaves } from '../state/certificates.ts';
 import {
   areVotersStopped,
+  etcdClusterFacts,
   hasNewSettings,
   hasStalePeerUrl,
   isCurrent,
@@ -17,7 +18,6 @@ import {
   lossOf,
   memberOf,
   movesBecause,
-  setFacts,
   statefulSetIn,
   withoutSet,
 } from '../state/set.ts';
@@ -110,7 +110,7 @@ function memberSteps(view: EtcdClusterView): Candidate[] {
     // until the learner is ready.
     ...learners.map(moves),
     ...leavingPods(view).map((pod) => ({ step: setMemberLeaves, params: { pod }, why: 'the last one first' })),
-    ...setFacts(view).storage.map(({ claim }) => ({
+    ...etcdClusterFacts(view).storage.map(({ claim }) => ({
       step: setVolumeGrown,
       params: { claim },
       why: 'members need no restart for it',
@@ -124,7 +124,7 @@ function memberSteps(view: EtcdClusterView): Candidate[] {
           : [{ step: setMemberRenewed, params: { pod }, why: 'one member at a time' }]),
       ]),
     // Members trust a new CA only after a restart. The filter skips members with outdated settings, because the steps above restart them anyway.
-    ...setFacts(view)
+    ...etcdClusterFacts(view)
       .oldTrust.filter(({ pod }) => isCurrent(view, pod))
       .toReversed()
       .map(({ pod }) => ({ step: setTrustRenewed, params: { pod }, why: 'one member at a time' })),
@@ -138,7 +138,7 @@ function memberSteps(view: EtcdClusterView): Candidate[] {
       why: 'all members trust the new CA by then',
     })),
     { step: setCertificatesShown, params: {}, why: 'afterwards the members trust only the new CA' },
-    ...setFacts(view).others.map((one) => ({
+    ...etcdClusterFacts(view).others.map((one) => ({
       step: setRemoved,
       params: { object: keyOf(one) },
       why: 'nothing uses it any more',
@@ -165,7 +165,7 @@ function trustBack(view: EtcdClusterView): Candidate[] {
     .filter((pod) => lossOf(view, pod) === null)
     .toReversed();
   return [
-    ...(desired.tls.issuers.length > 1 && setFacts(view).trust.missing.length === 0 ? [trust] : []),
+    ...(desired.tls.issuers.length > 1 && etcdClusterFacts(view).trust.missing.length === 0 ? [trust] : []),
     ...restarts.map((pod) => ({
       step: setTrustRenewed,
       params: { pod },
@@ -187,7 +187,7 @@ function issued({ name }: SetLeaf): Candidate {
  */
 function leavingPods(view: EtcdClusterView): string[] {
   const { config } = view.desired;
-  const { claims, pods } = setFacts(view);
+  const { claims, pods } = etcdClusterFacts(view);
   const ordinals = [...claims, ...pods].map(({ metadata }) => ordinalOf(metadata.name) + 1);
   return podNames(config, Math.max(config.spec.replicas, ...ordinals))
     .slice(config.spec.replicas)

@@ -4,7 +4,7 @@ import { quorumOf } from '../../model/quorum.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { compareVersions, minorOf } from '../../model/version.ts';
 import { notNow } from '../../plan/refusals/rotation/rotate-now.ts';
-import { isOfLaterPass } from '../../plan/refusals/vault/old-authority.ts';
+import { isOfLaterPass } from '../../plan/refusals/vault/outdated-etcd-ca.ts';
 import { DEFAULT_CLASS } from '../facts/storage.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { isOurs } from '../render/names.ts';
@@ -12,7 +12,7 @@ import { VERSION } from '../render/stateful-set.ts';
 import { KEELSON, wantedForm } from '../render/tls-form.ts';
 import { ownLeaves } from '../state/certificates.ts';
 import { nodesForMembers } from '../state/nodes.ts';
-import { isReady, leftByRestore, setFacts, statefulSetIn } from '../state/set.ts';
+import { etcdClusterFacts, isReady, leftByRestore, statefulSetIn } from '../state/set.ts';
 
 type Refusal = (view: EtcdClusterView) => readonly Finding[];
 
@@ -21,7 +21,9 @@ export const unread: Refusal = ({ facts }) =>
   facts.kube.is === 'known' ? [] : [refusal(facts.kube.code ?? 'safety.unknown-fact', facts.kube.because)];
 
 export const notTaken: Refusal = (view) => {
-  const refused = [...setFacts(view).objects].flatMap(([key, fact]) => (fact.is === 'known' ? [] : [{ key, ...fact }]));
+  const refused = [...etcdClusterFacts(view).objects].flatMap(([key, fact]) =>
+    fact.is === 'known' ? [] : [{ key, ...fact }],
+  );
   const [first, ...others] = refused.filter(({ missingKind }) => missingKind);
   // If a CustomResourceDefinition is missing, there is only one finding, even if many objects need it.
   const more = others.length === 0 ? '' : `, as for ${others.map(({ key }) => key).join(', ')}`;
@@ -35,7 +37,7 @@ export const notTaken: Refusal = (view) => {
 
 /** Refuses to change objects that keelson has not created. */
 export const foreign: Refusal = (view) =>
-  [...setFacts(view).objects].flatMap(([key, { live }]) => {
+  [...etcdClusterFacts(view).objects].flatMap(([key, { live }]) => {
     if (live === null) return [];
     return isOurs(view.desired.config, live)
       ? []
@@ -51,7 +53,7 @@ const halfRestored: Refusal = (view) => {
 
 /** Refuses when the volumes are lost: after the bootstrap, members without data cannot start, so an apply would not help. */
 const volumesGone: Refusal = (view) => {
-  const { pods, claims } = setFacts(view);
+  const { pods, claims } = etcdClusterFacts(view);
   if (!view.desired.founded || claims.length > 0 || pods.some(isReady)) return [];
   return [refusal('set.volumes-gone', 'this etcd existed before, but all its volumes are gone')];
 };
@@ -61,7 +63,7 @@ const volumesGone: Refusal = (view) => {
  * enough to avoid this refusal. During the bootstrap, the remaining members must be enough for a quorum.
  */
 const nodesGone: Refusal = (view) => {
-  const { claims, pods, stranded } = setFacts(view);
+  const { claims, pods, stranded } = etcdClusterFacts(view);
   if (stranded === null || stranded.length === 0 || pods.some(isReady)) return [];
   const members = claims.filter(({ metadata }) => metadata.name.startsWith('etcd-data-')).length;
   if (members - stranded.length >= (view.desired.founded ? 1 : quorumOf(members))) return [];
@@ -78,7 +80,7 @@ const nodesGone: Refusal = (view) => {
 
 /** Refuses a storage class that does not exist: the volume would never be created, and its member would wait for ever. */
 const storageClass: Refusal = (view) =>
-  setFacts(view).missingClasses.flatMap((name) =>
+  etcdClusterFacts(view).missingClasses.flatMap((name) =>
     name === DEFAULT_CLASS
       ? []
       : [refusal('set.storage-class', `spec.storage names the StorageClass ${name}, which the cluster does not have`)],
@@ -91,7 +93,7 @@ const storageClass: Refusal = (view) =>
 const version: Refusal = (view) => {
   // The wanted version is compared with the oldest running member's version, because the StatefulSet may already have the new one. This allows a rollback as
   // long as one member still runs the old version.
-  const [lowest] = setFacts(view).versions.toSorted(compareVersions);
+  const [lowest] = etcdClusterFacts(view).versions.toSorted(compareVersions);
   const now = lowest ?? statefulSetIn(view).live?.metadata.annotations?.[VERSION];
   const { version: wanted } = view.desired.config.spec;
   const from = now ?? wanted;
@@ -108,7 +110,7 @@ const version: Refusal = (view) => {
 
 /** Refuses an outdated copy of the vault, which has missed a pass of a CA rotation. Otherwise keelson would write outdated CAs into the Secrets. */
 export const oldVault: Refusal = (view) => {
-  const { ca, sealed, rotation, secrets } = setFacts(view);
+  const { ca, sealed, rotation, secrets } = etcdClusterFacts(view);
   if (ca === null || sealed !== null) return [];
   const trusted = certificatesIn(ca);
   const known = [...trusted, ...certificatesIn(rotation?.other ?? '')];
@@ -124,7 +126,7 @@ export const oldVault: Refusal = (view) => {
 
 /** Refuses to switch from keelson's CA to another issuer during a CA rotation, because members may not all trust the same CAs. */
 const rotating: Refusal = (view) => {
-  if (setFacts(view).rotation === null || wantedForm(view.desired.config).issuers.includes(KEELSON)) return [];
+  if (etcdClusterFacts(view).rotation === null || wantedForm(view.desired.config).issuers.includes(KEELSON)) return [];
   const action = 'Revert the change to spec.tls, and finish the rotation with keelson rotate etcd-ca.';
   return [notNow('the issuer cannot change while its CA is being rotated', action)];
 };
@@ -135,7 +137,7 @@ export function setWarnings(view: EtcdClusterView): readonly Finding[] {
 
 /** Warns when the cluster has no default storage class. This is not an error, because volumes that were created by hand need no class. */
 function noDefaultClass(view: EtcdClusterView): readonly Finding[] {
-  const { missingClasses, claims } = setFacts(view);
+  const { missingClasses, claims } = etcdClusterFacts(view);
   if (claims.length > 0 || !missingClasses.includes(DEFAULT_CLASS)) return [];
   const message =
     'the cluster has no default StorageClass, and spec.storage names none: members wait until somebody creates their volumes';

@@ -3,7 +3,7 @@ import type { Digest } from '../../model/ids.ts';
 import type { BackupToRestore, PlanResult } from '../../plan/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { fullName } from '../render/names.ts';
-import { setFacts, statefulSetIn } from '../state/set.ts';
+import { etcdClusterFacts, statefulSetIn } from '../state/set.ts';
 import { doubtAboutSettings } from '../state/settings.ts';
 import { membersToRestore, setRestored } from '../steps/restored.ts';
 import { sealed } from './candidates.ts';
@@ -42,7 +42,7 @@ function otherCluster(view: EtcdClusterView, { backup, retired }: SetRestore): r
   const { file, cluster, clusterUid } = backup;
   const own = fullName(view.desired.config);
   if (cluster !== own) return [refusal('restore.other-cluster', `${file} is a backup of ${cluster}, not of ${own}`)];
-  const vault = setFacts(view).backup?.vault;
+  const vault = etcdClusterFacts(view).backup?.vault;
   // A backup that was made without a vault has no cluster uid, so keelson cannot tell whose it is, and accepts it.
   if (vault?.is !== 'open' || clusterUid === '' || clusterUid === vault.identity.clusterUid) return [];
   if (retired?.isThere === true) return [];

@@ -4,7 +4,7 @@ import type { Digest } from '../../model/ids.ts';
 import { wrongDirection } from '../../plan/refusals/rotation/rotate.ts';
 import { notNow } from '../../plan/refusals/rotation/rotate-now.ts';
 import type { IntentOf, PlanResult } from '../../plan/types.ts';
-import { authorityAt } from '../../plan/workflows/rotate.ts';
+import { etcdCaAt } from '../../plan/workflows/rotate.ts';
 import { nextPass, type RotationState } from '../../ports/rotation.ts';
 import { wordOf } from '../../steps/rotation/pass-names.ts';
 import { laggingIn } from '../facts/rotation.ts';
@@ -13,7 +13,7 @@ import { podNames } from '../render/names.ts';
 import { sameForm, wantedForm } from '../render/tls-form.ts';
 import { ownLeaves } from '../state/certificates.ts';
 import { passLacks } from '../state/rotation.ts';
-import { isCurrent, isReady, lossOf, podIn, setFacts } from '../state/set.ts';
+import { etcdClusterFacts, isCurrent, isReady, lossOf, podIn } from '../state/set.ts';
 import { setCertificate } from '../steps/certificate.ts';
 import { setRotationEnded, setRotationMoved, setRotationProved } from '../steps/rotation.ts';
 import { setTrustRenewed } from '../steps/trust-renewed.ts';
@@ -31,7 +31,7 @@ export function planSetRotation(
   now: string,
   intent: IntentOf<'rotate'>,
 ): PlanResult {
-  const { rotation, ca } = setFacts(view);
+  const { rotation, ca } = etcdClusterFacts(view);
   const reasons = [
     () => setRefusals(view),
     () => pending(view),
@@ -46,14 +46,14 @@ export function planSetRotation(
 }
 
 function candidates(view: EtcdClusterView, undo: boolean): Candidate[] {
-  const to = nextPass(setFacts(view).rotation, undo, () => passLacks(view).length === 0);
+  const to = nextPass(etcdClusterFacts(view).rotation, undo, () => passLacks(view).length === 0);
   if (to === null || typeof to === 'string') return pass(view);
   const why = 'every command then knows which CA signs';
   return [{ step: setRotationMoved, params: { to: wordOf(to) }, why }, ...pass(viewAt(view, to))];
 }
 
 function pass(view: EtcdClusterView): Candidate[] {
-  const { rotation } = setFacts(view);
+  const { rotation } = etcdClusterFacts(view);
   const restarted = rotation?.pass === 'issue' ? [] : podNames(view.desired.config).toReversed();
   return [
     ...ownLeaves(view).map(({ name }) => ({
@@ -72,7 +72,7 @@ function viewAt(view: EtcdClusterView, to: RotationState): EtcdClusterView {
   const { kube } = view.facts;
   if (kube.is !== 'known') return view;
   const { ca, rotation: now } = kube.value;
-  const { caCertificate, rotation } = authorityAt({ caCertificate: ca, rotation: now ?? undefined }, to);
+  const { caCertificate, rotation } = etcdCaAt({ caCertificate: ca, rotation: now ?? undefined }, to);
   // If the rotation has not begun (`now` is null), no member can trust the new CA yet. So every member will need a restart.
   const all = podNames(view.desired.config).map((pod) => ({ pod, refuses: [] }));
   const oldTrust = now === null ? all : laggingIn(to, now.ports);
@@ -83,7 +83,7 @@ function viewAt(view: EtcdClusterView, to: RotationState): EtcdClusterView {
 /** Refuses a CA rotation pass while `apply` has work to do on the members, and refuses to begin a rotation while a member is down. */
 function pending(view: EtcdClusterView): readonly Finding[] {
   const { config, founded, standing, tls } = view.desired;
-  const { pods, trust, rotation } = setFacts(view);
+  const { pods, trust, rotation } = etcdClusterFacts(view);
   const names = podNames(config);
   const lost = names.find((pod) => lossOf(view, pod) !== null);
   const causes: readonly (readonly [boolean, string])[] = [
@@ -102,7 +102,7 @@ function pending(view: EtcdClusterView): readonly Finding[] {
 }
 
 function withoutCa(view: EtcdClusterView, now: string): readonly Finding[] {
-  const { ca, sealed: closed, rotation } = setFacts(view);
+  const { ca, sealed: closed, rotation } = etcdClusterFacts(view);
   if (closed !== null) return [refusal(closed.code, closed.because)];
   if (ca === null) return [refusal('vault.absent', 'no vault here has the CA of this etcd')];
   if (rotation !== null || !hasExpired(ca, new Date(now))) return [];

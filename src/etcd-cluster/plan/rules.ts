@@ -4,7 +4,7 @@ import type { PlannedStep, SafetyRule } from '../../plan/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { refuseOneAnother } from '../state/certificates.ts';
-import { isReady, lostLeavers, memberOf, podIn, setFacts } from '../state/set.ts';
+import { etcdClusterFacts, isReady, lostLeavers, memberOf, podIn } from '../state/set.ts';
 import { setMemberJoins } from '../steps/member-joins.ts';
 import { setMemberLeaves } from '../steps/member-leaves.ts';
 import { setMemberRenewed } from '../steps/member-renewed.ts';
@@ -24,7 +24,9 @@ const othersReady: SafetyRule<EtcdClusterView> = ({ kind, params, risk }, view) 
   if (risk === 'safe' || pod === undefined) return [];
   const standing = podNames(view.desired.config, view.desired.standing);
   // Pods that are not members do not count. Without a quorum it is unknown which pods are members, so all of them count.
-  const members = standing.filter((name) => setFacts(view).members === null || memberOf(view, name) !== undefined);
+  const members = standing.filter(
+    (name) => etcdClusterFacts(view).members === null || memberOf(view, name) !== undefined,
+  );
   const goFirst = kind === setMemberLeaves.kind ? lostLeavers(view) : [];
   const down = members.filter((name) => name !== pod && !goFirst.includes(name) && !isReady(podIn(view, name)));
   if (kind === setMemberJoins.kind && members.length === 1 && members[0] === pod)

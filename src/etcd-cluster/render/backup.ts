@@ -1,7 +1,7 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import { parseSchedule, type Schedule } from '../../config/fields/schedule.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { metadataOf, namesOf, ports } from './names.ts';
+import { metadataOf, objectNames, ports } from './names.ts';
 import { CLIENT_CERTIFICATES, clientVolume, imageOf, securityOf } from './stateful-set.ts';
 import type { TlsForm } from './tls-form.ts';
 import { restoreContainer, toolContainer, toolMetadata } from './tool-container.ts';
@@ -36,7 +36,7 @@ export type BackupFileKey = (typeof backupFileKeys)[number];
 export function backupObjects(config: EtcdClusterConfig, tls: Pick<TlsForm, 'clients'>): KubeObject[] {
   const schedule = parseSchedule(config.spec.backup?.schedule ?? '');
   if (schedule === null) return [];
-  const { labels, ...named } = metadataOf(config, namesOf(config).backup);
+  const { labels, ...named } = metadataOf(config, objectNames(config).backup);
   const metadata = { labels: { ...labels, ...BACKUP_COMPONENT } };
   return [
     {
@@ -147,7 +147,7 @@ function environment(config: EtcdClusterConfig, isTls: boolean): readonly { name
   const file = (name: string, path: string) => ({ name, value: `${CLIENT_CERTIFICATES}/${path}` });
   return [
     { name: 'SCHEME', value: scheme },
-    { name: 'ETCDCTL_ENDPOINTS', value: `${scheme}://${namesOf(config).service}:${ports.client}` },
+    { name: 'ETCDCTL_ENDPOINTS', value: `${scheme}://${objectNames(config).service}:${ports.client}` },
     ...(isTls
       ? [file('ETCDCTL_KEY', 'tls.key'), file('ETCDCTL_CERT', 'tls.crt'), file('ETCDCTL_CACERT', 'ca.crt')]
       : []),
@@ -156,7 +156,7 @@ function environment(config: EtcdClusterConfig, isTls: boolean): readonly { name
 
 /** Returns the volume with the files of the backup Secret. Credentials are optional: if a target's are missing, the backup still goes to the other targets. */
 function secretVolume(config: EtcdClusterConfig): Record<string, unknown> {
-  const { backup: name } = namesOf(config);
+  const { backup: name } = objectNames(config);
   const files = backupFileKeys.map((key) => ({ key, path: key }));
   const access = accessKeys(config).map((key) => ({ key, path: `access/${key}` }));
   return {

@@ -1,6 +1,6 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { metadataOf, namesOf, peerUrl, podNames } from './names.ts';
+import { metadataOf, objectNames, peerUrl, podNames } from './names.ts';
 import type { TlsForm } from './tls-form.ts';
 
 // Two ConfigMaps determine how a member without data starts. Containers read them at each start, so a new value needs no new pod. The first ConfigMap makes all
@@ -33,7 +33,7 @@ export function bootstrappingObject(config: EtcdClusterConfig, { peers }: Pick<T
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: metadataOf(config, namesOf(config).bootstrap),
+    metadata: metadataOf(config, objectNames(config).bootstrap),
     data: {
       [bootstrapKeys.state]: 'new',
       [bootstrapKeys.cluster]: members.join(','),
@@ -46,7 +46,7 @@ export function bootstrappedObject(config: EtcdClusterConfig, newcomers: Newcome
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: metadataOf(config, namesOf(config).founded),
+    metadata: metadataOf(config, objectNames(config).founded),
     data: { [bootstrapKeys.state]: 'existing', [bootstrapKeys.cluster]: listFor(newcomers) },
   };
 }

@@ -2,7 +2,7 @@ import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { parseIp } from '../../model/ip.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { dnsNames, metadataOf, namesOf, serviceNames } from './names.ts';
+import { dnsNames, metadataOf, objectNames, serviceNames } from './names.ts';
 import { KEELSON, type TlsForm } from './tls-form.ts';
 
 const apiVersion = 'cert-manager.io/v1';
@@ -24,7 +24,7 @@ export interface SetLeaf {
 export function leavesOf(config: EtcdClusterConfig, { clients, peers, issuers }: TlsForm): SetLeaf[] {
   const [issuer, other] = issuers;
   if (issuer === undefined) return [];
-  const names = namesOf(config);
+  const names = objectNames(config);
   const inner = { dnsNames: dnsNames(config) };
   return [
     ...(peers === 'plain' ? [] : [{ ...names.peerCertificate, ...inner, issuer }]),
@@ -36,7 +36,7 @@ export function leavesOf(config: EtcdClusterConfig, { clients, peers, issuers }:
 /** Returns the Secrets of the certificates, without their data. */
 export function secretObjects(config: EtcdClusterConfig, tls: TlsForm): KubeObject[] {
   const names = leavesOf(config, tls).map(({ secret }) => secret);
-  const { secret } = namesOf(config).ca;
+  const { secret } = objectNames(config).ca;
   return [...(hasAuthority(config, tls) ? [secret] : []), ...names].map((name) => secretObject(config, name));
 }
 
@@ -46,7 +46,7 @@ export function secretObject(config: EtcdClusterConfig, name: string): KubeObjec
 
 /** Returns the ConfigMap with a CA bundle. In the pods' certificate volumes, the bundle replaces the `ca.crt` from the Secret. */
 export function trustObject(config: EtcdClusterConfig, bundle: string): KubeObject {
-  const metadata = metadataOf(config, namesOf(config).trust);
+  const metadata = metadataOf(config, objectNames(config).trust);
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'ca.crt': bundle } };
 }
 
@@ -61,7 +61,7 @@ export function certificateObjects(config: EtcdClusterConfig, tls: TlsForm): Kub
 
 /** Whether one of the issuers is the CA that keelson creates in cert-manager. */
 function hasAuthority(config: EtcdClusterConfig, { issuers }: TlsForm): boolean {
-  return issuers.includes(`Issuer/${namesOf(config).ca.name}`);
+  return issuers.includes(`Issuer/${objectNames(config).ca.name}`);
 }
 
 /**
@@ -69,7 +69,7 @@ function hasAuthority(config: EtcdClusterConfig, { issuers }: TlsForm): boolean 
  * not trust each other.
  */
 function authority(config: EtcdClusterConfig): KubeObject[] {
-  const { ca, selfSigned } = namesOf(config);
+  const { ca, selfSigned } = objectNames(config);
   return [
     { apiVersion, kind: 'Issuer', metadata: metadataOf(config, selfSigned), spec: { selfSigned: {} } },
     {
@@ -99,7 +99,7 @@ function authority(config: EtcdClusterConfig): KubeObject[] {
 function clientNames(config: EtcdClusterConfig): Pick<SetLeaf, 'dnsNames' | 'ipAddresses'> {
   const { access, tls } = config.spec;
   const { serverCertSANs } = tls;
-  const service = access === undefined ? [] : serviceNames(config, namesOf(config).clientService);
+  const service = access === undefined ? [] : serviceNames(config, objectNames(config).clientService);
   return {
     dnsNames: [...dnsNames(config), ...service, 'localhost', ...serverCertSANs.filter((san) => parseIp(san) === null)],
     ipAddresses: ['127.0.0.1', '::1', ...serverCertSANs.filter((san) => parseIp(san) !== null)],

@@ -1,11 +1,11 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { backupLabels } from './backup.ts';
-import { metadataOf, namesOf, ports, selector } from './names.ts';
+import { metadataOf, objectNames, ports, selector } from './names.ts';
 
 /** Returns the objects that protect the members: drains can evict only one member at a time, and only members can connect to the peer port. */
 export function guardObjects(config: EtcdClusterConfig): KubeObject[] {
-  const name = namesOf(config).set;
+  const name = objectNames(config).set;
   const members = { podSelector: { matchLabels: selector(config) } };
   const readers = config.spec.metricsFrom.map((namespace) => ({
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
@@ -41,7 +41,7 @@ const dns = { ports: [53, 5353].flatMap((port) => ['UDP', 'TCP'].map((protocol) 
 
 /** Returns the policy that allows egress between members, and from backups to their targets, in a namespace that restricts egress. */
 export function egressObjects(config: EtcdClusterConfig): KubeObject[] {
-  const { egress } = namesOf(config);
+  const { egress } = objectNames(config);
   const members = { podSelector: { matchLabels: selector(config) } };
   const to = [members];
   return [
@@ -56,7 +56,11 @@ export function backupEgress(config: EtcdClusterConfig): KubeObject {
   const targets = [...new Set((config.spec.backup?.to ?? []).map(portOf))].map((port) => ({ port }));
   const backups = { podSelector: { matchLabels: backupLabels(config) } };
   const outside = targets.length === 0 ? [] : [{ ports: targets }];
-  return policy(config, namesOf(config).backup, backups, [{ to, ports: [{ port: ports.client }] }, dns, ...outside]);
+  return policy(config, objectNames(config).backup, backups, [
+    { to, ports: [{ port: ports.client }] },
+    dns,
+    ...outside,
+  ]);
 }
 
 function policy(

@@ -5,7 +5,7 @@ import type { TlsMode } from './tls-form.ts';
 export const ports = { client: 2379, peer: 2380, metrics: 8080 } as const;
 
 /** The names of the objects. The StatefulSet, the Service, the certificates and their Secrets have the names from etcd's documentation. */
-export function namesOf({ metadata: { name } }: Pick<EtcdClusterConfig, 'metadata'>) {
+export function objectNames({ metadata: { name } }: Pick<EtcdClusterConfig, 'metadata'>) {
   return {
     set: name,
     service: name,

@@ -1,6 +1,6 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { metadataOf, namesOf } from './names.ts';
+import { metadataOf, objectNames } from './names.ts';
 
 const rule = (apiGroups: string, resources: readonly string[], verbs: readonly string[], resourceNames?: string[]) => ({
   apiGroups: [apiGroups],
@@ -18,7 +18,7 @@ const apiVersion = 'rbac.authorization.k8s.io/v1';
  * that there are too few nodes, or that a storage class is missing. keelson also works without this role.
  */
 export function readerRole(config: EtcdClusterConfig): KubeObject {
-  const { namespace: _, ...metadata } = metadataOf(config, `${config.metadata.namespace}-${namesOf(config).lease}`);
+  const { namespace: _, ...metadata } = metadataOf(config, `${config.metadata.namespace}-${objectNames(config).lease}`);
   return {
     apiVersion,
     kind: 'ClusterRole',
@@ -32,7 +32,7 @@ export function readerRole(config: EtcdClusterConfig): KubeObject {
 
 /** Returns the role with the permissions that keelson needs in the namespace of an etcd. */
 export function operatorRole(config: EtcdClusterConfig): KubeObject {
-  const { lease, ca, clientCertificate, peerCertificate, otherCertificate, backup: backups } = namesOf(config);
+  const { lease, ca, clientCertificate, peerCertificate, otherCertificate, backup: backups } = objectNames(config);
   const { tls, backup } = config.spec;
   const secrets = [ca, clientCertificate, peerCertificate, otherCertificate].map(({ secret }) => secret);
   return {

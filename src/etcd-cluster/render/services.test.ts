@@ -3,7 +3,7 @@ import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import { parseEtcdCluster } from '../../config/parse.ts';
 import { leavesOf } from './certificates.ts';
 import { backupEgress } from './guards.ts';
-import { namesOf } from './names.ts';
+import { objectNames } from './names.ts';
 import { serviceObjects } from './services.ts';
 import { wantedForm } from './tls-form.ts';
 
@@ -22,7 +22,7 @@ it.each([
 ])('clients can call members by the name of each Service%s', (access, services) => {
   const config = configWith(access);
   expect(serviceObjects(config).map(({ metadata }) => metadata.name)).toEqual(services);
-  const { name } = namesOf(config).clientCertificate;
+  const { name } = objectNames(config).clientCertificate;
   const names = leavesOf(config, wantedForm(config)).find((leaf) => leaf.name === name)?.dnsNames;
   const forms = ['', '.default', '.default.svc', '.default.svc.cluster.local'];
   expect(names).toEqual(expect.arrayContaining(services.flatMap((service) => forms.map((form) => service + form))));

@@ -1,11 +1,11 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { metadataOf, namesOf, ports, selector } from './names.ts';
+import { metadataOf, objectNames, ports, selector } from './names.ts';
 
 const clientPort = { name: 'etcd-client', port: ports.client };
 
 export function serviceObjects(config: EtcdClusterConfig): KubeObject[] {
-  const names = namesOf(config);
+  const names = objectNames(config);
   const headless: KubeObject = {
     apiVersion: 'v1',
     kind: 'Service',

@@ -2,7 +2,7 @@ import { type EtcdClusterConfig, retentionOf } from '../../config/etcd-cluster/s
 import type { KubeObject } from '../../model/kube-object.ts';
 import { quantityText } from '../../model/quantity.ts';
 import { bootstrapKeys } from './bootstrap.ts';
-import { metadataOf, namesOf, ports, selector } from './names.ts';
+import { metadataOf, objectNames, ports, selector } from './names.ts';
 import { ETCD, issuersNote, type TlsForm, type TlsMode } from './tls-form.ts';
 
 /** The annotation that records etcd's version. It is needed because not every image tag shows the version. */
@@ -52,7 +52,7 @@ export function statefulSet(config: EtcdClusterConfig, { replicas, tls }: Standi
     kind: 'StatefulSet',
     metadata: { ...metadataOf(config, metadata.name), annotations: { [VERSION]: spec.version } },
     spec: {
-      serviceName: namesOf(config).service,
+      serviceName: objectNames(config).service,
       replicas,
       // Members need each other to become ready, so they must start at the same time.
       podManagementPolicy: 'Parallel',
@@ -115,7 +115,7 @@ export function imageOf({ spec: { image, version } }: EtcdClusterConfig): string
 
 function container(config: EtcdClusterConfig, tls: TlsForm): Record<string, unknown> {
   const { pods, storage } = config.spec;
-  const names = namesOf(config);
+  const names = objectNames(config);
   const probe = (path: string) => ({ httpGet: { path, port: ports.metrics }, timeoutSeconds: 5 });
   return {
     name: ETCD,
@@ -153,7 +153,7 @@ function container(config: EtcdClusterConfig, tls: TlsForm): Record<string, unkn
  * The container's arguments can use `$(NAME)` too.
  */
 function environment(config: EtcdClusterConfig, { clients }: TlsForm): Record<string, unknown>[] {
-  const names = namesOf(config);
+  const names = objectNames(config);
   const field = (name: string, fieldPath: string) => ({ name, valueFrom: { fieldRef: { fieldPath } } });
   const client = CLIENT_CERTIFICATES;
   return [
@@ -233,19 +233,19 @@ function corruptCheck({ version, extraArgs }: EtcdClusterConfig['spec']): string
 function volumesOf(config: EtcdClusterConfig, tls: TlsForm): { volumes?: unknown[] } {
   const volumes = [
     ...withTls(tls.clients, clientVolume(config)),
-    ...withTls(tls.peers, certificateVolume(config, 'etcd-server-tls', namesOf(config).peerCertificate.secret)),
+    ...withTls(tls.peers, certificateVolume(config, 'etcd-server-tls', objectNames(config).peerCertificate.secret)),
   ];
   return volumes.length === 0 ? {} : { volumes };
 }
 
 /** Returns the volume that holds both the client certificate and the CAs that clients trust. */
 export function clientVolume(config: EtcdClusterConfig): Record<string, unknown> {
-  return certificateVolume(config, 'etcd-client-tls', namesOf(config).clientCertificate.secret);
+  return certificateVolume(config, 'etcd-client-tls', objectNames(config).clientCertificate.secret);
 }
 
 /** Returns the volume for a certificate's Secret. During a change of issuer, a ConfigMap with both CAs overrides the Secret's ca.crt. */
 function certificateVolume(config: EtcdClusterConfig, name: string, secret: string): Record<string, unknown> {
-  const sources = [{ secret: { name: secret } }, { configMap: { name: namesOf(config).trust, optional: true } }];
+  const sources = [{ secret: { name: secret } }, { configMap: { name: objectNames(config).trust, optional: true } }];
   return { name, projected: { sources } };
 }
 

@@ -1,7 +1,7 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { PodShape } from '../../model/kube-shapes.ts';
-import { namesOf } from './names.ts';
+import { objectNames } from './names.ts';
 
 /**
  * Whether a port uses TLS.
@@ -50,7 +50,7 @@ export function wantedForm(config: EtcdClusterConfig): TlsForm {
 function issuerOf(config: EtcdClusterConfig): string {
   const { issuer } = config.spec.tls;
   if (issuer === 'keelson') return KEELSON;
-  return issuer === 'certManager' ? `Issuer/${namesOf(config).ca.name}` : `${issuer.kind}/${issuer.name}`;
+  return issuer === 'certManager' ? `Issuer/${objectNames(config).ca.name}` : `${issuer.kind}/${issuer.name}`;
 }
 
 function speech(isOn: boolean): TlsMode {

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import { type EtcdClusterView, hasLatest, isObserved, isReady } from '../facts/view.ts';
-import { namesOf } from '../render/names.ts';
-import { hasNewSettings, isRecreated, keyOf, objectFact, setFacts, statefulSetIn } from './set.ts';
+import { objectNames } from '../render/names.ts';
+import { etcdClusterFacts, hasNewSettings, isRecreated, keyOf, objectFact, statefulSetIn } from './set.ts';
 import { findsItsLog } from './settings.ts';
 
 /** The volume claims of one bootstrap are assumed to be created within this time of each other. */
@@ -16,14 +16,14 @@ interface FailedBootstrap {
 
 /** Whether every member has started at least once. etcd lists the names of its first members from the beginning, but their client URLs only after a start. */
 function haveAllStarted(view: EtcdClusterView): boolean {
-  const { members, pods } = setFacts(view);
+  const { members, pods } = etcdClusterFacts(view);
   const { replicas } = statefulSetIn(view).live?.spec ?? {};
   return members?.every(({ clientUrls }) => clientUrls.length > 0) ?? (pods.length === replicas && pods.every(isReady));
 }
 
 /** Whether etcd has reached a quorum, or all members have started. Such an etcd may have clients, so it is never stopped to repeat the bootstrap. */
 function hasBegun(view: EtcdClusterView): boolean {
-  return setFacts(view).members !== null || haveAllStarted(view);
+  return etcdClusterFacts(view).members !== null || haveAllStarted(view);
 }
 
 /**
@@ -32,19 +32,19 @@ function hasBegun(view: EtcdClusterView): boolean {
  */
 export function bootstrapEndsNow(view: EtcdClusterView): boolean {
   if (view.desired.founded || !hasBegun(view)) return false;
-  return haveAllStarted(view) || (setFacts(view).stranded ?? []).length > 0 || isOutdated(view);
+  return haveAllStarted(view) || (etcdClusterFacts(view).stranded ?? []).length > 0 || isOutdated(view);
 }
 
 /** Whether the StatefulSet or its pods differ from etcd.yaml. */
 function isOutdated(view: EtcdClusterView): boolean {
   const { live } = statefulSetIn(view);
-  const isOld = live !== null && isObserved(live) && setFacts(view).pods.some((pod) => !hasLatest(live, pod));
+  const isOld = live !== null && isObserved(live) && etcdClusterFacts(view).pods.some((pod) => !hasLatest(live, pod));
   return isOld || wantsOthers(view) || hasNewSettings(view) || isRecreated(view);
 }
 
 /** Returns the expected state of the etcd once the bootstrap is marked as complete. */
 export function afterBootstrap(view: EtcdClusterView): EtcdClusterView {
-  const bootstrap = `ConfigMap ${namesOf(view.desired.config).bootstrap}`;
+  const bootstrap = `ConfigMap ${objectNames(view.desired.config).bootstrap}`;
   const objects = view.desired.objects.filter((object) => keyOf(object) !== bootstrap);
   return { ...view, desired: { ...view.desired, founded: true, objects } };
 }
@@ -55,7 +55,7 @@ export function afterBootstrap(view: EtcdClusterView): EtcdClusterView {
  */
 export function failedBootstrap(view: EtcdClusterView): FailedBootstrap | null {
   const { live } = statefulSetIn(view);
-  const { claims, pods } = setFacts(view);
+  const { claims, pods } = etcdClusterFacts(view);
   if (view.desired.founded || hasBegun(view)) return null;
   const unbound = claims.filter((claim) => !hasVolume(claim));
   if (live === null)
@@ -69,9 +69,9 @@ export function failedBootstrap(view: EtcdClusterView): FailedBootstrap | null {
 /** Whether the number of members, their peer URLs or the location of their write-ahead log have changed in etcd.yaml since the bootstrap began. */
 function wantsOthers(view: EtcdClusterView): boolean {
   const { config } = view.desired;
-  const fact = objectFact(view, `ConfigMap ${namesOf(config).bootstrap}`);
+  const fact = objectFact(view, `ConfigMap ${objectNames(config).bootstrap}`);
   if (statefulSetIn(view).live?.spec.replicas !== config.spec.replicas) return true;
-  if (setFacts(view).pods.some((pod) => !findsItsLog(view, pod))) return true;
+  if (etcdClusterFacts(view).pods.some((pod) => !findsItsLog(view, pod))) return true;
   return (
     fact?.is === 'known' && fact.live !== null && JSON.stringify(fact.live.data) !== JSON.stringify(fact.would.data)
   );

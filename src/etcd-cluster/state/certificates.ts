@@ -3,9 +3,9 @@ import { publicKeySha256, tryParseCertificate } from '../../model/x509.ts';
 import { isCaNew, isOtherOutdated } from '../facts/certificates.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { leavesOf, type SetLeaf } from '../render/certificates.ts';
-import { namesOf } from '../render/names.ts';
+import { objectNames } from '../render/names.ts';
 import { isSameIssuerTwice, KEELSON } from '../render/tls-form.ts';
-import { keyOf, setFacts } from './set.ts';
+import { etcdClusterFacts, keyOf } from './set.ts';
 
 /** Returns the certificates that keelson issues itself. */
 export function ownLeaves({ desired: { config, tls } }: EtcdClusterView): readonly SetLeaf[] {
@@ -14,7 +14,7 @@ export function ownLeaves({ desired: { config, tls } }: EtcdClusterView): readon
 
 /** Returns why keelson must issue a certificate again; null when the existing one is still good. */
 export function leafProblem(view: EtcdClusterView, { secret, dnsNames, ipAddresses = [] }: SetLeaf): string | null {
-  const { secrets, ca, rotation } = setFacts(view);
+  const { secrets, ca, rotation } = etcdClusterFacts(view);
   const known = secrets.get(secret);
   const leaf = tryParseCertificate(known?.certificate ?? '');
   if (leaf === null) return 'there is none';
@@ -35,7 +35,7 @@ export function leafProblem(view: EtcdClusterView, { secret, dnsNames, ipAddress
  * result, members reject each other's certificates.
  */
 export function replacedLeaves(view: EtcdClusterView): readonly SetLeaf[] {
-  const { others, pods } = setFacts(view);
+  const { others, pods } = etcdClusterFacts(view);
   // keelson does not look for certificates that cert-manager has overwritten while no member exists yet, or while the issuer is being changed. A certificate
   // from cert-manager is harmless in both cases.
   if (pods.length === 0 || view.desired.tls.issuers.length > 1) return [];
@@ -52,7 +52,7 @@ function normalIp(text: string): string {
 
 /** Whether members reject each other's certificates: the issuer has a new CA, and some members trust only the old one. */
 export function refuseOneAnother(view: EtcdClusterView): boolean {
-  return setFacts(view).oldTrust.some(({ refuses }) => refuses.includes('peers'));
+  return etcdClusterFacts(view).oldTrust.some(({ refuses }) => refuses.includes('peers'));
 }
 
 /**
@@ -60,13 +60,13 @@ export function refuseOneAnother(view: EtcdClusterView): boolean {
  * members trust the new key.
  */
 export function isTrustCut(view: EtcdClusterView): boolean {
-  return setFacts(view).oldTrust.some(({ refuses }) => refuses.length > 0);
+  return etcdClusterFacts(view).oldTrust.some(({ refuses }) => refuses.length > 0);
 }
 
 /** Whether the members use keelson's CA in cert-manager, and that CA has changed its key since it issued their certificates. */
 export function haveFormerCa(view: EtcdClusterView): boolean {
   const { config, tls } = view.desired;
-  return tls.issuers[0] === `Issuer/${namesOf(config).ca.name}` && isCaNew(config, setFacts(view).secrets);
+  return tls.issuers[0] === `Issuer/${objectNames(config).ca.name}` && isCaNew(config, etcdClusterFacts(view).secrets);
 }
 
 /**
@@ -75,9 +75,9 @@ export function haveFormerCa(view: EtcdClusterView): boolean {
  */
 export function outdatedLeaves(view: EtcdClusterView): readonly SetLeaf[] {
   const { config, tls } = view.desired;
-  const { secrets } = setFacts(view);
+  const { secrets } = etcdClusterFacts(view);
   if (!isSameIssuerTwice(tls) || isOtherOutdated(config, secrets)) return [];
-  const { name, secret } = namesOf(config).otherCertificate;
+  const { name, secret } = objectNames(config).otherCertificate;
   const keyOf = (one: string) => publicKeySha256(secrets.get(one)?.ca ?? '');
   return leavesOf(config, tls).filter((leaf) => leaf.name !== name && keyOf(leaf.secret) !== keyOf(secret));
 }

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
-import { setFacts } from './set.ts';
+import { etcdClusterFacts } from './set.ts';
 
 interface Taint {
   key: string;
@@ -12,7 +12,7 @@ type Toleration = NonNullable<EtcdClusterView['desired']['config']['spec']['pods
 
 /** Returns the number of nodes on which a member can be scheduled; null when the user may not read nodes. Each member needs a node of its own. */
 export function nodesForMembers(view: EtcdClusterView): number | null {
-  const { nodes } = setFacts(view);
+  const { nodes } = etcdClusterFacts(view);
   const { nodeSelector = {}, tolerations = [] } = view.desired.config.spec.pods;
   if (nodes === null) return null;
   return nodes.filter((node) => isSelected(node, nodeSelector) && takesPods(node, tolerations)).length;

@@ -3,11 +3,11 @@ import { laggingIn, type PortFact } from '../facts/rotation.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { ownLeaves } from './certificates.ts';
-import { isReady, podIn, setFacts, whyMissing } from './set.ts';
+import { etcdClusterFacts, isReady, podIn, whyMissing } from './set.ts';
 
 /** Returns what remains to be done in the CA rotation's current pass. Empty when all Secrets are written and the pass is verified on every member. */
 export function passLacks(view: EtcdClusterView): readonly string[] {
-  const { rotation, ca, secrets } = setFacts(view);
+  const { rotation, ca, secrets } = etcdClusterFacts(view);
   if (rotation === null || ca === null) return [];
   const unwritten = ownLeaves(view).filter(({ secret }) => secrets.get(secret)?.ca !== ca);
   const away = podNames(view.desired.config).filter((pod) => !isReady(podIn(view, pod)));

@@ -48,7 +48,7 @@ export const RESTORED = 'keelson.dev/restored';
  * such restore. Earlier versions of keelson recorded only that a restore had begun, which counts as `half`.
  */
 export function leftByRestore(view: EtcdClusterView): 'whole' | 'half' | null {
-  const { halt } = setFacts(view);
+  const { halt } = etcdClusterFacts(view);
   if (halt !== null) return halt === 'restore-begins' ? 'whole' : 'half';
   return statefulSetIn(view).live?.metadata.annotations?.[RESTORING] === undefined ? null : 'half';
 }
@@ -66,7 +66,7 @@ export function areVotersStopped(view: EtcdClusterView): boolean {
 /** Whether a member's pod was deleted after an interrupted run had removed the StatefulSet, so that nothing creates the pod again. */
 export function lacksController(view: EtcdClusterView): boolean {
   const { founded, standing } = view.desired;
-  const { pods } = setFacts(view);
+  const { pods } = etcdClusterFacts(view);
   return founded && statefulSetIn(view).live === null && pods.length > 0 && pods.length < standing;
 }
 
@@ -74,12 +74,12 @@ export function lacksController(view: EtcdClusterView): boolean {
  * Returns the facts from the Kubernetes API, or empty facts while they are unknown. No step is checked against the empty facts, because keelson refuses to
  * continue without the real ones.
  */
-export function setFacts({ facts }: EtcdClusterView): SetFacts {
+export function etcdClusterFacts({ facts }: EtcdClusterView): SetFacts {
   return facts.kube.is === 'known' ? facts.kube.value : NOTHING;
 }
 
 export function objectFact(view: EtcdClusterView, key: string): ObjectFact | undefined {
-  return setFacts(view).objects.get(key);
+  return etcdClusterFacts(view).objects.get(key);
 }
 
 /** Returns the StatefulSet in its present state (`live`), and as it would be after an apply (`would`). Each is null when it does not exist. */
@@ -100,7 +100,7 @@ export function withoutSet(view: EtcdClusterView): EtcdClusterView {
 }
 
 export function podIn(view: EtcdClusterView, name: string): KubeObject | undefined {
-  return setFacts(view).pods.find(({ metadata }) => metadata.name === name);
+  return etcdClusterFacts(view).pods.find(({ metadata }) => metadata.name === name);
 }
 
 /** Returns the message, or else the reason, of an object's status condition. It explains why the condition is not true. */
@@ -131,13 +131,13 @@ export function isRecreated(view: EtcdClusterView): boolean {
 
 /** Returns why a member must move to new volumes; null when it can keep its current ones. */
 export function movesBecause(view: EtcdClusterView, name: string): string | null {
-  const gaps = setFacts(view).storage.filter(({ pod, grows }) => pod === name && !grows);
+  const gaps = etcdClusterFacts(view).storage.filter(({ pod, grows }) => pod === name && !grows);
   return gaps.length === 0 ? null : gaps.map(({ what }) => what).join('; ');
 }
 
 /** Returns all objects in the cluster that belong to this etcd, except the pods, which are deleted with their StatefulSet. */
 export function standingObjects(view: EtcdClusterView): KubeObject[] {
-  const { objects, claims, others } = setFacts(view);
+  const { objects, claims, others } = etcdClusterFacts(view);
   const live = [...objects.values()].flatMap((fact) => (fact.live === null ? [] : [fact.live]));
   return [...live, ...claims, ...others];
 }
@@ -176,10 +176,10 @@ export function lossOf(view: EtcdClusterView, pod: string): 'data' | 'node' | 'm
   if (isReady(there)) return null;
   const etcd = etcdIn(there);
   if (etcd?.state?.running === undefined) {
-    if (setFacts(view).stranded?.includes(pod) === true) return 'node';
+    if (etcdClusterFacts(view).stranded?.includes(pod) === true) return 'node';
     if (exitedWithoutData(there)) return 'data';
   }
-  const isListed = setFacts(view).members === null || memberOf(view, pod) !== undefined;
+  const isListed = etcdClusterFacts(view).members === null || memberOf(view, pod) !== undefined;
   return etcd === undefined || isListed ? null : 'membership';
 }
 
@@ -201,7 +201,7 @@ export function whyNotReady(pod: KubeObject | undefined): string {
 /** Returns why a member is not ready, or why the controller cannot create its pod. */
 export function whyMissing(view: EtcdClusterView, pod: string): string {
   const there = podIn(view, pod);
-  return (there === undefined ? setFacts(view).noPod : null) ?? whyNotReady(there);
+  return (there === undefined ? etcdClusterFacts(view).noPod : null) ?? whyNotReady(there);
 }
 
 /** Returns why the etcd container does not run; null when it runs, or when no reason is known. */

@@ -3,6 +3,7 @@ import { type EtcdClusterView, hasLatest, isObserved, revisionOf } from '../fact
 import { podNames } from '../render/names.ts';
 import { formOfPod } from '../render/tls-form.ts';
 import {
+  etcdClusterFacts,
   hasExited,
   hasNewSettings,
   isCrashing,
@@ -13,7 +14,6 @@ import {
   lossOf,
   memberOf,
   podIn,
-  setFacts,
   statefulSetIn,
   whyNotReady,
 } from './set.ts';
@@ -39,7 +39,7 @@ export function stoppedByOldSettings(view: EtcdClusterView): readonly string[] {
  */
 function mayRestart(view: EtcdClusterView, pod: KubeObject | undefined): boolean {
   if (pod === undefined || isReady(pod)) return false;
-  const ready = setFacts(view).pods.filter(isReady);
+  const ready = etcdClusterFacts(view).pods.filter(isReady);
   // New settings cannot help if they change the member's peer URL while no member is ready, because that change requires a quorum.
   if (ready.length === 0 && (formOfPod(pod).peers === 'tls') !== (view.desired.tls.peers === 'tls')) return false;
   const member = memberOf(view, pod.metadata.name);
@@ -66,7 +66,7 @@ export function findsItsLog(view: EtcdClusterView, { spec }: KubeObject): boolea
  */
 export function doubtAboutSettings(view: EtcdClusterView): string | null {
   const { live } = statefulSetIn(view);
-  const { pods } = setFacts(view);
+  const { pods } = etcdClusterFacts(view);
   if (live === null || !isObserved(live)) return null;
   const latest = pods.filter((pod) => hasLatest(live, pod));
   if (latest.length === pods.length || latest.some((pod) => isReady(pod) || (isRunning(pod) && !hasExited(pod))))

@@ -6,19 +6,19 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import type { Conditions } from '../../model/kube-shapes.ts';
 import { Secret } from '../../model/secret.ts';
 import { listAll } from '../../ports/kube-list.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import type { VaultState } from '../../ports/vault.ts';
-import type { World } from '../../ports/world.ts';
 import { backupSettings } from '../../render/backup-files.ts';
 import { diffLines } from '../../steps/lib/diff.ts';
 import { makeVault } from '../../steps/lib/make-vault.ts';
 import { noParams } from '../../steps/lib/params.ts';
-import { type Change, type Check, defineStep } from '../../steps/lib/types.ts';
+import { type Change, defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { backupSecret } from '../facts/backup.ts';
 import type { EtcdClusterView, SetDesired } from '../facts/view.ts';
 import { accessKey, type BackupFileKey, backupFileKeys, backupSelector } from '../render/backup.ts';
 import { BACKUP_JOB_OF_PODS } from '../render/backup-job.ts';
-import { fullName, namesOf } from '../render/names.ts';
-import { objectFact, setFacts } from '../state/set.ts';
+import { fullName, objectNames } from '../render/names.ts';
+import { etcdClusterFacts, objectFact } from '../state/set.ts';
 import { applyOver, changeOf } from './object.ts';
 import { applyObject, removeObject } from './writes.ts';
 
@@ -34,16 +34,16 @@ export const setBackup = defineStep<Record<string, never>, Readonly<Record<strin
   parse: noParams,
   title: () => 'schedule backups',
   reads: () => ['kube'],
-  judge: (_params, view): Check => {
+  judge: (_params, view): StepVerdict => {
     const { desired } = view;
-    const key = `CronJob ${namesOf(desired.config).backup}`;
+    const key = `CronJob ${objectNames(desired.config).backup}`;
     const fact = objectFact(view, key);
     const change = fact?.is === 'known' ? changeOf(fact, key) : { summary: `create ${key}` };
     const problem = otherVault(view);
     // A vault problem blocks only changes to backups, so that users without the vault can still change all other settings.
     if (problem !== null)
       return change === null && hasSameTargets(view) ? { is: 'satisfied' } : { is: 'blocked', finding: problem };
-    const vault = setFacts(view).backup?.vault;
+    const vault = etcdClusterFacts(view).backup?.vault;
     const open = vault?.is === 'open' ? vault : null;
     const changes: Change[] = [
       ...(open === null ? [{ summary: 'create the vault: backups are encrypted to its identity' }] : []),
@@ -61,11 +61,11 @@ export const setBackup = defineStep<Record<string, never>, Readonly<Record<strin
     if (changes.length === 0) return { is: 'satisfied' };
     return { is: 'needed', changes: [...changes, { summary: 'make a backup now' }] };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const { desired } = view;
     const { config } = desired;
-    const vault = await vaultFor(world, desired);
-    const known = await world.vault.backupAccess();
+    const vault = await vaultFor(ctx, desired);
+    const known = await ctx.vault.backupAccess();
     const targets = backupTargets(config);
     const names = targets.map(({ kind, access: name }, n) => [accessKey(kind, n), name] as const);
     const hasSsh = targets.some(({ access: name }) => name === BACKUP_SSH_KEY);
@@ -75,11 +75,11 @@ export const setBackup = defineStep<Record<string, never>, Readonly<Record<strin
       return content === undefined ? [] : [[key, content.base64()] as const];
     });
     const files = Object.entries(filesOf(desired, vault)).map(([name, text]) => [name, base64(text)] as const);
-    await applyObject(world, on, { ...backupSecret(config), data: Object.fromEntries([...files, ...access]) });
+    await applyObject(ctx, on, { ...backupSecret(config), data: Object.fromEntries([...files, ...access]) });
     const wanted = desired.objects.find(({ kind }) => kind === 'CronJob');
     if (wanted === undefined) throw new KeelsonError('internal', 'there is no CronJob for backups');
-    await applyOver(world, view, on, wanted);
-    await begin(world, view, on, wanted);
+    await applyOver(ctx, view, on, wanted);
+    await begin(ctx, view, on, wanted);
   },
 });
 
@@ -88,7 +88,7 @@ export const setBackup = defineStep<Record<string, never>, Readonly<Record<strin
  * not available. If keelson used a different vault, the owner of the original vault could not decrypt new backups.
  */
 function otherVault(view: EtcdClusterView): Finding | null {
-  const { secret = null, vault } = setFacts(view).backup ?? {};
+  const { secret = null, vault } = etcdClusterFacts(view).backup ?? {};
   const { name } = backupSecret(view.desired.config).metadata;
   if (secret?.isOurs === false)
     return refusal('set.foreign', `Secret ${name} exists, but does not have the labels of this etcd`);
@@ -102,7 +102,7 @@ function otherVault(view: EtcdClusterView): Finding | null {
 
 /** Whether the existing CronJob already has the configured targets. */
 function hasSameTargets(view: EtcdClusterView): boolean {
-  const { secret = null } = setFacts(view).backup ?? {};
+  const { secret = null } = etcdClusterFacts(view).backup ?? {};
   const { settings = '' } = secret?.files ?? {};
   return secret?.isOurs === true && settings === settingsOf(view.desired, vaultIn(settings));
 }
@@ -126,7 +126,7 @@ function lacksSshKey({ config }: SetDesired, vault: OpenVault | null): boolean {
 
 function secretChanges(view: EtcdClusterView, vault: OpenVault | null): Change[] {
   const { name } = backupSecret(view.desired.config).metadata;
-  const { secret = null } = setFacts(view).backup ?? {};
+  const { secret = null } = etcdClusterFacts(view).backup ?? {};
   if (secret === null || vault === null) return [{ summary: `create Secret ${name}` }];
   const wanted = filesOf(view.desired, vault);
   return backupFileKeys.flatMap((key) => {
@@ -162,13 +162,13 @@ function settingsOf({ config }: SetDesired, vault: OfVault): string {
     keep: config.spec.backup?.keep ?? {},
     targets: targets.map(({ label, kind, words }) => [label, kind, ...words]),
   });
-  return `${settings}service=${namesOf(config).service}\n`;
+  return `${settings}service=${objectNames(config).service}\n`;
 }
 
 /** Returns the open vault, and creates it if it is missing. If backups go to an SSH target, also creates the SSH key for them, unless the vault has one. */
-async function vaultFor(world: World, desired: SetDesired): Promise<OpenVault> {
-  const { vault, pki } = world;
-  if ((await vault.read()).is === 'absent') await makeVault(world, desired.config.metadata.name);
+async function vaultFor(ctx: StepContext, desired: SetDesired): Promise<OpenVault> {
+  const { vault, pki } = ctx;
+  if ((await vault.read()).is === 'absent') await makeVault(ctx, desired.config.metadata.name);
   const before = await vault.read();
   if (before.is === 'open' && lacksSshKey(desired, before)) {
     // Every version of OpenSSH can read this type of key in PEM.
@@ -186,12 +186,12 @@ function base64(text: string): Secret {
 
 /** Starts a backup now. First deletes backups that are still running with the old settings, because they may wait for an image that can never be pulled. */
 async function begin(
-  world: World,
+  ctx: StepContext,
   { desired: { config } }: EtcdClusterView,
   on: HostId,
   cronJob: KubeObject,
 ): Promise<void> {
-  const { kube, signal, random } = world;
+  const { kube, signal, random } = ctx;
   const call = { on, signal };
   const { namespace } = config.metadata;
   const jobs = await listAll(
@@ -210,7 +210,7 @@ async function begin(
     const hasEnded = conditions.some(
       ({ type, status }) => /^(?:Complete|Failed)$/.test(type ?? '') && status === 'True',
     );
-    if (!hasEnded) await removeObject(world, on, job);
+    if (!hasEnded) await removeObject(ctx, on, job);
   }
   const { apiVersion, kind, metadata } = cronJob;
   const got = await kube.get(call, { apiVersion, kind, name: metadata.name, namespace });

@@ -1,5 +1,5 @@
 import { noParams } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { bootstrappedObject } from '../render/bootstrap.ts';
 import { admit } from './membership.ts';
@@ -13,9 +13,9 @@ export const setBootstrapped = defineStep<Record<string, never>, Readonly<Record
   parse: noParams,
   title: () => 'forbid members to start without data',
   reads: () => ['kube'],
-  judge: (_params, { desired: { founded, config } }): Check => {
+  judge: (_params, { desired: { founded, config } }): StepVerdict => {
     const { name } = bootstrappedObject(config, 'none').metadata;
     return founded ? { is: 'satisfied' } : { is: 'needed', changes: [{ summary: `create ConfigMap ${name}` }] };
   },
-  apply: (_params, world, view, on) => admit(world, view, on, 'none'),
+  apply: (_params, ctx, view, on) => admit(ctx, view, on, 'none'),
 });

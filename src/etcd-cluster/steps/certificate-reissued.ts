@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import type { Condition } from '../../model/kube-shapes.ts';
 import { nameParam } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { outdatedLeaves } from '../state/certificates.ts';
 import { objectFact } from '../state/set.ts';
@@ -15,7 +15,7 @@ export const setCertificateReissued = defineStep<{ certificate: string }, { cert
   parse: nameParam('certificate'),
   title: ({ certificate }) => `have certificate ${certificate} issued by the new CA`,
   reads: () => ['kube'],
-  judge: ({ certificate }, view): Check => {
+  judge: ({ certificate }, view): StepVerdict => {
     if (!outdatedLeaves(view).some(({ name }) => name === certificate)) return { is: 'satisfied' };
     return { is: 'needed', changes: [{ summary: `issue certificate ${certificate} again` }] };
   },

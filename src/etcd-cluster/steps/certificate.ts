@@ -4,15 +4,15 @@ import { KeelsonError } from '../../model/errors.ts';
 import { refusal } from '../../model/finding.ts';
 import { publicKeySha256 } from '../../model/x509.ts';
 import type { CertificatePair } from '../../ports/issuer.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { makeVault } from '../../steps/lib/make-vault.ts';
 import { nameParam } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { type SetLeaf, secretObject } from '../render/certificates.ts';
 import { formOfPod, KEELSON } from '../render/tls-form.ts';
 import { leafProblem, ownLeaves, replacedLeaves } from '../state/certificates.ts';
-import { keyOf, setFacts } from '../state/set.ts';
+import { etcdClusterFacts, keyOf } from '../state/set.ts';
 import { applyObject, removeObject } from './writes.ts';
 
 /** Issues a certificate with the vault's CA, and writes it to its Secret. etcd reads the certificate at its next handshake, so nothing is restarted. */
@@ -24,9 +24,9 @@ export const setCertificate = defineStep<{ certificate: string }, { certificate:
   parse: nameParam('certificate'),
   title: ({ certificate }) => `issue certificate ${certificate}`,
   reads: () => ['kube'],
-  judge: (params, view): Check => {
+  judge: (params, view): StepVerdict => {
     const leaf = leafIn(view, params);
-    const { secrets, ca } = setFacts(view);
+    const { secrets, ca } = etcdClusterFacts(view);
     const { secret } = leaf;
     const known = secrets.get(secret);
     if (known === null)
@@ -59,11 +59,11 @@ export const setCertificate = defineStep<{ certificate: string }, { certificate:
       };
     return { is: 'needed', changes: [{ summary: `issue certificate ${leaf.name}: ${why}` }] };
   },
-  apply: async (params, world, view, on) => {
+  apply: async (params, ctx, view, on) => {
     const { config } = view.desired;
     const leaf = leafIn(view, params);
-    const ca = await authority(world, view);
-    const { certificate, key } = await world.pki.issue(
+    const ca = await authority(ctx, view);
+    const { certificate, key } = await ctx.pki.issue(
       {
         commonName: config.metadata.name,
         ekus: ['serverAuth', 'clientAuth'],
@@ -75,10 +75,10 @@ export const setCertificate = defineStep<{ certificate: string }, { certificate:
       ca,
     );
     // The Certificate object is removed first. Otherwise cert-manager would overwrite the Secret with its own certificate.
-    const managed = setFacts(view).others.find((one) => keyOf(one) === `Certificate ${leaf.name}`);
-    if (managed !== undefined) await removeObject(world, on, managed);
+    const managed = etcdClusterFacts(view).others.find((one) => keyOf(one) === `Certificate ${leaf.name}`);
+    if (managed !== undefined) await removeObject(ctx, on, managed);
     const data = { 'ca.crt': base64(ca.certificate), 'tls.crt': base64(certificate), 'tls.key': key.base64() };
-    await applyObject(world, on, { ...secretObject(config, leaf.secret), type: 'kubernetes.io/tls', data });
+    await applyObject(ctx, on, { ...secretObject(config, leaf.secret), type: 'kubernetes.io/tls', data });
   },
 });
 
@@ -93,7 +93,7 @@ function leafIn(view: EtcdClusterView, { certificate }: { certificate: string })
  * rotation, because members then trust both the old and the new CA.
  */
 function isOfOthers(view: EtcdClusterView, { name, secret }: SetLeaf): boolean {
-  const { pods, secrets, ca, rotation } = setFacts(view);
+  const { pods, secrets, ca, rotation } = etcdClusterFacts(view);
   if (replacedLeaves(view).some((leaf) => leaf.name === name)) return false;
   const known = publicKeySha256(secrets.get(secret)?.ca ?? '');
   const isChange = view.desired.tls.issuers.length > 1 || known === publicKeySha256(rotation?.other ?? '');
@@ -105,7 +105,7 @@ function isOfOthers(view: EtcdClusterView, { name, secret }: SetLeaf): boolean {
  * vault is missing. At the start of a switch, however, such a Secret is only left over from an earlier switch.
  */
 function isFirstUse(view: EtcdClusterView): boolean {
-  const { pods } = setFacts(view);
+  const { pods } = etcdClusterFacts(view);
   const isUnknown = pods.length > 0 && pods.every((pod) => !formOfPod(pod).issuers.includes(KEELSON));
   return view.desired.tls.issuers[1] === KEELSON && isUnknown;
 }
@@ -115,11 +115,11 @@ function base64(text: string): string {
 }
 
 /** Returns the vault's CA. Creates the vault and the CA if they do not exist yet. */
-async function authority(world: World, { desired: { config } }: EtcdClusterView): Promise<CertificatePair> {
-  const { vault, pki } = world;
+async function authority(ctx: StepContext, { desired: { config } }: EtcdClusterView): Promise<CertificatePair> {
+  const { vault, pki } = ctx;
   const before = await vault.read();
   if (before.is === 'sealed') throw new KeelsonError(before.code, before.because);
-  if (before.is === 'absent') await makeVault(world, config.metadata.name);
+  if (before.is === 'absent') await makeVault(ctx, config.metadata.name);
   else if (before.hasCaKey) return vault.etcdCa();
   else if (before.caCertificate !== undefined)
     throw new KeelsonError('vault.ca-key-missing', 'the vault has the certificate of the CA, but not its key');

@@ -1,7 +1,7 @@
 import { noParams } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
-import { isTrue, setFacts, unmet } from '../state/set.ts';
+import { etcdClusterFacts, isTrue, unmet } from '../state/set.ts';
 
 /**
  * Waits until cert-manager has issued the certificates. Without this wait, pods would start without their Secrets, and Kubernetes retries such pods with
@@ -17,8 +17,8 @@ export const setCertificatesReady = defineStep<Record<string, never>, Readonly<R
     parse: noParams,
     title: () => 'wait until the certificates are issued',
     reads: () => ['kube'],
-    judge: (_params, view): Check => {
-      const certificates = [...setFacts(view).objects].filter(([key]) => key.startsWith('Certificate '));
+    judge: (_params, view): StepVerdict => {
+      const certificates = [...etcdClusterFacts(view).objects].filter(([key]) => key.startsWith('Certificate '));
       const waiting = certificates.flatMap(([key, { live }]) => {
         if (live !== null && isTrue(live, 'Ready')) return [];
         const why = live === null ? '' : unmet(live, 'Ready');

@@ -1,8 +1,8 @@
 import { noParams } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { outdatedLeaves } from '../state/certificates.ts';
-import { setFacts } from '../state/set.ts';
+import { etcdClusterFacts } from '../state/set.ts';
 
 /** Waits until each member uses certificates of the new CA. Clients and members that trust only that CA would reject the old ones. */
 export const setCertificatesShown = defineStep<Record<string, never>, Readonly<Record<string, never>>, EtcdClusterView>(
@@ -16,10 +16,10 @@ export const setCertificatesShown = defineStep<Record<string, never>, Readonly<R
     parse: noParams,
     title: () => 'wait until all members show their new certificates',
     reads: () => ['kube'],
-    judge: (_params, view): Check => {
+    judge: (_params, view): StepVerdict => {
       const waiting = [
         ...outdatedLeaves(view).map(({ name }) => `${name} is not issued yet`),
-        ...setFacts(view).late.map(({ pod, certificate }) => `${pod} still shows ${certificate} of before`),
+        ...etcdClusterFacts(view).late.map(({ pod, certificate }) => `${pod} still shows ${certificate} of before`),
       ];
       if (waiting.length === 0) return { is: 'satisfied' };
       return { is: 'needed', changes: waiting.map((summary) => ({ summary })) };

@@ -1,5 +1,5 @@
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { isReachedBy, podNames } from '../render/names.ts';
 import { lossOf, memberOf, movesBecause, statefulSetIn } from '../state/set.ts';
@@ -15,7 +15,7 @@ export const setMemberJoins = defineStep<{ pod: string }, { pod: string }, EtcdC
   parse: podParam,
   title: ({ pod }) => `add ${pod} to etcd`,
   reads: () => ['kube'],
-  judge: ({ pod }, view): Check => {
+  judge: ({ pod }, view): StepVerdict => {
     const { live } = statefulSetIn(view);
     if (live === null) return { is: 'satisfied' };
     if (ordinalOf(pod) >= view.desired.standing)
@@ -43,23 +43,23 @@ export const setMemberJoins = defineStep<{ pod: string }, { pod: string }, EtcdC
       return { is: 'needed', changes: [{ summary: `give ${pod} its vote` }] };
     return { is: 'satisfied' };
   },
-  apply: async ({ pod }, world, view, on) => {
+  apply: async ({ pod }, ctx, view, on) => {
     const through = throughOther(view, pod);
     const { config } = view.desired;
     const isOwn = ({ peerUrls }: EtcdMember) => isReachedBy(config, pod, peerUrls);
-    const members = await membersThrough(world, through);
+    const members = await membersThrough(ctx, through);
     const known = members.find(isOwn);
-    if (known?.isLearner === true && (await isRunningAs(world, view, pod, known.id))) {
-      await promote(world, view, on, pod, { through, id: known.id });
+    if (known?.isLearner === true && (await isRunningAs(ctx, view, pod, known.id))) {
+      await promote(ctx, view, on, pod, { through, id: known.id });
     } else {
       // etcd accepts no new member while a voter is down. So all members that have lost their data are removed now; each is added again in its own step.
       // Learners are removed too, because an interrupted join may have left one without data.
       const lost = podNames(config, view.desired.standing).filter((name) => lossOf(view, name) !== null);
       for (const member of members)
         if (member.isLearner || isOwn(member) || lost.some((name) => isReachedBy(config, name, member.peerUrls)))
-          await removeMember(world, through, pod, member.id);
+          await removeMember(ctx, through, pod, member.id);
       // The data of a removed member can never be used again. So the pod gets new volumes, unless its volumes are already empty.
-      await join(world, view, on, pod, { through, newVolumes: lossOf(view, pod) !== 'data' });
+      await join(ctx, view, on, pod, { through, newVolumes: lossOf(view, pod) !== 'data' });
     }
   },
 });

@@ -1,7 +1,7 @@
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { claimsOf, isReachedBy } from '../render/names.ts';
-import { lostLeavers, podIn, setFacts, statefulSetIn } from '../state/set.ts';
+import { etcdClusterFacts, lostLeavers, podIn, statefulSetIn } from '../state/set.ts';
 import {
   letAnotherLead,
   membersThrough,
@@ -22,9 +22,9 @@ export const setMemberLeaves = defineStep<{ pod: string }, { pod: string }, Etcd
   parse: podParam,
   title: ({ pod }) => `take ${pod} out of etcd`,
   reads: () => ['kube'],
-  judge: ({ pod }, view): Check => {
+  judge: ({ pod }, view): StepVerdict => {
     const { live } = statefulSetIn(view);
-    const claims = claimsOf(setFacts(view).claims, pod);
+    const claims = claimsOf(etcdClusterFacts(view).claims, pod);
     const isThere = ordinalOf(pod) < (live?.spec.replicas ?? 0) || podIn(view, pod) !== undefined;
     if (!isThere && claims.length === 0) return { is: 'satisfied' };
     const isFirst = ordinalOf(pod) === view.desired.standing - 1;
@@ -40,20 +40,20 @@ export const setMemberLeaves = defineStep<{ pod: string }, { pod: string }, Etcd
       ],
     };
   },
-  apply: async ({ pod }, world, view, on) => {
+  apply: async ({ pod }, ctx, view, on) => {
     const through = throughOther(view, pod);
-    const members = await membersThrough(world, through);
+    const members = await membersThrough(ctx, through);
     const memberIn = (name: string) => members.find(({ peerUrls }) => isReachedBy(view.desired.config, name, peerUrls));
     for (const other of lostLeavers(view)) {
       const lost = other === pod ? undefined : memberIn(other);
-      if (lost !== undefined) await removeMember(world, through, other, lost.id);
+      if (lost !== undefined) await removeMember(ctx, through, other, lost.id);
     }
     const member = memberIn(pod);
     if (member !== undefined) {
-      await letAnotherLead(world, view, pod, members);
-      await removeMember(world, through, pod, member.id);
+      await letAnotherLead(ctx, view, pod, members);
+      await removeMember(ctx, through, pod, member.id);
     }
-    if (ordinalOf(pod) < (statefulSetIn(view).live?.spec.replicas ?? 0)) await scaleTo(world, view, on, ordinalOf(pod));
-    await removeClaims(world, view, on, pod);
+    if (ordinalOf(pod) < (statefulSetIn(view).live?.spec.replicas ?? 0)) await scaleTo(ctx, view, on, ordinalOf(pod));
+    await removeClaims(ctx, view, on, pod);
   },
 });

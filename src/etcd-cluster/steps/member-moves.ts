@@ -1,5 +1,5 @@
 import { refusal } from '../../model/finding.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { isReachedBy } from '../render/names.ts';
 import { movesBecause, statefulSetIn } from '../state/set.ts';
@@ -18,24 +18,24 @@ export const setMemberMoves = defineStep<{ pod: string }, { pod: string }, EtcdC
   parse: podParam,
   title: ({ pod }) => `replace ${pod} by a member with other volumes`,
   reads: () => ['kube'],
-  judge: ({ pod }, view): Check => {
+  judge: ({ pod }, view): StepVerdict => {
     const why = movesBecause(view, pod);
     if (why === null) return { is: 'satisfied' };
     const first = neededBefore(view, pod);
     if (first !== null) return { is: 'blocked', finding: refusal('set.change', `${why}. ${first}`) };
     return { is: 'needed', changes: [...removals(view, pod, `because ${why}`), added(pod)] };
   },
-  apply: async ({ pod }, world, view, on) => {
+  apply: async ({ pod }, ctx, view, on) => {
     const through = throughOther(view, pod);
-    const members = await membersThrough(world, through);
+    const members = await membersThrough(ctx, through);
     const own = members.find(({ peerUrls }) => isReachedBy(view.desired.config, pod, peerUrls));
     if (own !== undefined) {
-      await letAnotherLead(world, view, pod, members);
-      await removeMember(world, through, pod, own.id);
+      await letAnotherLead(ctx, view, pod, members);
+      await removeMember(ctx, through, pod, own.id);
     }
-    await join(world, view, on, pod, { through, newVolumes: true });
+    await join(ctx, view, on, pod, { through, newVolumes: true });
     // The next member may move only after this one is ready.
-    await waitUntilReady(world, view, on, pod);
+    await waitUntilReady(ctx, view, on, pod);
   },
 });
 

@@ -1,5 +1,5 @@
-import type { World } from '../../ports/world.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { memberEndpoint } from '../facts/members.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { isReachedBy, peerUrl } from '../render/names.ts';
@@ -19,7 +19,7 @@ export const setMemberRenewed = defineStep<{ pod: string }, { pod: string }, Etc
   parse: podParam,
   title: ({ pod }) => `restart ${pod} with the new settings`,
   reads: () => ['kube'],
-  judge: ({ pod }, view): Check => {
+  judge: ({ pod }, view): StepVerdict => {
     // A member that has yet to join gets the new settings when its pod is created.
     if (ordinalOf(pod) >= (statefulSetIn(view).live?.spec.replicas ?? 0)) return { is: 'satisfied' };
     if (!isCurrent(view, pod)) return { is: 'needed', changes: [{ summary: `restart ${pod}` }] };
@@ -32,16 +32,16 @@ export const setMemberRenewed = defineStep<{ pod: string }, { pod: string }, Etc
     if (isReady(now) || lossOf(view, pod) !== null) return { is: 'satisfied' };
     return { is: 'needed', changes: [{ summary: `${pod} is not ready: ${whyNotReady(now)}` }] };
   },
-  apply: async ({ pod }, world, view, on) => {
-    if (hasStalePeerUrl(view, pod)) return makeReady(world, view, pod);
+  apply: async ({ pod }, ctx, view, on) => {
+    if (hasStalePeerUrl(view, pod)) return makeReady(ctx, view, pod);
     if (isCurrent(view, pod)) return;
-    await makeReady(world, view, pod);
-    await updateFrom(world, view, on, ordinalOf(pod));
+    await makeReady(ctx, view, pod);
+    await updateFrom(ctx, view, on, ordinalOf(pod));
   },
 });
 
 /** Prepares a member's restart: moves the leadership to another member, and updates the member's peer URL in etcd if the restart changes it. */
-async function makeReady(world: World, view: EtcdClusterView, pod: string): Promise<void> {
+async function makeReady(ctx: StepContext, view: EtcdClusterView, pod: string): Promise<void> {
   const { config, tls } = view.desired;
   const isAlone = config.spec.replicas === 1;
   const there = podIn(view, pod);
@@ -53,9 +53,9 @@ async function makeReady(world: World, view: EtcdClusterView, pod: string): Prom
   // block the restart that corrects the setting.
   if (isAlone && !moves) return;
   const through = isAlone ? memberEndpoint(config, pod) : throughOther(view, pod);
-  const members = await membersThrough(world, through);
-  await letAnotherLead(world, view, pod, members);
+  const members = await membersThrough(ctx, through);
+  await letAnotherLead(ctx, view, pod, members);
   const own = members.find(({ peerUrls }) => isReachedBy(config, pod, peerUrls));
   if (moves && own?.isLearner === false)
-    told(`could not change the peer URL of ${pod}`, await world.etcd.memberUpdate(through, own.id, url, world.signal));
+    told(`could not change the peer URL of ${pod}`, await ctx.etcd.memberUpdate(through, own.id, url, ctx.signal));
 }

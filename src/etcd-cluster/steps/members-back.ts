@@ -1,5 +1,5 @@
 import { noParams } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { areVotersStopped, leftByRestore, RESTORING, statefulSetIn } from '../state/set.ts';
@@ -17,7 +17,7 @@ export const setMembersBack = defineStep<Record<string, never>, Readonly<Record<
   parse: noParams,
   title: () => 'restart the members that have lost their pods',
   reads: () => ['kube'],
-  judge: (_params, view): Check => {
+  judge: (_params, view): StepVerdict => {
     if (!areVotersStopped(view)) return { is: 'satisfied' };
     const { config, standing } = view.desired;
     const { replicas = 0 } = statefulSetIn(view).live?.spec ?? {};
@@ -33,12 +33,12 @@ export const setMembersBack = defineStep<Record<string, never>, Readonly<Record<
       effect: 'Somebody has applied older manifests, or scaled the StatefulSet. Render the manifests again.',
     };
   },
-  apply: async (_params, world, view, on) => {
-    if (leftByRestore(view) === 'whole') await admit(world, view, on, 'none');
+  apply: async (_params, ctx, view, on) => {
+    if (leftByRestore(view) === 'whole') await admit(ctx, view, on, 'none');
     const { standing: replicas } = view.desired;
     // Somebody may have applied an outdated pod template to the StatefulSet. With the partition above all ordinals, the recreated pods ignore that template and
     // get the settings of the existing members.
     const spec = { replicas, updateStrategy: { rollingUpdate: { partition: replicas } } };
-    await changeSet(world, view, on, { metadata: { annotations: { [RESTORING]: null } }, spec });
+    await changeSet(ctx, view, on, { metadata: { annotations: { [RESTORING]: null } }, spec });
   },
 });

@@ -1,5 +1,5 @@
 import { nameParam, noParams } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { isReady, podIn, whyMissing } from '../state/set.ts';
@@ -18,7 +18,7 @@ export const setMembersReady = defineStep<{ members?: string }, { members?: stri
     params !== null && Object(params).members !== undefined ? nameParam('members')(params) : noParams(params),
   title: () => 'wait until all members are ready',
   reads: () => ['kube'],
-  judge: ({ members }, view): Check => {
+  judge: ({ members }, view): StepVerdict => {
     const { config } = view.desired;
     const pods = members === undefined ? podNames(config) : podNames(config, Number(members));
     const waiting = pods.filter((name) => !isReady(podIn(view, name)));
@@ -28,5 +28,5 @@ export const setMembersReady = defineStep<{ members?: string }, { members?: stri
       changes: waiting.map((name) => ({ summary: `${name} is not ready: ${whyMissing(view, name)}` })),
     };
   },
-  apply: (_params, world, view, on) => checkVolumeOwners(world, view, on),
+  apply: (_params, ctx, view, on) => checkVolumeOwners(ctx, view, on),
 });

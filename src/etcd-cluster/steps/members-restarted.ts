@@ -4,11 +4,12 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { minorOf } from '../../model/version.ts';
 import { nameParam } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { VERSION } from '../render/stateful-set.ts';
 import {
+  etcdClusterFacts,
   hasStalePeerUrl,
   isCurrent,
   isReady,
@@ -16,7 +17,6 @@ import {
   lossOf,
   memberOf,
   podIn,
-  setFacts,
   statefulSetIn,
   whyMissing,
   whyNotReady,
@@ -40,7 +40,7 @@ export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }
   parse: nameParam('pods'),
   title: () => 'start the stopped members with the new settings',
   reads: () => ['kube'],
-  judge: ({ pods }, view): Check => {
+  judge: ({ pods }, view): StepVerdict => {
     const stopped = outdatedAmong(pods, view);
     const refused = stopped.length === 0 ? null : unfit(view, stopped);
     if (refused !== null) return { is: 'blocked', finding: refused };
@@ -60,16 +60,16 @@ export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }
       changes: waiting.map((pod) => ({ summary: `${pod} is not ready: ${whyMissing(view, pod)}` })),
     };
   },
-  apply: async ({ pods }, world, view, on) => {
+  apply: async ({ pods }, ctx, view, on) => {
     const stopped = outdatedAmong(pods, view);
     if (stopped.length === 0) return;
     const { live } = statefulSetIn(view);
     const wanted = view.desired.objects.find(({ kind }) => kind === 'StatefulSet');
     if (live === null || wanted === undefined) throw new KeelsonError('internal', 'there is no StatefulSet to change');
-    await recreate(world, on, live, wanted);
+    await recreate(ctx, on, live, wanted);
     for (const pod of stopped) {
       const { uid } = pod.metadata;
-      await removeObject(world, on, pod, uid === undefined ? {} : { uid });
+      await removeObject(ctx, on, pod, uid === undefined ? {} : { uid });
     }
   },
 });
@@ -105,7 +105,7 @@ function unfit(view: EtcdClusterView, stopped: readonly KubeObject[]): Finding |
     );
   const { version } = view.desired.config.spec;
   const present = statefulSetIn(view).live?.metadata.annotations?.[VERSION] ?? version;
-  if (minorOf(present) === minorOf(version) || setFacts(view).pods.some(isReady)) return null;
+  if (minorOf(present) === minorOf(version) || etcdClusterFacts(view).pods.some(isReady)) return null;
   return takeBack(
     'spec.version',
     `no member is serving requests, so the data cannot be saved before the upgrade to ${version}`,

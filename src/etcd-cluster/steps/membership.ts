@@ -2,7 +2,7 @@ import type { ErrorCode } from '../../model/codes.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { EtcdEndpoint, EtcdFailure, EtcdMember, Reply } from '../../ports/etcd-admin.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { moveLead } from '../../steps/etcd/leadership.ts';
 import { whenConnected } from '../../steps/lib/when-connected.ts';
 import { memberEndpoint } from '../facts/members.ts';
@@ -10,12 +10,12 @@ import type { EtcdClusterView } from '../facts/view.ts';
 import { bootstrappedObject, type Halt, haltedObject, type Newcomers } from '../render/bootstrap.ts';
 import { claimsOf, isReachedBy, peerUrl, podNames } from '../render/names.ts';
 import { formOfPod } from '../render/tls-form.ts';
-import { isReady, podIn, setFacts, statefulSetIn } from '../state/set.ts';
+import { etcdClusterFacts, isReady, podIn, statefulSetIn } from '../state/set.ts';
 import { applyObject, removeObject } from './writes.ts';
 
 /** Returns the endpoint of a ready member other than `pod`, for requests that change etcd's membership. */
 export function throughOther(view: EtcdClusterView, pod: string): EtcdEndpoint {
-  const other = setFacts(view).pods.find((one) => one.metadata.name !== pod && isReady(one));
+  const other = etcdClusterFacts(view).pods.find((one) => one.metadata.name !== pod && isReady(one));
   if (other === undefined)
     throw new KeelsonError(
       'etcd.not-healthy',
@@ -25,8 +25,8 @@ export function throughOther(view: EtcdClusterView, pod: string): EtcdEndpoint {
   return memberEndpoint(view.desired.config, other.metadata.name);
 }
 
-export async function membersThrough(world: World, through: EtcdEndpoint): Promise<readonly EtcdMember[]> {
-  const listed = await world.etcd.members(through, world.signal, { linearizable: true });
+export async function membersThrough(ctx: StepContext, through: EtcdEndpoint): Promise<readonly EtcdMember[]> {
+  const listed = await ctx.etcd.members(through, ctx.signal, { linearizable: true });
   return told('did not return its member list', listed).members;
 }
 
@@ -41,19 +41,19 @@ function codeOf(reason: EtcdFailure): ErrorCode {
 }
 
 /** Removes a member from etcd. Its pod stays. */
-export async function removeMember(world: World, through: EtcdEndpoint, pod: string, id: string): Promise<void> {
-  const removed = await whenConnected(world, () => world.etcd.memberRemove(through, id, world.signal));
+export async function removeMember(ctx: StepContext, through: EtcdEndpoint, pod: string, id: string): Promise<void> {
+  const removed = await whenConnected(ctx, () => ctx.etcd.memberRemove(through, id, ctx.signal));
   told(`does not remove ${pod}`, removed);
 }
 
 /** Sets which members may start without data. */
-export async function admit(world: World, view: EtcdClusterView, on: HostId, newcomers: Newcomers): Promise<void> {
-  await applyObject(world, on, bootstrappedObject(view.desired.config, newcomers));
+export async function admit(ctx: StepContext, view: EtcdClusterView, on: HostId, newcomers: Newcomers): Promise<void> {
+  await applyObject(ctx, on, bootstrappedObject(view.desired.config, newcomers));
 }
 
 /** Keeps all members from starting, even those with data. Running members continue. */
-export async function haltMembers(world: World, view: EtcdClusterView, on: HostId, halt: Halt): Promise<void> {
-  await applyObject(world, on, haltedObject(view.desired.config, halt));
+export async function haltMembers(ctx: StepContext, view: EtcdClusterView, on: HostId, halt: Halt): Promise<void> {
+  await applyObject(ctx, on, haltedObject(view.desired.config, halt));
 }
 
 /**
@@ -71,13 +71,13 @@ export function ownUrl(view: EtcdClusterView, pod: string): string {
  * highest ordinal to the lowest.
  */
 export async function letAnotherLead(
-  world: World,
+  ctx: StepContext,
   { desired }: EtcdClusterView,
   pod: string,
   members: readonly EtcdMember[],
 ): Promise<void> {
   const own = memberEndpoint(desired.config, pod);
-  const status = await world.etcd.status(own, world.signal);
+  const status = await ctx.etcd.status(own, ctx.signal);
   if (status.is !== 'ok' || status.value.leaderId !== status.value.memberId) return;
   const others = podNames(desired.config).filter((name) => name !== pod);
   const voters = members.filter(({ isLearner }) => !isLearner);
@@ -86,25 +86,30 @@ export async function letAnotherLead(
       .filter(({ peerUrls }) => isReachedBy(desired.config, name, peerUrls))
       .map(({ id }) => ({ name, memberId: id })),
   );
-  if (next !== undefined) await moveLead(world, { name: pod, endpoint: own }, next);
+  if (next !== undefined) await moveLead(ctx, { name: pod, endpoint: own }, next);
 }
 
-export async function scaleTo(world: World, view: EtcdClusterView, on: HostId, replicas: number): Promise<void> {
-  await changeSet(world, view, on, { spec: { replicas } });
+export async function scaleTo(ctx: StepContext, view: EtcdClusterView, on: HostId, replicas: number): Promise<void> {
+  await changeSet(ctx, view, on, { spec: { replicas } });
 }
 
 /**
  * Sets the partition, so that the controller updates the pods from this ordinal on. The API server rejects the change if somebody has changed the StatefulSet
  * since it was read.
  */
-export async function updateFrom(world: World, view: EtcdClusterView, on: HostId, partition: number): Promise<void> {
+export async function updateFrom(
+  ctx: StepContext,
+  view: EtcdClusterView,
+  on: HostId,
+  partition: number,
+): Promise<void> {
   const { resourceVersion } = statefulSetIn(view).live?.metadata ?? {};
   const spec = { updateStrategy: { rollingUpdate: { partition } } };
-  await changeSet(world, view, on, { metadata: { resourceVersion }, spec });
+  await changeSet(ctx, view, on, { metadata: { resourceVersion }, spec });
 }
 
 export async function changeSet(
-  world: World,
+  ctx: StepContext,
   view: EtcdClusterView,
   on: HostId,
   patch: Readonly<Record<string, unknown>>,
@@ -113,15 +118,15 @@ export async function changeSet(
   if (live === null) throw new KeelsonError('internal', 'there is no StatefulSet to change');
   const { name, namespace = 'default' } = live.metadata;
   const ref = { apiVersion: live.apiVersion, kind: live.kind, name, namespace };
-  const answer = await world.kube.mergePatch({ on, signal: world.signal }, ref, patch);
+  const answer = await ctx.kube.mergePatch({ on, signal: ctx.signal }, ref, patch);
   if (answer.is === 'ok') return;
   const why = answer.is === 'absent' ? 'it is gone' : answer.message;
   throw new KeelsonError('kube.refused', `StatefulSet ${name} was not changed: ${why}`);
 }
 
 /** Removes the volumes of a pod. Their data belongs to a member that etcd no longer lists. */
-export async function removeClaims(world: World, view: EtcdClusterView, on: HostId, pod: string): Promise<void> {
-  for (const claim of claimsOf(setFacts(view).claims, pod)) await removeObject(world, on, claim);
+export async function removeClaims(ctx: StepContext, view: EtcdClusterView, on: HostId, pod: string): Promise<void> {
+  for (const claim of claimsOf(etcdClusterFacts(view).claims, pod)) await removeObject(ctx, on, claim);
 }
 
 export function ordinalOf(pod: string): number {

@@ -2,15 +2,15 @@ import { canonicalJson } from '../../model/canonical-json.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { yamlText } from '../../render/yaml.ts';
 import { diffLines } from '../../steps/lib/diff.ts';
 import { nameParam } from '../../steps/lib/params.ts';
-import { type Change, type Check, defineStep } from '../../steps/lib/types.ts';
+import { type Change, defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import type { ObjectFact } from '../facts/objects.ts';
 import { type EtcdClusterView, isObserved } from '../facts/view.ts';
-import { labelledAs, namesOf } from '../render/names.ts';
+import { labelledAs, objectNames } from '../render/names.ts';
 import { formOfSet, sameForm, wantedForm } from '../render/tls-form.ts';
 import { cleaned, keyOf, objectFact } from '../state/set.ts';
 import { applyObject, removeObject } from './writes.ts';
@@ -27,7 +27,7 @@ export const setObject = defineStep<{ object: string }, { object: string }, Etcd
   parse: nameParam('object'),
   title: ({ object }) => `apply ${object}`,
   reads: () => ['kube'],
-  judge: ({ object }, view): Check => {
+  judge: ({ object }, view): StepVerdict => {
     const fact = objectFact(view, object);
     if (fact?.is !== 'known') return { is: 'needed', changes: [{ summary: `create ${object}` }] };
     const change = changeOf(fact, object);
@@ -46,12 +46,12 @@ export const setObject = defineStep<{ object: string }, { object: string }, Etcd
       ...(fact.live?.kind === 'StatefulSet' ? effectOf(view, fact.live) : {}),
     };
   },
-  apply: async ({ object }, world, view, on) => {
+  apply: async ({ object }, ctx, view, on) => {
     const wanted = view.desired.objects.find((one) => keyOf(one) === object);
     if (wanted === undefined) throw new KeelsonError('internal', `${object} is not an object of this etcd`);
     const fact = objectFact(view, object);
-    if (fact?.is === 'known' && fact.live !== null && fact.anew) return recreate(world, on, fact.live, wanted);
-    await applyOver(world, view, on, wanted);
+    if (fact?.is === 'known' && fact.live !== null && fact.anew) return recreate(ctx, on, fact.live, wanted);
+    await applyOver(ctx, view, on, wanted);
   },
 });
 
@@ -59,14 +59,19 @@ export const setObject = defineStep<{ object: string }, { object: string }, Etcd
  * Applies an object of this etcd. The request contains the resourceVersion that was read, so the API server rejects it if somebody has changed the object
  * since.
  */
-export async function applyOver(world: World, view: EtcdClusterView, on: HostId, wanted: KubeObject): Promise<void> {
+export async function applyOver(
+  ctx: StepContext,
+  view: EtcdClusterView,
+  on: HostId,
+  wanted: KubeObject,
+): Promise<void> {
   const live = objectFact(view, keyOf(wanted))?.live ?? null;
   const { resourceVersion } = live?.metadata ?? {};
   const metadata = {
     ...labelledAs(live, wanted).metadata,
     ...(resourceVersion === undefined ? {} : { resourceVersion }),
   };
-  await applyObject(world, on, { ...wanted, metadata }, { whole: true });
+  await applyObject(ctx, on, { ...wanted, metadata }, { whole: true });
 }
 
 /** Returns the changes that an object needs, according to the API server; null when it needs none. */
@@ -78,17 +83,17 @@ export function changeOf(fact: Extract<ObjectFact, { is: 'known' }>, object: str
 }
 
 /** Deletes an object and creates it again. The objects that it owned stay, and then belong to the new one. */
-export async function recreate(world: World, on: HostId, live: KubeObject, wanted: KubeObject): Promise<void> {
+export async function recreate(ctx: StepContext, on: HostId, live: KubeObject, wanted: KubeObject): Promise<void> {
   const { apiVersion, kind, metadata } = live;
   const { name, uid, namespace = 'default' } = metadata;
-  await removeObject(world, on, live, { propagation: 'Orphan', ...(uid === undefined ? {} : { uid }) });
+  await removeObject(ctx, on, live, { propagation: 'Orphan', ...(uid === undefined ? {} : { uid }) });
   const wait = { withinMs: GONE_MS, everyMs: POLL_MS, mayStop: false };
-  const why = await waitUntil(world, wait, async () => {
-    const got = await world.kube.get({ on, signal: world.signal }, { apiVersion, kind, name, namespace });
+  const why = await waitUntil(ctx, wait, async () => {
+    const got = await ctx.kube.get({ on, signal: ctx.signal }, { apiVersion, kind, name, namespace });
     return got.is === 'absent' ? null : 'it is still there';
   });
   if (why !== null) throw new KeelsonError('kube.refused', `${keyOf(live)} was not removed: ${why}`);
-  await applyObject(world, on, wanted);
+  await applyObject(ctx, on, wanted);
 }
 
 /** Returns the effect of a TLS change on clients, and whether another run has to follow. */
@@ -98,7 +103,7 @@ function effectOf({ desired: { config, tls } }: EtcdClusterView, live: KubeObjec
   if (tls.issuers.length > 1) {
     const [issuer, other] = tls.issuers;
     const whose = issuer === other ? `the new CA of ${issuer}` : `${other}`;
-    const trusted = `Members also trust ${whose}. Configure clients to trust the CAs in ConfigMap ${namesOf(config).trust}.`;
+    const trusted = `Members also trust ${whose}. Configure clients to trust the CAs in ConfigMap ${objectNames(config).trust}.`;
     return { effect: `Members have certificates of ${issuer}. ${trusted} Another run follows.` };
   }
   if (!sameForm(tls, wanted))

@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { finding } from '../../model/finding.ts';
 import { noParams } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import { type EtcdClusterView, readPods } from '../facts/view.ts';
 import { failedBootstrap } from '../state/bootstrap.ts';
@@ -23,7 +23,7 @@ export const setRebuilt = defineStep<Record<string, never>, Readonly<Record<stri
   parse: noParams,
   title: () => 'restart the bootstrap, with the current settings',
   reads: () => ['kube'],
-  judge: (_params, view): Check => {
+  judge: (_params, view): StepVerdict => {
     const failed = failedBootstrap(view);
     if (failed === null) return { is: 'satisfied' };
     const { name } = view.desired.config.metadata;
@@ -43,13 +43,13 @@ export const setRebuilt = defineStep<Record<string, never>, Readonly<Record<stri
       ],
     };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const { live } = statefulSetIn(view);
     const { empty = [] } = failedBootstrap(view) ?? {};
-    if (live !== null) await removeObject(world, on, live);
+    if (live !== null) await removeObject(ctx, on, live);
     const wait = { withinMs: GONE_MS, everyMs: POLL_MS, mayStop: false };
-    const why = await waitUntil(world, wait, async () => {
-      const pods = await readPods(world.kube, { on, signal: world.signal }, view.desired.config);
+    const why = await waitUntil(ctx, wait, async () => {
+      const pods = await readPods(ctx.kube, { on, signal: ctx.signal }, view.desired.config);
       return pods.length === 0 ? null : `${pods.map(({ metadata }) => metadata.name).join(' and ')} still run`;
     });
     if (why !== null)
@@ -58,6 +58,6 @@ export const setRebuilt = defineStep<Record<string, never>, Readonly<Record<stri
       });
     // `empty` lists the unbound PersistentVolumeClaims last. If this step is interrupted, they show the next run that too few members had a volume for a
     // quorum. This proves that etcd has stored no data.
-    for (const claim of empty) await removeObject(world, on, claim);
+    for (const claim of empty) await removeObject(ctx, on, claim);
   },
 });

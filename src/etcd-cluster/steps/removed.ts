@@ -1,7 +1,7 @@
 import { nameParam } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
-import { namesOf } from '../render/names.ts';
+import { objectNames } from '../render/names.ts';
 import { keyOf, standingObjects } from '../state/set.ts';
 import { removeObject } from './writes.ts';
 
@@ -16,18 +16,18 @@ export const setRemoved = defineStep<{ object: string }, { object: string }, Etc
   parse: nameParam('object'),
   title: ({ object }) => `remove ${object}`,
   reads: () => ['kube'],
-  judge: ({ object }, view): Check => {
+  judge: ({ object }, view): StepVerdict => {
     const found = standingObjects(view).find((one) => keyOf(one) === object);
     if (found === undefined) return { is: 'satisfied' };
     const changes = [{ summary: `remove ${object}` }];
     // Removing the backup Secret loses nothing, because it can be created again from the vault and the configuration.
-    const isLoss = HOLDS_DATA.has(found.kind) && found.metadata.name !== namesOf(view.desired.config).backup;
+    const isLoss = HOLDS_DATA.has(found.kind) && found.metadata.name !== objectNames(view.desired.config).backup;
     return isLoss ? { is: 'needed', changes } : { is: 'needed', changes, risk: 'safe' };
   },
-  apply: async ({ object }, world, view, on) => {
+  apply: async ({ object }, ctx, view, on) => {
     const found = standingObjects(view).find((one) => keyOf(one) === object);
     if (found === undefined) return;
     const { uid } = found.metadata;
-    await removeObject(world, on, found, uid === undefined ? {} : { uid });
+    await removeObject(ctx, on, found, uid === undefined ? {} : { uid });
   },
 });

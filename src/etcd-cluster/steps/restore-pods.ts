@@ -3,7 +3,7 @@ import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { ContainerStatus, PodStatus } from '../../model/kube-shapes.ts';
 import { plainText } from '../../model/text.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { LAST, type RestoredMember, receiver, restorePod, trialPod } from '../render/restore-pod.ts';
@@ -35,7 +35,7 @@ export function hasEnded(pod: KubeObject | null): boolean {
  * volumes and pull its images. The check uses trial pods, one at a time, so it needs few resources.
  */
 export async function proveRestore(
-  world: World,
+  ctx: StepContext,
   view: EtcdClusterView,
   on: HostId,
   members: readonly RestoredMember[],
@@ -43,12 +43,12 @@ export async function proveRestore(
   for (const member of members) {
     const { nodeName } = (podIn(view, member.pod)?.spec ?? {}) as { nodeName?: string };
     const trial = trialPod(view.desired.config, member, nodeName);
-    await removePod(world, on, trial);
+    await removePod(ctx, on, trial);
     try {
-      await create(world, on, restorePod(view.desired.config, member), { dryRun: true });
-      await create(world, on, trial);
+      await create(ctx, on, restorePod(view.desired.config, member), { dryRun: true });
+      await create(ctx, on, trial);
       const wait = { withinMs: TRIAL_MS, mayStop: true };
-      await untilPod(world, on, trial, wait, async (pod) => {
+      await untilPod(ctx, on, trial, wait, async (pod) => {
         const why = hasEnded(pod) ? null : whyWaiting(pod);
         return why === null || (nodeName !== undefined && lacksSpace(why)) ? null : `it waits: ${why}`;
       });
@@ -56,7 +56,7 @@ export async function proveRestore(
       if (!(error instanceof KeelsonError) || error.code !== 'kube.refused') throw error;
       if (!lacksSpace(error.message)) throw new KeelsonError('set.restore-pod', error.message, { cause: error });
     } finally {
-      await removePod(world, on, trial);
+      await removePod(ctx, on, trial);
     }
   }
 }
@@ -79,20 +79,25 @@ function whyWaiting(pod: KubeObject | null): string {
 }
 
 /** Removes a pod, and waits until it is gone. */
-export async function removePod(world: World, on: HostId, pod: KubeObject): Promise<void> {
-  await removeObject(world, on, pod);
+export async function removePod(ctx: StepContext, on: HostId, pod: KubeObject): Promise<void> {
+  await removeObject(ctx, on, pod);
   const wait = { withinMs: GONE_MS, mayStop: false };
-  await untilPod(world, on, pod, wait, async (found) => (found === null ? null : 'it is still terminating'), true);
+  await untilPod(ctx, on, pod, wait, async (found) => (found === null ? null : 'it is still terminating'), true);
 }
 
 /** Creates a pod. First removes a pod with the same name that an interrupted restore may have left. */
-export async function makePod(world: World, on: HostId, pod: KubeObject): Promise<void> {
-  await removePod(world, on, pod);
-  await create(world, on, pod);
+export async function makePod(ctx: StepContext, on: HostId, pod: KubeObject): Promise<void> {
+  await removePod(ctx, on, pod);
+  await create(ctx, on, pod);
 }
 
-async function create(world: World, on: HostId, pod: KubeObject, options: { dryRun?: boolean } = {}): Promise<void> {
-  const made = await world.kube.create({ on, signal: world.signal }, pod, options);
+async function create(
+  ctx: StepContext,
+  on: HostId,
+  pod: KubeObject,
+  options: { dryRun?: boolean } = {},
+): Promise<void> {
+  const made = await ctx.kube.create({ on, signal: ctx.signal }, pod, options);
   if (made.is === 'ok') return;
   const why = made.is === 'exists' ? 'it already exists' : made.message;
   throw new KeelsonError(
@@ -103,7 +108,7 @@ async function create(world: World, on: HostId, pod: KubeObject, options: { dryR
 
 /** Polls a pod until `look` returns null. Rejects when the pod has failed, unless `isEnding` says that the caller waits for the pod's deletion. */
 export async function untilPod(
-  world: World,
+  ctx: StepContext,
   on: HostId,
   { apiVersion, kind, metadata }: KubeObject,
   limits: { withinMs: number; mayStop: boolean },
@@ -112,8 +117,8 @@ export async function untilPod(
 ): Promise<void> {
   const { name, namespace = 'default' } = metadata;
   const wait = { ...limits, everyMs: POLL_MS, tells: true };
-  const why = await waitUntil(world, wait, async () => {
-    const got = await world.kube.get({ on, signal: world.signal }, { apiVersion, kind, name, namespace });
+  const why = await waitUntil(ctx, wait, async () => {
+    const got = await ctx.kube.get({ on, signal: ctx.signal }, { apiVersion, kind, name, namespace });
     const pod = got.is === 'ok' ? got.object : null;
     if (!isEnding && (pod?.status as PodStatus | undefined)?.phase === 'Failed') throw failed(name, namespace, pod);
     return got.is === 'refused' ? got.message : look(pod);

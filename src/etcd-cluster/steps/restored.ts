@@ -1,8 +1,8 @@
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import type { World } from '../../ports/world.ts';
-import { bumpOf } from '../../steps/etcd/bring-data.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { revisionBump } from '../../steps/etcd/bring-data.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import { type EtcdClusterView, readPods } from '../facts/view.ts';
 import { claimsOf, podNames } from '../render/names.ts';
@@ -10,6 +10,7 @@ import { type RestoredMember, receiver, restorePod, restorePodName } from '../re
 import { claimTemplates } from '../render/stateful-set.ts';
 import { formOfSet } from '../render/tls-form.ts';
 import {
+  etcdClusterFacts,
   isReady,
   isRunning,
   leftByRestore,
@@ -17,7 +18,6 @@ import {
   podIn,
   RESTORED,
   RESTORING,
-  setFacts,
   statefulSetIn,
   whyNotReady,
 } from '../state/set.ts';
@@ -54,7 +54,7 @@ export const setRestored = defineStep<Params, Params, EtcdClusterView>({
   },
   title: ({ createdAt }) => `restore the backup from ${createdAt}`,
   reads: () => ['kube'],
-  judge: ({ token }, view): Check => {
+  judge: ({ token }, view): StepVerdict => {
     const members = membersToRestore(view);
     const { annotations = {} } = statefulSetIn(view).live?.metadata ?? {};
     if (annotations[RESTORED] === token) {
@@ -76,24 +76,24 @@ export const setRestored = defineStep<Params, Params, EtcdClusterView>({
       effect: `etcd serves no clients until all members have the data.${later}`,
     };
   },
-  apply: async (params, world, view, on) => {
+  apply: async (params, ctx, view, on) => {
     const members = restoredMembers(view, params);
-    await proveRestore(world, view, on, members);
+    await proveRestore(ctx, view, on, members);
     // From now on no member's container can start, even if somebody applies the manifests again and so recreates the pods.
-    await haltMembers(world, view, on, leftByRestore(view) === 'half' ? 'restore-replaces' : 'restore-begins');
-    await changeSet(world, view, on, {
+    await haltMembers(ctx, view, on, leftByRestore(view) === 'half' ? 'restore-replaces' : 'restore-begins');
+    await changeSet(ctx, view, on, {
       metadata: { annotations: { [RESTORING]: params.token } },
       spec: { replicas: 0 },
     });
-    await untilEnded(world, view, on);
-    await haltMembers(world, view, on, 'restore-replaces');
-    for (const member of members) await replaceData(world, view, on, member, params);
+    await untilEnded(ctx, view, on);
+    await haltMembers(ctx, view, on, 'restore-replaces');
+    for (const member of members) await replaceData(ctx, view, on, member, params);
     // The volumes of members on lost nodes are removed. If such a node returns, its member must not join again with data from before the restore.
-    for (const pod of lostMembers(view)) await removeClaims(world, view, on, pod);
-    await admit(world, view, on, 'none');
+    for (const pod of lostMembers(view)) await removeClaims(ctx, view, on, pod);
+    await admit(ctx, view, on, 'none');
     const annotations = { [RESTORING]: null, [RESTORED]: params.token };
-    await changeSet(world, view, on, { metadata: { annotations }, spec: { replicas: view.desired.standing } });
-    await untilPlaced(world, view, on);
+    await changeSet(ctx, view, on, { metadata: { annotations }, spec: { replicas: view.desired.standing } });
+    await untilPlaced(ctx, view, on);
   },
 });
 
@@ -102,14 +102,14 @@ export const setRestored = defineStep<Params, Params, EtcdClusterView>({
  * no pods.
  */
 export function membersToRestore(view: EtcdClusterView): string[] {
-  const { stranded } = setFacts(view);
+  const { stranded } = etcdClusterFacts(view);
   return withVolumes(view).filter((pod) => stranded?.includes(pod) !== true);
 }
 
 /** Returns the pods that are members in etcd's list. If etcd has no quorum and cannot return the list, returns all pods. */
 function votingPods(view: EtcdClusterView): string[] {
   const { config, standing } = view.desired;
-  const isListed = (pod: string) => setFacts(view).members === null || memberOf(view, pod) !== undefined;
+  const isListed = (pod: string) => etcdClusterFacts(view).members === null || memberOf(view, pod) !== undefined;
   return podNames(config, standing).filter(isListed);
 }
 
@@ -120,7 +120,7 @@ function lostMembers(view: EtcdClusterView): string[] {
 }
 
 function withVolumes(view: EtcdClusterView): string[] {
-  const { claims } = setFacts(view);
+  const { claims } = etcdClusterFacts(view);
   const names = new Set(claims.map(({ metadata }) => metadata.name));
   return podNames(view.desired.config, view.desired.standing).filter((pod) => names.has(`etcd-data-${pod}`));
 }
@@ -132,10 +132,12 @@ function restoredMembers(view: EtcdClusterView, { revision, token }: Params): Re
     pod,
     all,
     peers: live === null ? 'plain' : formOfSet(live).peers,
-    hasLogVolume: claimsOf(setFacts(view).claims, pod).some(({ metadata }) => metadata.name.startsWith('etcd-wal-')),
+    hasLogVolume: claimsOf(etcdClusterFacts(view).claims, pod).some(({ metadata }) =>
+      metadata.name.startsWith('etcd-wal-'),
+    ),
     token,
     // The revision bump must be the same for all members, so it is computed from the restore's start time (`token`), not from the current time.
-    bump: bumpOf(Number(revision), new Date(token)),
+    bump: revisionBump(Number(revision), new Date(token)),
   }));
 }
 
@@ -143,13 +145,13 @@ function restoredMembers(view: EtcdClusterView, { revision, token }: Params): Re
  * Waits until no etcd member runs. Somebody may apply the manifests again in the meantime, which recreates the pods. Their containers still cannot start,
  * because the caller has blocked them with `haltMembers`.
  */
-async function untilEnded(world: World, view: EtcdClusterView, on: HostId): Promise<void> {
+async function untilEnded(ctx: StepContext, view: EtcdClusterView, on: HostId): Promise<void> {
   const wait = { withinMs: ENDS_MS, everyMs: POLL_MS, mayStop: false, tells: true };
-  const why = await waitUntil(world, wait, async () => {
-    const pods = await readPods(world.kube, { on, signal: world.signal }, view.desired.config);
+  const why = await waitUntil(ctx, wait, async () => {
+    const pods = await readPods(ctx.kube, { on, signal: ctx.signal }, view.desired.config);
     const names = pods.filter(isRunning).map(({ metadata }) => metadata.name);
     if (names.length === 0) return null;
-    await scaleToZero(world, view, on);
+    await scaleToZero(ctx, view, on);
     return `${names.join(' and ')} still run`;
   });
   if (why !== null)
@@ -166,27 +168,27 @@ async function untilEnded(world: World, view: EtcdClusterView, on: HostId): Prom
  * Scales the StatefulSet back to zero if somebody has scaled it up during the restore. Otherwise its new pods could start on other nodes, and mount the
  * members' volumes there.
  */
-async function scaleToZero(world: World, view: EtcdClusterView, on: HostId): Promise<void> {
+async function scaleToZero(ctx: StepContext, view: EtcdClusterView, on: HostId): Promise<void> {
   const { apiVersion, kind, metadata } = statefulSetIn(view).live ?? {};
   if (apiVersion === undefined || kind === undefined || metadata === undefined) return;
   const { name, namespace = 'default' } = metadata;
-  const got = await world.kube.get({ on, signal: world.signal }, { apiVersion, kind, name, namespace });
+  const got = await ctx.kube.get({ on, signal: ctx.signal }, { apiVersion, kind, name, namespace });
   const { replicas } = (got.is === 'ok' ? got.object.spec : {}) as { replicas?: number };
-  if (replicas !== 0) await changeSet(world, view, on, { spec: { replicas: 0 } });
+  if (replicas !== 0) await changeSet(ctx, view, on, { spec: { replicas: 0 } });
 }
 
 /**
  * Waits until each restored member is scheduled on a node. A member whose node was lost gets a new volume, so its pod may take the only node on which a
  * restored member can run. In that case the lost member's pod and claims are deleted, to free the node.
  */
-async function untilPlaced(world: World, view: EtcdClusterView, on: HostId): Promise<void> {
+async function untilPlaced(ctx: StepContext, view: EtcdClusterView, on: HostId): Promise<void> {
   const restored = membersToRestore(view);
   // Every member that is not restored counts as lost. `lostMembers` is not used here, because it finds members by their volume claims, and an interrupted
   // restore may already have deleted those claims.
   const lost = podNames(view.desired.config, view.desired.standing).filter((pod) => !restored.includes(pod));
   const wait = { withinMs: PLACED_MS, everyMs: POLL_MS, mayStop: true, tells: true };
-  await waitUntil(world, wait, async () => {
-    const pods = await readPods(world.kube, { on, signal: world.signal }, view.desired.config);
+  await waitUntil(ctx, wait, async () => {
+    const pods = await readPods(ctx.kube, { on, signal: ctx.signal }, view.desired.config);
     const placed = pods.filter(({ spec }) => (spec as { nodeName?: string }).nodeName !== undefined);
     const waiting = restored.filter((pod) => !placed.some(({ metadata }) => metadata.name === pod));
     if (waiting.length === 0) return null;
@@ -198,16 +200,16 @@ async function untilPlaced(world: World, view: EtcdClusterView, on: HostId): Pro
           name: `${metadata.name}-${pod.metadata.name}`,
           namespace: view.desired.config.metadata.namespace,
         };
-        await removeObject(world, on, { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: claim });
+        await removeObject(ctx, on, { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: claim });
       }
-      await removeObject(world, on, pod);
+      await removeObject(ctx, on, pod);
     }
     return `${waiting.join(' and ')} waits for a node`;
   });
 }
 
 async function replaceData(
-  world: World,
+  ctx: StepContext,
   view: EtcdClusterView,
   on: HostId,
   member: RestoredMember,
@@ -215,26 +217,26 @@ async function replaceData(
 ): Promise<void> {
   const { pod } = member;
   const object = restorePod(view.desired.config, member);
-  await makePod(world, on, object);
-  await untilPod(world, on, object, { withinMs: PLACED_MS, mayStop: false }, async (found) => {
+  await makePod(ctx, on, object);
+  await untilPod(ctx, on, object, { withinMs: PLACED_MS, mayStop: false }, async (found) => {
     if (isReceiving(found)) return null;
-    await scaleToZero(world, view, on);
+    await scaleToZero(ctx, view, on);
     return `${pod} waits for its volumes`;
   });
-  world.note(`sending the data to ${pod}`);
-  await world.host.putArtefact(
+  ctx.note(`sending the data to ${pod}`);
+  await ctx.host.putArtefact(
     {
       source: file,
-      content: () => world.vault.backupDatabase(file),
+      content: () => ctx.vault.backupDatabase(file),
       path: `${restorePodName(pod)}:${receiver.path}`,
       mode: '600',
       sha256: '',
       sizeBytes: Number(bytes),
-      note: (text) => world.note(`sending the data to ${pod}: ${text}`),
+      note: (text) => ctx.note(`sending the data to ${pod}: ${text}`),
     },
-    world.signal,
+    ctx.signal,
   );
   const wait = { withinMs: REPLACED_MS, mayStop: false };
-  await untilPod(world, on, object, wait, async (found) => (hasEnded(found) ? null : `${pod} is receiving the data`));
-  await removePod(world, on, object);
+  await untilPod(ctx, on, object, wait, async (found) => (hasEnded(found) ? null : `${pod} is receiving the data`));
+  await removePod(ctx, on, object);
 }

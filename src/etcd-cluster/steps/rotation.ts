@@ -1,12 +1,12 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { noParams, wordParam } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { passWords, stampOf, stateOf, type Word, wordOf } from '../../steps/rotation/pass-names.ts';
 import { passTexts } from '../../steps/rotation/rotation-moved.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
-import { namesOf } from '../render/names.ts';
+import { objectNames } from '../render/names.ts';
 import { passLacks } from '../state/rotation.ts';
-import { setFacts } from '../state/set.ts';
+import { etcdClusterFacts } from '../state/set.ts';
 
 type None = Record<string, never>;
 
@@ -45,11 +45,11 @@ export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, EtcdClust
   parse: (params) => ({ to: wordParam(params, 'to', passWords) }),
   title: ({ to }) => passTexts[to].title,
   reads: () => ['kube'],
-  judge: ({ to }, view): Check => {
-    const { rotation } = setFacts(view);
+  judge: ({ to }, view): StepVerdict => {
+    const { rotation } = etcdClusterFacts(view);
     if (rotation !== null && wordOf(rotation) === to) return { is: 'satisfied' };
     const { config, tls } = view.desired;
-    const clients = tls.clients === 'plain' ? [] : toClients(to, namesOf(config).clientCertificate.secret);
+    const clients = tls.clients === 'plain' ? [] : toClients(to, objectNames(config).clientCertificate.secret);
     return { is: 'needed', changes: [...toMembers[to], ...clients].map((summary) => ({ summary })) };
   },
   apply: async ({ to }, { vault, pki, clock }, { desired: { config } }) => {
@@ -70,7 +70,7 @@ export const setRotationProved = defineStep<None, Readonly<None>, EtcdClusterVie
   parse: noParams,
   title: () => 'verify this pass on every member',
   reads: () => ['kube'],
-  judge: (_params, view): Check => {
+  judge: (_params, view): StepVerdict => {
     const changes = passLacks(view).map((summary) => ({ summary }));
     return changes.length === 0 ? { is: 'satisfied' } : { is: 'needed', changes };
   },
@@ -85,8 +85,8 @@ export const setRotationEnded = defineStep<None, Readonly<None>, EtcdClusterView
   parse: noParams,
   title: () => 'forget the dropped CA',
   reads: () => ['kube'],
-  judge: (_params, view): Check =>
-    setFacts(view).rotation === null
+  judge: (_params, view): StepVerdict =>
+    etcdClusterFacts(view).rotation === null
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: 'remove the dropped CA and its key from the vault' }] },
   apply: (_params, { vault }) => vault.endRotation(),

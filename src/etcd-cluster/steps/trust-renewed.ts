@@ -1,8 +1,8 @@
 import { refusal } from '../../model/finding.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { isTrustCut, refuseOneAnother } from '../state/certificates.ts';
-import { isReady, isRunning, podIn, setFacts, whyNotReady } from '../state/set.ts';
+import { etcdClusterFacts, isReady, isRunning, podIn, whyNotReady } from '../state/set.ts';
 import { letAnotherLead, membersThrough, podParam, throughOther } from './membership.ts';
 import { removeObject } from './writes.ts';
 
@@ -18,8 +18,8 @@ export const setTrustRenewed = defineStep<{ pod: string }, { pod: string }, Etcd
   parse: podParam,
   title: ({ pod }) => `restart ${pod}, so that it trusts the renewed CA`,
   reads: () => ['kube'],
-  judge: ({ pod }, view): Check => {
-    const { oldTrust, rotation } = setFacts(view);
+  judge: ({ pod }, view): StepVerdict => {
+    const { oldTrust, rotation } = etcdClusterFacts(view);
     const whom = rotation?.pass === 'drop' ? 'refuses the dropped CA' : 'trusts both CAs';
     const title = rotation === null ? {} : { title: `restart ${pod}, so that it ${whom}` };
     const isCut = refuseOneAnother(view);
@@ -40,14 +40,14 @@ export const setTrustRenewed = defineStep<{ pod: string }, { pod: string }, Etcd
     if (isReady(now) || (isCut && isRunning(now))) return { is: 'satisfied' };
     return { is: 'needed', ...title, changes: [{ summary: `${pod} is not ready: ${whyNotReady(now)}` }] };
   },
-  apply: async ({ pod }, world, view, on) => {
-    const { oldTrust, pods } = setFacts(view);
+  apply: async ({ pod }, ctx, view, on) => {
+    const { oldTrust, pods } = etcdClusterFacts(view);
     const there = podIn(view, pod);
     if (there === undefined || !oldTrust.some((one) => one.pod === pod)) return;
     // If members reject keelson's certificate, keelson cannot transfer the leadership, and the members elect another leader by themselves.
     if (!isTrustCut(view) && pods.length > 1)
-      await letAnotherLead(world, view, pod, await membersThrough(world, throughOther(view, pod)));
+      await letAnotherLead(ctx, view, pod, await membersThrough(ctx, throughOther(view, pod)));
     const { uid } = there.metadata;
-    await removeObject(world, on, there, uid === undefined ? {} : { uid });
+    await removeObject(ctx, on, there, uid === undefined ? {} : { uid });
   },
 });

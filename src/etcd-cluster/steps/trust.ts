@@ -1,9 +1,9 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { noParams } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { trustObject } from '../render/certificates.ts';
-import { setFacts } from '../state/set.ts';
+import { etcdClusterFacts } from '../state/set.ts';
 import { applyObject, removeObject } from './writes.ts';
 
 /** Sets which CAs members trust from their next start on: those of both issuers while the issuer changes, otherwise only the current issuer's. */
@@ -15,16 +15,16 @@ export const setTrust = defineStep<Record<string, never>, Readonly<Record<string
   parse: noParams,
   title: () => 'publish the CAs that members trust',
   reads: () => ['kube'],
-  judge: (_params, view): Check => {
-    const { now, wanted, missing } = setFacts(view).trust;
+  judge: (_params, view): StepVerdict => {
+    const { now, wanted, missing } = etcdClusterFacts(view).trust;
     if (now === wanted && missing.length === 0) return { is: 'satisfied' };
     const { issuers } = view.desired.tls;
     const [issuer, other] = issuers;
     const whose = issuer === other ? `${issuer}, both the new and the previous CA` : issuers.join(' and of ');
     return { is: 'needed', changes: [{ summary: `trust the CA of ${whose}` }] };
   },
-  apply: async (_params, world, view, on) => {
-    const { wanted, missing } = setFacts(view).trust;
+  apply: async (_params, ctx, view, on) => {
+    const { wanted, missing } = etcdClusterFacts(view).trust;
     if (missing.length > 0)
       throw new KeelsonError(
         'kube.refused',
@@ -35,6 +35,6 @@ export const setTrust = defineStep<Record<string, never>, Readonly<Record<string
         },
       );
     const object = trustObject(view.desired.config, wanted ?? '');
-    await (wanted === null ? removeObject : applyObject)(world, on, object);
+    await (wanted === null ? removeObject : applyObject)(ctx, on, object);
   },
 });

@@ -1,5 +1,5 @@
 import { noParams } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { isCurrent, statefulSetIn } from '../state/set.ts';
@@ -14,7 +14,7 @@ export const setUpdatesHeld = defineStep<Record<string, never>, Readonly<Record<
   parse: noParams,
   title: () => 'stop the StatefulSet from restarting members by itself',
   reads: () => ['kube'],
-  judge: (_params, view): Check => {
+  judge: (_params, view): StepVerdict => {
     const { live } = statefulSetIn(view);
     const { config } = view.desired;
     const held = live?.spec.updateStrategy?.rollingUpdate?.partition === config.spec.replicas;
@@ -26,5 +26,5 @@ export const setUpdatesHeld = defineStep<Record<string, never>, Readonly<Record<
       changes: [{ summary: `partition of StatefulSet ${config.metadata.name}: ${config.spec.replicas}` }],
     };
   },
-  apply: (_params, world, view, on) => updateFrom(world, view, on, view.desired.config.spec.replicas),
+  apply: (_params, ctx, view, on) => updateFrom(ctx, view, on, view.desired.config.spec.replicas),
 });

@@ -1,7 +1,7 @@
 import { noParams } from '../../steps/lib/params.ts';
-import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
-import { setFacts } from '../state/set.ts';
+import { etcdClusterFacts } from '../state/set.ts';
 
 /** Archives the CA that has issued the members' certificates. The next etcd with this name gets a new CA. */
 export const setVaultRetired = defineStep<Record<string, never>, Readonly<Record<string, never>>, EtcdClusterView>({
@@ -12,8 +12,8 @@ export const setVaultRetired = defineStep<Record<string, never>, Readonly<Record
   parse: noParams,
   title: () => 'archive the CA in the vault',
   reads: () => ['kube'],
-  judge: (_params, view): Check =>
-    setFacts(view).ca === null
+  judge: (_params, view): StepVerdict =>
+    etcdClusterFacts(view).ca === null
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: 'move the CA to a directory retired-… of the vault' }] },
   apply: async (_params, { vault, note }) => note(`kept in ${await vault.retire()}`, 'important'),

@@ -3,7 +3,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeRef } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import { type EtcdClusterView, isReady, readPods } from '../facts/view.ts';
 import { userOf } from '../render/stateful-set.ts';
@@ -15,19 +15,19 @@ const SHOWS_MS = 60_000;
 const POLL_MS = 1_000;
 
 /** Rejects when a starting member has no permission to write to its volume, because waiting would not help. */
-export async function checkVolumeOwners(world: World, view: EtcdClusterView, on: HostId): Promise<void> {
-  const call = { on, signal: world.signal };
+export async function checkVolumeOwners(ctx: StepContext, view: EtcdClusterView, on: HostId): Promise<void> {
+  const call = { on, signal: ctx.signal };
   const { live } = statefulSetIn(view);
   const isDeniedNow = (pod: KubeObject) => pod.metadata.deletionTimestamp === undefined && isDenied(pod);
   // Pods that failed on permissions earlier are deleted, because somebody may have corrected the volume's owner in the meantime. A new pod starts at once,
   // whereas the kubelet retries a failed container only every five minutes.
-  const before = await readPods(world.kube, call, view.desired.config);
-  for (const pod of before.filter(isDeniedNow)) await removeObject(world, on, pod);
-  await waitUntil(world, { withinMs: SHOWS_MS, everyMs: POLL_MS, mayStop: true, tells: true }, async () => {
-    const pods = await readPods(world.kube, call, view.desired.config);
+  const before = await readPods(ctx.kube, call, view.desired.config);
+  for (const pod of before.filter(isDeniedNow)) await removeObject(ctx, on, pod);
+  await waitUntil(ctx, { withinMs: SHOWS_MS, everyMs: POLL_MS, mayStop: true, tells: true }, async () => {
+    const pods = await readPods(ctx.kube, call, view.desired.config);
     const denied = pods.find(isDeniedNow);
-    if (denied !== undefined) throw await ownerFault(world, view, on, denied);
-    const noPod = await whyNoPod(world.kube, call, live, pods.length);
+    if (denied !== undefined) throw await ownerFault(ctx, view, on, denied);
+    const noPod = await whyNoPod(ctx.kube, call, live, pods.length);
     const waiting = pods.filter((pod) => !isReady(pod));
     if (noPod === null && pods.length > 0 && waiting.length === 0) return null;
     return noPod ?? waiting.map((pod) => `${pod.metadata.name}: ${whyNotReady(pod)}`).join('; ');
@@ -42,7 +42,7 @@ interface Volume {
 
 /** Returns the error for a member that may not write to its volume. It names the required owner, and the command that sets it. */
 export async function ownerFault(
-  { kube, signal }: World,
+  { kube, signal }: StepContext,
   view: EtcdClusterView,
   on: HostId,
   pod: KubeObject,

@@ -2,10 +2,10 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeRemoval } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { keyOf } from '../state/set.ts';
 
-type Writer = Pick<World, 'kube' | 'signal'>;
+type Writer = Pick<StepContext, 'kube' | 'signal'>;
 
 /** Creates or updates an object by server-side apply. With `whole`, also removes fields that kubectl or a GitOps tool applied and that `object` lacks. */
 export async function applyObject(

@@ -5,8 +5,8 @@ import { manualClock } from '../../testing/manual-clock.ts';
 import { CLUSTER_HOSTS, controlPlaneNode, STACKED } from '../../testing/views/nodes.ts';
 import { type Scene, scene } from '../../testing/views/scene.ts';
 import type { Probe } from '../probe.ts';
-import { fitnessProbe } from './fitness.ts';
 import { gatherPreflight, NOT_ASKED } from './gather.ts';
+import { fitnessProbe } from './node-requirements.ts';
 import { overlayProbe } from './overlay.ts';
 import { waysProbe } from './reachability.ts';
 

@@ -3,7 +3,7 @@ import { ETCD_SERVICE } from '../../desired/installers.ts';
 import { paths } from '../../desired/paths.ts';
 import type { HostId } from '../../model/ids.ts';
 import { reachPeers } from '../../ports/commands/preflight/preflight.ts';
-import { inventoryIn } from '../inventory.ts';
+import { appliedInventory } from '../inventory.ts';
 import { defineProbe, lines, only, type Probe, UnreadableFact } from '../probe.ts';
 import type { View } from '../types.ts';
 import type { PeersFact, Reach } from './types.ts';
@@ -50,7 +50,7 @@ export function belongsToEtcd(view: View, on: HostId): boolean {
   const { files, units } = view.facts.hosts.get(on) ?? {};
   // keelson reads the state of etcd.service only in an adopted cluster. If the machine has not joined the cluster yet, its etcd.service belongs to somebody
   // else.
-  const isKnown = inventoryIn(view)?.hosts.some(({ name }) => name === on) === true;
+  const isKnown = appliedInventory(view)?.hosts.some(({ name }) => name === on) === true;
   if (isKnown && units?.is === 'known' && units.value.get(ETCD_SERVICE)?.loaded === true) return true;
   const manifest = files?.is === 'known' ? files.value.at.get(paths.manifest) : undefined;
   return manifest !== undefined && manifest.is !== 'absent';

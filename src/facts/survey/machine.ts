@@ -1,4 +1,4 @@
-import { type Component, componentManifests, components } from '../../desired/components.ts';
+import { type Component, componentManifests, staticPodComponents } from '../../desired/components.ts';
 import { etcdClientKeyOf, installerPaths } from '../../desired/installers.ts';
 import { paths } from '../../desired/paths.ts';
 import { CONTAINERD, KEEPALIVED, KUBELET } from '../../desired/units.ts';
@@ -141,7 +141,7 @@ export function isPath({ name, value }: NameValue): boolean {
 export function namedFiles(
   manifests: ReadonlyMap<string, string>,
 ): readonly { component: Component; flag: string; path: string }[] {
-  return components.flatMap((component) => {
+  return staticPodComponents.flatMap((component) => {
     const text = manifests.get(componentManifests[component]) ?? '';
     return flagsOf(manifestCommand(text))
       .filter(isPath)

@@ -1,14 +1,14 @@
 import { fullName } from '../../desired/images.ts';
 import { asKeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { kubeadmImages } from '../../ports/commands/upgrade/other-version.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import type { KubeApi } from '../../ports/kube-api.ts';
 import { gatherNodeCertificates } from '../node-certificates.ts';
 import { disksProbe } from '../preflight/disks.ts';
-import { fitnessProbe } from '../preflight/fitness.ts';
+import { fitnessProbe } from '../preflight/node-requirements.ts';
 import { askFact, type Probe } from '../probe.ts';
 import { readyServers } from '../ready-servers.ts';
 import type { Fact, View } from '../types.ts';
@@ -61,7 +61,7 @@ async function readImages(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const host = kube.is === 'known' && kube.value.cluster !== null ? hosts.get(kube.value.cluster.through) : undefined;
-  const listed = host === undefined ? null : await ask(host, kubeadmImages(settings), signal).catch(() => null);
+  const listed = host === undefined ? null : await runRead(host, kubeadmImages(settings), signal).catch(() => null);
   signal.throwIfAborted();
   return listed?.stdout.match(/^\S+$/gm)?.map(fullName) ?? [];
 }

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { yaml11 } from '../../model/yaml-words.ts';
 import { listAll } from '../../ports/kube-list.ts';
 import type { Context } from '../open/context.ts';
@@ -120,14 +120,14 @@ function addressNote(object: Stored): readonly string[] {
     [ip, hostname, value].filter((one) => typeof one === 'string'),
   );
   if (all.length === 0) return [];
-  const had = `${all.length === 1 ? 'address' : 'addresses'} ${list(all, 10)}`;
+  const had = `${all.length === 1 ? 'address' : 'addresses'} ${joinWords(all, 10)}`;
   return [
     `The ${object.kind} ${object.metadata.name} had the ${had}, and may get another. Ask its load balancer for the same, or change your DNS records.`,
   ];
 }
 
 function naming(says: string, names: readonly string[]): readonly string[] {
-  return names.length === 0 ? [] : [`${says}: ${list(names, 10)}.`];
+  return names.length === 0 ? [] : [`${says}: ${joinWords(names, 10)}.`];
 }
 
 function nameOf({ kind, metadata }: Stored): string {

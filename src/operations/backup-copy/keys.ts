@@ -2,7 +2,7 @@ import { ENCRYPTION_FLAG } from '../../desired/encryption.ts';
 import { SEALED_FILES } from '../../desired/operator-files.ts';
 import { parseNote } from '../../facts/encryption.ts';
 import type { Secret } from '../../model/secret.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { wholeFiles } from '../../ports/commands/files/files.ts';
 import { flagsIn, hostPathIn, manifestCommand } from '../../render/manifest.ts';
 import { backupTexts, FILES, unsealFiles } from '../../vault/backup.ts';
@@ -37,6 +37,6 @@ async function liveConfiguration({ machine, manifest }: Place, signal: AbortSign
   const inside = flagsIn(manifestCommand(manifest)).get(ENCRYPTION_FLAG)?.at(-1);
   const path = inside === undefined ? null : hostPathIn(manifest, inside);
   if (path === null) return '';
-  const { stdout } = await ask(machine.read, wholeFiles([path]), signal);
+  const { stdout } = await runRead(machine.read, wholeFiles([path]), signal);
   return Buffer.from(stdout.split('|')[6] ?? '', 'base64').toString();
 }

@@ -8,7 +8,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
 import { restoreToolOf } from '../../model/restore-tool.ts';
 import { plainText } from '../../model/text.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { beginCopy } from '../../ports/commands/backup-copy/backup-copy.ts';
 import { readFiles } from '../../ports/commands/files/files.ts';
 import { manifestImage } from '../../render/manifest.ts';
@@ -83,6 +83,6 @@ async function etcdImageFor({ config, machines, subject }: Context, on: HostId, 
 }
 
 async function firstOf({ read }: ConnectedMachine, files: readonly string[], signal: AbortSignal): Promise<string> {
-  const [text = ''] = parseTexts((await ask(read, readFiles(files), signal)).stdout).values();
+  const [text = ''] = parseTexts((await runRead(read, readFiles(files), signal)).stdout).values();
   return text;
 }

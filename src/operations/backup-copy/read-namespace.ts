@@ -1,6 +1,6 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { isMap, parseJson } from '../../model/fields.ts';
-import { list, plainText, shortened } from '../../model/text.ts';
+import { joinWords, plainText, shortened } from '../../model/text.ts';
 import { textAt } from '../../render/fields.ts';
 import { mapAt, type Stored } from './stored.ts';
 
@@ -31,7 +31,7 @@ export async function readNamespace(get: Get, namespace: string): Promise<Namesp
   if (objects.length === 0) {
     const names = namespaces.map(({ metadata }) => metadata.name);
     throw new KeelsonError('usage', `the backup has no namespace ${namespace}`, {
-      action: `Take a backup from before its deletion (keelson backup list), or name one of ${list(names, 20)}.`,
+      action: `Take a backup from before its deletion (keelson backup list), or name one of ${joinWords(names, 20)}.`,
     });
   }
   const { resources, aggregated } = await discover(get);

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { clientEndpoint } from '../../facts/etcd.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { type TarEntry, tarBytes } from '../../files/tar.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
@@ -116,7 +116,7 @@ export function noteOf(
   const { metadata, spec } = config;
   const of = { cluster: metadata.name, clusterUid, etcdClusterId: etcd.clusterId ?? null };
   // Prefers the last applied version, because cluster.yaml may already name the version of a future upgrade.
-  const kubernetesVersion = inventoryIn(view)?.kubernetesVersion ?? spec.kubernetesVersion;
+  const kubernetesVersion = appliedInventory(view)?.kubernetesVersion ?? spec.kubernetesVersion;
   return { keelson: 'backup', version: 1, ...of, kubernetesVersion, ...given, keys: backupKeysOf(view) };
 }
 

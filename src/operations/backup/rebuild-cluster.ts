@@ -12,7 +12,7 @@ import { factIfKnown } from '../../state/fact.ts';
 import { returnsToOwnKeys, stolenAfter } from '../../state/keys/backup-keys.ts';
 import { switchedOff } from '../../state/keys/encryption.ts';
 import { isKnownMachine } from '../../state/nodes/known-machine.ts';
-import { bumpOf } from '../../steps/etcd/bring-data.ts';
+import { revisionBump } from '../../steps/etcd/bring-data.ts';
 import { type MadePlan, makePlan, refused } from '../run/run.ts';
 import type { BackupContext } from './create.ts';
 import type { PlannedRestore } from './restore.ts';
@@ -66,7 +66,7 @@ export async function planRebirth(
       },
     );
   const { sha256, bytes: sizeBytes, createdAt, revision, etcdVersion } = backup;
-  const bump = bumpOf(Number(revision), ports.clock.now());
+  const bump = revisionBump(Number(revision), ports.clock.now());
   const seed = { file: path, sha256, sizeBytes, createdAt, revision, etcdVersion, bump };
   const former = vault.identity.etcd.clusterId ?? givenUpBy(vault.identity.clusterToken);
   const token = tokenInstead(`${name}-${ports.random.hex(8)}`, former);

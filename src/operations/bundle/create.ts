@@ -9,6 +9,7 @@ import { unwritten } from './download.ts';
 import { startFetching } from './fetching.ts';
 import { httpClient } from './http.ts';
 import { allImages, stopImages, withRestoreImages } from './images.ts';
+import { bundlesBeside, checkVersion, newestRelease, type Stop, stopsOf } from './intermediate-versions.ts';
 import type { Computer } from './kubeadm-images.ts';
 import { type Mirrors, parseMirrors } from './mirrors.ts';
 import { together } from './parallel.ts';
@@ -18,7 +19,6 @@ import type { Environment } from './proxy.ts';
 import { parseReference, registryClient } from './registry.ts';
 import { type Architecture, type BundleContent, type Release, releasesFor } from './releases.ts';
 import { type Patience, patience } from './retry.ts';
-import { bundlesBeside, checkVersion, newestRelease, type Stop, stopsOf } from './way.ts';
 import { claim } from './work-lock.ts';
 
 export interface BundleRequest {

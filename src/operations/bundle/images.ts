@@ -6,12 +6,12 @@ import { KUBEADM_IMAGES } from '../../desired/kubeadm-cluster.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { restoreImageOf } from '../../model/restore-tool.ts';
 import { imageName } from '../../state/software/bundle-images.ts';
-import { takeBeside } from './beside.ts';
 import type { Making } from './bundle-context.ts';
 import { writeImage } from './image-archive.ts';
 import { askKubeadm, readKubeadmImages, runnableKubeadm } from './kubeadm-images.ts';
 import { parseReference } from './registry.ts';
 import { type Architecture, releasesFor, sourcesOf } from './releases.ts';
+import { takeBeside } from './reuse-files.ts';
 
 type Image = BundleManifest['images'][number];
 

@@ -2,9 +2,9 @@ import { chmod } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { BundleManifest } from '../../desired/bundle.ts';
 import { digestFile } from '../../files/digest.ts';
-import { linkOrCopy, takeBeside } from './beside.ts';
 import type { Making } from './bundle-context.ts';
 import type { Release, ReleasedProgram } from './releases.ts';
+import { linkOrCopy, takeBeside } from './reuse-files.ts';
 import { unpack } from './unpack.ts';
 
 type File = BundleManifest['files'][number];

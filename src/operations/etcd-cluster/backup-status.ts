@@ -6,7 +6,7 @@ import { whyNotRunning } from '../../diagnosis/pod-trouble.ts';
 import { memberEndpoint } from '../../etcd-cluster/facts/members.ts';
 import type { EtcdClusterView } from '../../etcd-cluster/facts/view.ts';
 import { backupSelector } from '../../etcd-cluster/render/backup.ts';
-import { namesOf, podNames } from '../../etcd-cluster/render/names.ts';
+import { objectNames, podNames } from '../../etcd-cluster/render/names.ts';
 import { isReady, objectFact, podIn } from '../../etcd-cluster/state/set.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { KUBERNETES } from '../../model/ids.ts';
@@ -38,7 +38,7 @@ export async function readBackupStatus(
   const now = clock.now().getTime();
   const made = parseBackup(told);
   const last = made === null || isAhead(made, now) ? null : made;
-  const cronJob = objectFact(view, `CronJob ${namesOf(config).backup}`)?.live ?? null;
+  const cronJob = objectFact(view, `CronJob ${objectNames(config).backup}`)?.live ?? null;
   const since = cronJob === null ? null : Date.parse(String(cronJob.metadata.creationTimestamp));
   const late = lateBackup({ schedule, last, since, now, action: adviceFor(config) });
   const odd = fromFuture(made === null ? [] : [made], last, now);
@@ -46,7 +46,7 @@ export async function readBackupStatus(
 }
 
 function adviceFor(config: EtcdClusterConfig): string {
-  const { backup } = namesOf(config);
+  const { backup } = objectNames(config);
   return `Fix the cause in the message, and make a new backup: kubectl -n ${config.metadata.namespace} create job --from=cronjob/${backup} ${backup}-now`;
 }
 

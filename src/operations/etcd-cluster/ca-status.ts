@@ -1,9 +1,9 @@
 import type { EtcdClusterView } from '../../etcd-cluster/facts/view.ts';
 import { leavesOf } from '../../etcd-cluster/render/certificates.ts';
-import { namesOf } from '../../etcd-cluster/render/names.ts';
+import { objectNames } from '../../etcd-cluster/render/names.ts';
 import { KEELSON } from '../../etcd-cluster/render/tls-form.ts';
 import { isTrustCut } from '../../etcd-cluster/state/certificates.ts';
-import { setFacts } from '../../etcd-cluster/state/set.ts';
+import { etcdClusterFacts } from '../../etcd-cluster/state/set.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 
@@ -13,7 +13,7 @@ const RENEWED_BY_ITSELF_MS = 400 * DAY_MS;
 
 /** Returns a finding if members still trust only the CA from before a renewal. Otherwise warns if an upcoming renewal of the CA may break the members' trust. */
 export function caFindings(view: EtcdClusterView, now: Date): Finding[] {
-  const { oldTrust, rotation } = setFacts(view);
+  const { oldTrust, rotation } = etcdClusterFacts(view);
   // A CA rotation is reported by a separate finding, and the members keep working in each of its passes.
   if (rotation !== null) return [];
   if (oldTrust.length === 0) return renewalAhead(view, now);
@@ -27,9 +27,9 @@ export function caFindings(view: EtcdClusterView, now: Date): Finding[] {
 function renewalAhead(view: EtcdClusterView, now: Date): Finding[] {
   const { config, tls } = view.desired;
   const [issuer] = tls.issuers;
-  if (issuer === undefined || issuer === KEELSON || issuer === `Issuer/${namesOf(config).ca.name}`) return [];
+  if (issuer === undefined || issuer === KEELSON || issuer === `Issuer/${objectNames(config).ca.name}`) return [];
   const [leaf] = leavesOf(config, tls);
-  const ca = tryParseCertificate(setFacts(view).secrets.get(leaf?.secret ?? '')?.ca ?? '');
+  const ca = tryParseCertificate(etcdClusterFacts(view).secrets.get(leaf?.secret ?? '')?.ca ?? '');
   if (ca === null) return [];
   const [begin, end] = [Date.parse(ca.notBefore), Date.parse(ca.notAfter)];
   const life = end - begin;

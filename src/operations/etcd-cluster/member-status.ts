@@ -3,7 +3,7 @@ import { whyNotRunning } from '../../diagnosis/pod-trouble.ts';
 import { memberEndpoint, type ShownCertificate, shownBy } from '../../etcd-cluster/facts/members.ts';
 import type { EtcdClusterView } from '../../etcd-cluster/facts/view.ts';
 import { claimsOf } from '../../etcd-cluster/render/names.ts';
-import { isCurrent, isReady, podIn, setFacts, unmet } from '../../etcd-cluster/state/set.ts';
+import { etcdClusterFacts, isCurrent, isReady, podIn, unmet } from '../../etcd-cluster/state/set.ts';
 import { KUBERNETES } from '../../model/ids.ts';
 import type { ClaimShape } from '../../model/kube-shapes.ts';
 import type { EtcdClusterContext } from './open.ts';
@@ -63,7 +63,7 @@ export async function readMember(
   const ready = isReady(pod);
   const call = { on: KUBERNETES, signal };
   const { config, tls } = view.desired;
-  const { secrets } = setFacts(view);
+  const { secrets } = etcdClusterFacts(view);
   const [zone, why, etcd, shows] = await Promise.all([
     nodeName === null ? null : zoneOf(context, nodeName, signal),
     ready || pod === undefined ? null : whyNotRunning(context.kube, call, pod).catch(() => null),
@@ -71,7 +71,9 @@ export async function readMember(
     ready ? shownBy(context.etcd, { config, tls, secrets }, name, signal) : [],
   ]);
   const problem =
-    pod === undefined ? (setFacts(view).noPod ?? 'there is no pod') : (why ?? (unmet(pod, 'Ready') || 'not ready'));
+    pod === undefined
+      ? (etcdClusterFacts(view).noPod ?? 'there is no pod')
+      : (why ?? (unmet(pod, 'Ready') || 'not ready'));
   return {
     pod: name,
     node: nodeName,
@@ -91,7 +93,7 @@ async function zoneOf({ kube }: EtcdClusterContext, name: string, signal: AbortS
 }
 
 function volumesOf(view: EtcdClusterView, pod: string): SetVolumeReport[] {
-  return claimsOf(setFacts(view).claims, pod).map((claim) => {
+  return claimsOf(etcdClusterFacts(view).claims, pod).map((claim) => {
     const { spec, status } = claim as ClaimShape;
     const size = status?.capacity?.storage ?? null;
     const wanted = spec?.resources?.requests?.storage ?? null;

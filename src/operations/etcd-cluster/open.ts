@@ -2,7 +2,7 @@ import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import { createEtcdAdmin } from '../../etcd/admin.ts';
 import type { RotationPorts } from '../../etcd-cluster/facts/rotation.ts';
 import { readPods } from '../../etcd-cluster/facts/view.ts';
-import { namesOf } from '../../etcd-cluster/render/names.ts';
+import { objectNames } from '../../etcd-cluster/render/names.ts';
 import { formOfPod } from '../../etcd-cluster/render/tls-form.ts';
 import { createKubeApi } from '../../kube/api.ts';
 import type { KubectlAccess } from '../../kube/kubectl.ts';
@@ -91,7 +91,7 @@ export async function openEtcdCluster(options: OpenEtcdClusterOptions): Promise<
     wayMs: START_MS,
   };
   const etcd = createEtcdAdmin({ ...members, credentials: () => clientCredentials(config, kube) });
-  const { secret: ofPeers } = namesOf(config).peerCertificate;
+  const { secret: ofPeers } = objectNames(config).peerCertificate;
   const asPeer = createEtcdAdmin({ ...members, credentials: () => credentialsIn(config, kube, ofPeers) });
   const asVault = clientOfVault(vault, proxy, namespace);
   return {
@@ -151,7 +151,7 @@ async function clientCredentials(config: EtcdClusterConfig, kube: KubeApi) {
   const call = { on: KUBERNETES, signal: AbortSignal.timeout(TIMEOUT_MS) };
   const pods = await readPods(kube, call, config);
   if (pods.some((pod) => formOfPod(pod).clients === 'plain')) return null;
-  return credentialsIn(config, kube, namesOf(config).clientCertificate.secret);
+  return credentialsIn(config, kube, objectNames(config).clientCertificate.secret);
 }
 
 async function credentialsIn(config: EtcdClusterConfig, kube: KubeApi, name: string) {
@@ -167,7 +167,12 @@ async function credentialsIn(config: EtcdClusterConfig, kube: KubeApi, name: str
   const { data = {} } = got.object as { data?: Readonly<Record<string, string>> };
   const text = (key: string): string => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
   // Also reads the trust bundle, because during a change of the issuer some members have certificates from the old issuer, and others from the new one.
-  const bundle = await kube.get(call, { apiVersion: 'v1', kind: 'ConfigMap', namespace, name: namesOf(config).trust });
+  const bundle = await kube.get(call, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    namespace,
+    name: objectNames(config).trust,
+  });
   const { data: trusted = {} } = (bundle.is === 'ok' ? bundle.object : {}) as {
     data?: Readonly<Record<string, string>>;
   };

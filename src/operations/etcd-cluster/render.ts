@@ -3,7 +3,7 @@ import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import { bootstrappedObject } from '../../etcd-cluster/render/bootstrap.ts';
 import { leavesOf } from '../../etcd-cluster/render/certificates.ts';
 import { etcdSetObjects } from '../../etcd-cluster/render/index.ts';
-import { namesOf, owned } from '../../etcd-cluster/render/names.ts';
+import { objectNames, owned } from '../../etcd-cluster/render/names.ts';
 import { operatorRole, readerRole } from '../../etcd-cluster/render/role.ts';
 import { KEELSON, wantedForm } from '../../etcd-cluster/render/tls-form.ts';
 import { yamlText } from '../../render/yaml.ts';
@@ -68,11 +68,11 @@ export async function renderEtcdCluster({
     ...leavesOf(config, wantedForm(config)).flatMap(({ issuer, secret }) =>
       issuer === KEELSON ? [`Secret ${secret}`] : [],
     ),
-    ...(config.spec.backup === undefined ? [] : [`Secret ${namesOf(config).backup}`]),
+    ...(config.spec.backup === undefined ? [] : [`Secret ${objectNames(config).backup}`]),
   ];
   if (!rbac) return { directory, objects, secrets, role: null };
   // The roles are not part of the kustomization, because the person who grants permissions is usually not the one who uses them.
   const roles = [operatorRole(config), readerRole(config)].map(yamlText);
   await write(join(directory, ROLE), roles.join('---\n'));
-  return { directory, objects, secrets, role: { name: namesOf(config).lease, file: ROLE } };
+  return { directory, objects, secrets, role: { name: objectNames(config).lease, file: ROLE } };
 }

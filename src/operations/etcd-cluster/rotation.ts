@@ -1,9 +1,9 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import { oldVault, unread } from '../../etcd-cluster/plan/refusals.ts';
-import { namesOf } from '../../etcd-cluster/render/names.ts';
+import { objectNames } from '../../etcd-cluster/render/names.ts';
 import { KEELSON, wantedForm } from '../../etcd-cluster/render/tls-form.ts';
 import { passLacks } from '../../etcd-cluster/state/rotation.ts';
-import { setFacts } from '../../etcd-cluster/state/set.ts';
+import { etcdClusterFacts } from '../../etcd-cluster/state/set.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { refused } from '../run/run.ts';
 import { caOf, progressOf, type RotationReport } from '../status/rotation-status.ts';
@@ -21,7 +21,7 @@ export function mustHaveOwnCa(config: EtcdClusterConfig): void {
     });
   const first =
     config.spec.tls.issuer === 'certManager'
-      ? `Run kubectl delete secret ${namesOf(config).ca.secret} --namespace ${namespace}: cert-manager makes a new CA.`
+      ? `Run kubectl delete secret ${objectNames(config).ca.secret} --namespace ${namespace}: cert-manager makes a new CA.`
       : 'Make an issuer with the new CA, and name it in spec.tls.issuer.';
   throw new KeelsonError(
     'usage',
@@ -41,7 +41,7 @@ export async function readEtcdClusterRotation(
   const { view } = await planEtcdCluster(context, signal);
   const refusals = [...unread(view), ...oldVault(view)];
   if (refusals.length > 0) throw refused(refusals);
-  const { ca, sealed, rotation } = setFacts(view);
+  const { ca, sealed, rotation } = etcdClusterFacts(view);
   const { name } = context.config.metadata;
   if (sealed !== null) throw new KeelsonError(sealed.code, sealed.because);
   if (ca === null)

@@ -7,7 +7,7 @@ import { planSetReset } from '../../etcd-cluster/plan/reset.ts';
 import { planSetRestore, type SetRestore } from '../../etcd-cluster/plan/restore.ts';
 import { planSetRotation } from '../../etcd-cluster/plan/rotate.ts';
 import { setRules } from '../../etcd-cluster/plan/rules.ts';
-import { namesOf } from '../../etcd-cluster/render/names.ts';
+import { objectNames } from '../../etcd-cluster/render/names.ts';
 import { receiver } from '../../etcd-cluster/render/restore-pod.ts';
 import { setStepKinds } from '../../etcd-cluster/steps/index.ts';
 import { progressOf } from '../../host/uplink.ts';
@@ -69,7 +69,7 @@ export function machinesOf(context: EtcdClusterContext): ReadonlyMap<HostId, Mac
 
 function lockOf({ config, kube, clock }: EtcdClusterContext): LockHost {
   const { namespace } = config.metadata;
-  return leaseLock({ id: KUBERNETES, namespace, name: namesOf(config).lease, kube, clock });
+  return leaseLock({ id: KUBERNETES, namespace, name: objectNames(config).lease, kube, clock });
 }
 
 /** Takes the lock, plans again and runs the new plan. The new plan may contain only steps that the approved plan also has. */

@@ -7,12 +7,12 @@ import { userOf } from '../../etcd-cluster/render/stateful-set.ts';
 import { leafProblem, ownLeaves } from '../../etcd-cluster/state/certificates.ts';
 import {
   areVotersStopped,
+  etcdClusterFacts,
   isDenied,
   isTrue,
   leftByRestore,
   lossOf,
   podIn,
-  setFacts,
   statefulSetIn,
   unmet,
 } from '../../etcd-cluster/state/set.ts';
@@ -80,20 +80,20 @@ export async function readEtcdClusterStatus(
   ]);
   const certificates = certificatesIn(view);
   const { founded } = view.desired;
-  const exists = statefulSetIn(view).live !== null || setFacts(view).claims.length > 0;
+  const exists = statefulSetIn(view).live !== null || etcdClusterFacts(view).claims.length > 0;
   const quorum = quorumIn(view, members);
   const ready = members.flatMap((member) => (member.ready ? [member.pod] : []));
   const own = [
     ...setRefusals(view),
     ...(exists ? [...takenAway(view), ...quorumFindings(view, quorum), ...memberFindings(view, members)] : []),
-    ...(setFacts(view).stranded === null ? [UNTOLD] : []),
+    ...(etcdClusterFacts(view).stranded === null ? [UNTOLD] : []),
     ...(exists ? caFindings(view, context.clock.now()) : []),
     ...(await authenticationFindings(context, ready, signal)),
     ...(exists && backups !== null ? backups.findings : []),
   ];
   // The plan's findings are shown only if the status checks have found nothing. Otherwise they would repeat the same problem.
   const found = exists && founded && own.length === 0 ? planned(result) : own;
-  const { rotation, ca } = setFacts(view);
+  const { rotation, ca } = etcdClusterFacts(view);
   const findings = [...found, ...(rotation === null ? [] : ofEtcdCa(rotation, ca, context.clock.now()))];
   return {
     cluster: config.metadata.name,
@@ -125,13 +125,13 @@ function planned(result: PlanResult): readonly Finding[] {
 
 /** Counts the voters, the ready members and the quorum. The voters come from etcd's member list. If that list was not read, the StatefulSet's size is used. */
 function quorumIn(view: EtcdClusterView, members: readonly SetMemberReport[]): EtcdClusterStatus['quorum'] {
-  const voters = setFacts(view).members?.filter(({ isLearner }) => !isLearner).length;
+  const voters = etcdClusterFacts(view).members?.filter(({ isLearner }) => !isLearner).length;
   const count = voters ?? view.desired.standing;
   return { members: count, ready: members.filter(({ ready }) => ready).length, needed: quorumOf(count) };
 }
 
 function certificatesIn(view: EtcdClusterView): SetCertificateReport[] {
-  const { objects, secrets } = setFacts(view);
+  const { objects, secrets } = etcdClusterFacts(view);
   const managed = [...objects].flatMap(([key, { live }]) => {
     if (!key.startsWith('Certificate ') || live === null) return [];
     const { notAfter = null } = (live.status ?? {}) as { notAfter?: string };
@@ -144,7 +144,7 @@ function certificatesIn(view: EtcdClusterView): SetCertificateReport[] {
     const notAfter = tryParseCertificate(secrets.get(leaf.secret)?.certificate ?? '')?.notAfter ?? null;
     return { name: leaf.name, ready: problem === null, notAfter, problem };
   });
-  const ca = tryParseCertificate(setFacts(view).ca ?? '');
+  const ca = tryParseCertificate(etcdClusterFacts(view).ca ?? '');
   const authority = ca === null ? [] : [{ name: 'CA in the vault', ready: true, notAfter: ca.notAfter, problem: null }];
   return [...managed, ...authority, ...own];
 }
@@ -184,7 +184,7 @@ function quorumFindings(view: EtcdClusterView, { ready, needed, members }: EtcdC
   if (ready >= members) return [];
   const counted = `${ready} of ${members} members are ready`;
   // If members are denied access to their volumes, their data still exists. The advice then points to the members' findings, which explain how to restart them.
-  const more = setFacts(view).pods.some(isDenied)
+  const more = etcdClusterFacts(view).pods.some(isDenied)
     ? { action: 'Give the members access to their volumes, as described below.' }
     : {};
   if (ready < needed)

@@ -1,4 +1,4 @@
-import { setFacts } from '../../etcd-cluster/state/set.ts';
+import { etcdClusterFacts } from '../../etcd-cluster/state/set.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { minorOf } from '../../model/version.ts';
 import { setPlanReport } from '../reports/plan-report.ts';
@@ -97,7 +97,8 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
   // An upgrade begins with a backup, and a failing backup must not block the repair of members that are down. So the plan counts as an upgrade only if a member
   // answers and reports an older minor version.
   const wantedMinor = minorOf(context.config.spec.version);
-  const isUpgrade = intent === 'apply' && setFacts(view).versions.some((version) => minorOf(version) < wantedMinor);
+  const isUpgrade =
+    intent === 'apply' && etcdClusterFacts(view).versions.some((version) => minorOf(version) < wantedMinor);
   const saveFirst: Planned['saveFirst'] = async (asked, note) =>
     (await import('./backup.ts')).saveBeforeUpgrade(context, note, asked);
   return {

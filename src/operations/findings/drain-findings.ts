@@ -5,11 +5,11 @@ import { gatherWorkloads } from '../../facts/upgrade/gather.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
 import type { Intent, PlannedStep } from '../../plan/types.ts';
-import { awayWorkers } from '../../plan/unreachable.ts';
-import { nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
+import { unreachableWorkers } from '../../plan/unreachable.ts';
+import { desiredNode, liveNodeNamed } from '../../state/cluster-view.ts';
 import { isInMaintenance, LEAVING } from '../../state/nodes/cordoned.ts';
 import { nodeDrain } from '../../steps/kubernetes/node/node-drain.ts';
-import { nodeToDrain } from '../../steps/reboot/leave-machine.ts';
+import { nodeToDrain } from '../../steps/reboot/prepare-reboot.ts';
 import type { MadePlan } from '../run/run.ts';
 import { stepsNeeding } from '../safeguards.ts';
 
@@ -42,8 +42,8 @@ export async function findBeforeDrains(
 export function lostWhileDrained(view: View, intent: Intent): readonly Finding[] {
   const { held = [] } = 'held' in intent ? intent : {};
   const isCordoned = (on: HostId): boolean =>
-    nodeFactOf(view, nodeOf(view, on).name)?.annotations[LEAVING] !== undefined;
-  return awayWorkers(view, intent)
+    liveNodeNamed(view, desiredNode(view, on).name)?.annotations[LEAVING] !== undefined;
+  return unreachableWorkers(view, intent)
     .filter((on) => !held.includes(on) && isCordoned(on))
     .map((on) =>
       finding(

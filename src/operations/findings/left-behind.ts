@@ -4,10 +4,10 @@ import { paths } from '../../desired/paths.ts';
 import { CLUSTER_INFO, runningPods, TRUSTED_SINCE } from '../../facts/kube-trust.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listFacts } from '../../ports/kube-list.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { factIfKnown } from '../../state/fact.ts';
 
 const MOST_NAMED = 10;
@@ -19,7 +19,7 @@ const MOST_NAMED = 10;
 export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSignal): Promise<readonly Finding[]> {
   const { desired } = view;
   const { keyRotation } = desired;
-  const cluster = clusterOf(view);
+  const cluster = liveCluster(view);
   if (keyRotation === undefined || keyRotation.back === true || keyRotation.pass === 'drop' || cluster === null)
     return [];
   // As long as the old CA cross-signs the new one, pods that trust only the old CA keep working.
@@ -40,7 +40,7 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
     const which =
       pods === null
         ? 'some pods (the API server does not list them)'
-        : `${plural(pods.length, 'pod')} (${list(pods, MOST_NAMED)})`;
+        : `${plural(pods.length, 'pod')} (${joinWords(pods, MOST_NAMED)})`;
     found.push(finding('rotate.old-pods', 'warning', `${which} may trust only the old Kubernetes CA`));
   }
   if (secrets.length > 0)
@@ -48,7 +48,7 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
       finding(
         'rotate.old-tokens',
         'warning',
-        `the last pass of the rotation will invalidate the old service account tokens, and write new ones into ${plural(secrets.length, 'Secret')}: ${list(secrets, MOST_NAMED)}`,
+        `the last pass of the rotation will invalidate the old service account tokens, and write new ones into ${plural(secrets.length, 'Secret')}: ${joinWords(secrets, MOST_NAMED)}`,
       ),
     );
   if (breaksPods && keyRotation.cross === undefined && keyRotation.stolen !== true) {
@@ -83,7 +83,7 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
 function oldClients(names: readonly string[], what: string, action: string): readonly Finding[] {
   return names.length === 0
     ? []
-    : [finding('rotate.old-clients', 'warning', `${what}: ${list(names, MOST_NAMED)}`, { action })];
+    : [finding('rotate.old-clients', 'warning', `${what}: ${joinWords(names, MOST_NAMED)}`, { action })];
 }
 
 /** Returns the time in a CA rotation from which newly started pods trust both the old and the new Kubernetes CA. */

@@ -9,7 +9,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { selects } from '../../model/label-selector.ts';
 import type { KubeSelection } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { networkChange } from '../../state/network/network-change.ts';
 import { webhookTitle } from '../../state/nodes/pod-webhooks.ts';
 import { titleOf } from '../../steps/objects/manifest-changes.ts';
@@ -23,7 +23,7 @@ export async function findBeforeOutage(
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
   const { view } = made;
-  const on = clusterOf(view)?.through;
+  const on = liveCluster(view)?.through;
   if (stepsNeeding('outage', made).length === 0 || on === undefined) return [];
   const call = { on, signal };
   const all = async (apiVersion: string, kind: string, selection?: KubeSelection) => {

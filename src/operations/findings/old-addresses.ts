@@ -2,7 +2,7 @@ import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import type { Ports } from '../../engine/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { probeOldAddress } from '../../ports/commands/relocation/relocation.ts';
 import { movesIn, needsOldAddresses } from '../../state/network/relocation.ts';
 import type { MadePlan } from '../run/run.ts';
@@ -22,7 +22,7 @@ export async function findAtOldAddresses(
   const served = [etcd.ports.peer, controlPlane?.apiServerPort ?? API_SERVER_PORT, KUBELET_PORT];
   const probe = async (on: HostId, old: string, open: readonly number[]): Promise<string> => {
     const machine = ports.machines.get(on);
-    return machine === undefined ? '' : (await ask(machine.read, probeOldAddress(old, open), signal)).stdout;
+    return machine === undefined ? '' : (await runRead(machine.read, probeOldAddress(old, open), signal)).stdout;
   };
   const boots = [...view.facts.hosts.values()].flatMap(({ machine }) =>
     machine.is === 'known' ? machine.value.bootId : [],

@@ -4,7 +4,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { bindingText, type Grant, grantedBy, subjectText } from '../../model/rbac.ts';
 import { sanitizedLine } from '../../model/text.ts';
 import type { KubeApi } from '../../ports/kube-api.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { holdersText, revokedGrants } from '../../state/control-plane/revoked-rights.ts';
 
 export function rightsKept(grants: readonly Grant[]): Finding {
@@ -14,7 +14,7 @@ export function rightsKept(grants: readonly Grant[]): Finding {
 
 /** Lists the remaining RBAC bindings of each subject that loses permissions. Queries the API only if there is such a subject. */
 export async function findOtherBindings(view: View, kube: KubeApi, signal: AbortSignal): Promise<readonly Finding[]> {
-  const cluster = clusterOf(view);
+  const cluster = liveCluster(view);
   const losing = new Set(revokedGrants(view).map(subjectText));
   if (cluster === null || losing.size === 0) return [];
   const grants = await gatherGrants(kube, { on: cluster.through, signal });

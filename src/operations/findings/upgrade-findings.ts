@@ -6,7 +6,7 @@ import type { ErrorCode } from '../../model/codes.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isSameMinor } from '../../model/version.ts';
-import { excludedNodes, stayingBehind } from '../../plan/held.ts';
+import { excludedNodes, nodesNotUpgraded } from '../../plan/excluded-nodes.ts';
 import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import type { Intent, PlanResult } from '../../plan/types.ts';
@@ -109,7 +109,7 @@ async function runChecks(
   ports: Asked,
   signal: AbortSignal,
 ): Promise<Finding[]> {
-  const staying = stayingBehind(all, intent);
+  const staying = nodesNotUpgraded(all, intent);
   const workers = staying.filter((on) => !all.desired.controlPlanes.has(on));
   const view = withoutUnreachable(plannedView(all, intent), workers);
   const change = versionChangeOf(view) ?? workersChangeOf(view);

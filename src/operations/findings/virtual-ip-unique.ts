@@ -1,10 +1,10 @@
-import { list } from '../../checks/text.ts';
+import { joinWords } from '../../checks/text.ts';
 import { takeoverMs } from '../../desired/load-balancer.ts';
 import { balancerIn } from '../../facts/load-balancer.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { loadBalancerState } from '../../ports/commands/load-balancer/load-balancer.ts';
 import type { Machine } from '../../ports/machine.ts';
@@ -27,7 +27,10 @@ export async function mustBeHeldOnce(
     const machine = machines.get(host);
     if (machine === undefined) return false;
     try {
-      return hasAddress(balancerIn(await ask(machine.read, loadBalancerState(null), signal)), loadBalancer.virtualIp);
+      return hasAddress(
+        balancerIn(await runRead(machine.read, loadBalancerState(null), signal)),
+        loadBalancer.virtualIp,
+      );
     } catch {
       // A machine that has become unreachable is treated as not holding the virtual IP.
       signal.throwIfAborted();
@@ -43,7 +46,7 @@ export async function mustBeHeldOnce(
     if (clock.monotonicMs() >= end)
       throw new KeelsonError(
         'load-balancer.split',
-        `${list(holders)} hold ${loadBalancer.virtualIp} at the same time: they do not receive VRRP packets from each other`,
+        `${joinWords(holders)} hold ${loadBalancer.virtualIp} at the same time: they do not receive VRRP packets from each other`,
       );
     await clock.sleep(PAUSE_MS, signal);
   }

@@ -5,7 +5,7 @@ import { disksIn } from '../../facts/preflight/disks.ts';
 import { asKeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { diskSpace } from '../../ports/commands/preflight/preflight.ts';
 import type { MadePlan } from '../run/run.ts';
 import { stepsNeeding } from '../safeguards.ts';
@@ -23,7 +23,7 @@ export async function findAuditSpace(
     const machine = machines.get(host);
     if (machine === undefined) return null;
     try {
-      const { stdout } = await ask(machine.read, diskSpace([AUDIT_VOLUME.mountPath]), signal);
+      const { stdout } = await runRead(machine.read, diskSpace([AUDIT_VOLUME.mountPath]), signal);
       return auditSpaceFinding(host, space, disksIn(stdout));
     } catch (error) {
       signal.throwIfAborted();

@@ -6,9 +6,9 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
 import { selects } from '../../model/label-selector.ts';
 import { parseSelector } from '../../model/selector-text.ts';
-import { list } from '../../model/text.ts';
-import { stayingBehind } from '../../plan/held.ts';
-import { isOfUpgrade } from '../../plan/later.ts';
+import { joinWords } from '../../model/text.ts';
+import { nodesNotUpgraded } from '../../plan/excluded-nodes.ts';
+import { isOfUpgrade } from '../../plan/follow-up.ts';
 import type { Plan } from '../../plan/types.ts';
 import type { KubeApi } from '../../ports/kube-api.ts';
 import { listFacts } from '../../ports/kube-list.ts';
@@ -57,7 +57,7 @@ export async function heldBy(
     const found = selector === null ? [] : [...((await labels) ?? [])].filter(([, own]) => selects(selector, own));
     if (found.length > 0) return found.map(([host]) => host);
     throw new KeelsonError('host.unknown', `${flag} ${unknown.join(',')} matches no ${among} of this cluster`, {
-      action: `Give names (${list(hosts.map(({ name }) => name))}), roles (control-plane, worker) or a label selector (pool=gpu). Repeat ${flag} to combine them.`,
+      action: `Give names (${joinWords(hosts.map(({ name }) => name))}), roles (control-plane, worker) or a label selector (pool=gpu). Repeat ${flag} to combine them.`,
     });
   };
   const all = async (flag: string, entries: readonly string[]) =>
@@ -73,10 +73,10 @@ export async function heldBy(
  * on one node would restart every kubelet.
  */
 export function idleChoice({ intent, steps }: Plan, view: View): readonly Finding[] {
-  if (intent.kind !== 'apply' || steps.some(isOfUpgrade) || stayingBehind(view, intent).length > 0) return [];
+  if (intent.kind !== 'apply' || steps.some(isOfUpgrade) || nodesNotUpgraded(view, intent).length > 0) return [];
   const disturbed = (intent.held ?? []).filter((on) => steps.some((step) => step.on === on && step.risk !== 'safe'));
   if (disturbed.length === 0) return [];
-  const message = `--only and --except choose which nodes are upgraded, and do not limit other changes. This plan upgrades no node, and its other changes would disrupt ${list(disturbed)}`;
+  const message = `--only and --except choose which nodes are upgraded, and do not limit other changes. This plan upgrades no node, and its other changes would disrupt ${joinWords(disturbed)}`;
   return [finding('usage', 'error', message, { action: 'Run the command without these flags.' })];
 }
 

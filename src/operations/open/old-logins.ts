@@ -1,7 +1,7 @@
 import { openMachines } from '../../host/machines.ts';
 import type { SshTarget } from '../../host/ssh-target.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { machine } from '../../ports/commands/machine.ts';
 
 /** Adds the address of the last apply to each machine that has another one now. */
@@ -46,7 +46,7 @@ export async function bootAtOldLogin(
   );
   const machines = await openMachines({ ...logins, hosts });
   try {
-    const answer = await ask(machines.get(host).read, machine([]), signal).catch(() => null);
+    const answer = await runRead(machines.get(host).read, machine([]), signal).catch(() => null);
     return /^bootId=(\S+)/m.exec(answer?.stdout ?? '')?.[1] ?? null;
   } finally {
     await machines.close();

@@ -1,6 +1,6 @@
 import { sortFindings } from '../../checks/finding.ts';
 import { networkFindings } from '../../checks/status/pod-reach.ts';
-import { list } from '../../checks/text.ts';
+import { joinWords } from '../../checks/text.ts';
 import { patienceOf } from '../../config/patience.ts';
 import { type Node, nodesOf } from '../../desired/nodes.ts';
 import type { Ports } from '../../engine/types.ts';
@@ -9,7 +9,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
+import { liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
 import { readSome, type Subject } from '../run/run.ts';
 import { type TestPod, withTestPods } from './pods.ts';
 
@@ -64,7 +64,7 @@ export async function testPods(
   const unknown = hosts.find((name) => !nodes.some(({ host }) => host === name));
   if (unknown !== undefined)
     throw new KeelsonError('host.unknown', `${unknown} is not a node of this cluster`, {
-      action: `Name one of ${list(nodes.map(({ host }) => host))}.`,
+      action: `Name one of ${joinWords(nodes.map(({ host }) => host))}.`,
     });
   const chosen = nodes.map(({ host }) => host).filter((host) => hosts.length === 0 || hosts.includes(host));
   const view = await readFor(chosen, { subject, ports }, signal);
@@ -87,11 +87,11 @@ export async function testAfterRun(
   async function findProblems(): Promise<readonly Finding[]> {
     const view = await readFor(changed, { subject, ports }, signal);
     const nodes = view.desired.nodes.filter(
-      ({ host, name }) => changed.includes(host) && nodeFactOf(view, name)?.ready,
+      ({ host, name }) => changed.includes(host) && liveNodeNamed(view, name)?.ready,
     );
     if (nodes.length === 0) return [];
     const names = nodes.map(({ host }) => host);
-    note(`Starting a test pod on ${list(names, 3)}.`);
+    note(`Starting a test pod on ${joinWords(names, 3)}.`);
     const { passed, findings } = await testOn(view, nodes, LIMIT_MS.afterRun, ports, signal);
     if (passed) note('The pod test has passed.');
     return findings;
@@ -120,7 +120,7 @@ async function testOn(
   ports: Ports,
   signal: AbortSignal,
 ): Promise<PodTestReport> {
-  const on = clusterOf(view)?.through;
+  const on = liveCluster(view)?.through;
   if (on === undefined)
     throw new KeelsonError('status.no-api-server', 'no API server answers, so no test pod can be started');
   const { starts } = patienceOf(view.desired.config);

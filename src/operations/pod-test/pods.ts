@@ -13,7 +13,7 @@ import type { KubeCall } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';
 import { waitFor } from '../../ports/wait.ts';
 import { TEST_LABEL, TEST_NAMESPACE, testPod } from '../../render/test-pod.ts';
-import { nodeFactOf } from '../../state/cluster-view.ts';
+import { liveNodeNamed } from '../../state/cluster-view.ts';
 import { factIfKnown } from '../../state/fact.ts';
 
 /** The result of a node's test pod. `untested` means that the result says nothing about the node: admission has refused the pod, or the node is full. */
@@ -61,7 +61,7 @@ async function create(
   call: KubeCall,
 ): Promise<[HostId, TestPod][]> {
   const untested = (why: string): [HostId, TestPod][] => [[host, { is: 'untested', why }]];
-  const node = nodeFactOf(view, name);
+  const node = liveNodeNamed(view, name);
   if (node?.ready !== true) return untested('its node is not Ready');
   const runtime = factIfKnown(view.facts, host, 'runtime');
   if (runtime === undefined) return untested('the machine does not answer');

@@ -5,7 +5,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { readSecretFiles } from '../../ports/commands/files/files.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import type { RecoveredVault, VaultRemains } from '../../vault/recover.ts';
@@ -47,7 +47,8 @@ export async function contentsOf(
 
 export async function secretOn({ machines }: Ports, on: HostId, path: string, signal: AbortSignal): Promise<Secret> {
   const machine = machines.get(on);
-  const { stdout } = machine === undefined ? { stdout: '' } : await ask(machine.read, readSecretFiles([path]), signal);
+  const { stdout } =
+    machine === undefined ? { stdout: '' } : await runRead(machine.read, readSecretFiles([path]), signal);
   const text = parseTexts(stdout).get(path);
   if (text === undefined) throw new KeelsonError('recover.key-missing', `${path} has gone from ${on}`, { host: on });
   return new Secret(text);

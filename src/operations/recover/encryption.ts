@@ -4,7 +4,7 @@ import { parseTexts } from '../../facts/files.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { readSecretFiles } from '../../ports/commands/files/files.ts';
 import type { EncryptionRecord } from '../../ports/encryption.ts';
 import { factIfKnown } from '../../state/fact.ts';
@@ -36,7 +36,7 @@ export async function recoverEncryption(
   const records: EncryptionRecord[] = [];
   for (const { on, path } of files) {
     const machine = machines.get(on);
-    const stdout = machine === undefined ? '' : (await ask(machine.read, readSecretFiles([path]), signal)).stdout;
+    const stdout = machine === undefined ? '' : (await runRead(machine.read, readSecretFiles([path]), signal)).stdout;
     const record = parseEncryptionText(parseTexts(stdout).get(path) ?? '');
     if (record !== null && encryptionFile(record.state) === path) records.push(record);
   }

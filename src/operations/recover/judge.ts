@@ -10,8 +10,8 @@ import type { HostId } from '../../model/ids.ts';
 import { publicHalvesIn } from '../../model/trusted.ts';
 import { parseCertificate, publicKeySha256 } from '../../model/x509.ts';
 import { standardPolicy } from '../../plan/policy.ts';
+import { duplicateHosts } from '../../plan/refusals/ownership/duplicate-hosts.ts';
 import { ownership } from '../../plan/refusals/ownership/ownership.ts';
-import { twins } from '../../plan/refusals/ownership/twins.ts';
 import type { ClusterIdentity, Inventory, VaultState } from '../../ports/vault.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { holdsData } from '../../state/etcd/new-member.ts';
@@ -269,5 +269,5 @@ function notOurs({ desired, facts }: View, { identity, inventory, keys }: Recove
     desired: wanted,
     facts: { ...facts, vault: { is: 'known', value: state, at: identity.createdAt } },
   } as const;
-  return [...twins(view, { kind: 'apply' }), ...ownership(view, { kind: 'apply' })];
+  return [...duplicateHosts(view, { kind: 'apply' }), ...ownership(view, { kind: 'apply' })];
 }

@@ -7,7 +7,7 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { certificatesIn, publicHalvesIn } from '../../model/trusted.ts';
 import { chainsTo, publicKeySha256 } from '../../model/x509.ts';
 import type { KeyRotationRecord } from '../../ports/key-rotation.ts';
@@ -100,7 +100,7 @@ export function commandFor({ keys, cross: _cross, ...state }: FoundRotation): st
 }
 
 export function rotationFinding(found: FoundRotation): Finding {
-  const what = list([...found.keys.keys()].map((name) => keyTitles[name]));
+  const what = joinWords([...found.keys.keys()].map((name) => keyTitles[name]));
   const message = `a rotation of ${what} is in progress: the new vault trusts both keys until the rotation has finished`;
   const isAlone = found.keys.has('kubernetes-ca') && found.back !== true && found.cross === null;
   const alone =

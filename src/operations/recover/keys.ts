@@ -5,7 +5,7 @@ import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { publicHalvesIn } from '../../model/trusted.ts';
 import { chainsTo, publicKeySha256, tryParseCertificate } from '../../model/x509.ts';
-import { madeAt } from '../../plan/refusals/vault/old-authority.ts';
+import { madeAt } from '../../plan/refusals/vault/outdated-etcd-ca.ts';
 import type { ClusterKeyName } from '../../ports/vault.ts';
 import { factIfKnown, textOn } from '../../state/fact.ts';
 import { type BothKeys, type FoundRotation, rotationOf } from './key-rotation.ts';

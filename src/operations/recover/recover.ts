@@ -1,6 +1,6 @@
 import { etcdCa } from '../../desired/certificates.ts';
 import type { Ports } from '../../engine/types.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
@@ -8,7 +8,7 @@ import type { HostId } from '../../model/ids.ts';
 import { parseCertificate, publicKeySha256 } from '../../model/x509.ts';
 import { authoritiesIn } from '../../ports/rotation.ts';
 import { clusterKeyNames, isBootstrapped, type VaultState } from '../../ports/vault.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import {
   type RecoveredVault,
@@ -166,14 +166,14 @@ async function tryVault(
   const known = [...view.desired.machines, ...view.desired.leaving.map(({ host: id }) => ({ id }))].map(({ id }) => id);
   return {
     next: result.ok ? { steps: result.plan.steps.length } : { refusals: result.refusals },
-    unlisted: [...(clusterOf(view)?.nodes.keys() ?? [])].filter((name) => !known.includes(name as HostId)),
+    unlisted: [...(liveCluster(view)?.nodes.keys() ?? [])].filter((name) => !known.includes(name as HostId)),
   };
 }
 
 /** Copies the machine IDs of unreachable machines from their Node objects to the inventory. keelson needs these IDs to detect a replaced machine. */
 async function recordMachineIds({ vault }: Ports, view: View): Promise<void> {
-  const inventory = inventoryIn(view);
-  const nodes = clusterOf(view)?.nodes;
+  const inventory = appliedInventory(view);
+  const nodes = liveCluster(view)?.nodes;
   const hosts = inventory?.hosts.map((host) => {
     const machineId = nodes?.get(host.name)?.machineId ?? '';
     return host.machineId === UNKNOWN_MACHINE && machineId !== '' ? { ...host, machineId } : host;

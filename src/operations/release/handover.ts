@@ -1,5 +1,5 @@
 import { patchedKubeletFields } from '../../config/fields/kubeadm-patches.ts';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { signsKubelets } from '../../desired/kubelet-serving.ts';
 import { paths } from '../../desired/paths.ts';
 import { plainPaths } from '../../desired/release.ts';
@@ -9,7 +9,7 @@ import { askComponents, componentsOf } from '../../facts/components.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { etcdManifest } from '../../ports/commands/etcd/etcd.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import { parsedFields } from '../../render/fields.ts';
@@ -17,7 +17,7 @@ import { sameManifest } from '../../render/manifest-difference.ts';
 import { withPatches } from '../../render/patches.ts';
 import { hasForeignKubelet } from '../../state/adoption/adopted.ts';
 import { hasPatches, releasedManifest } from '../../state/adoption/release.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { factOf, textOn } from '../../state/fact.ts';
 import { wantedKubeadmConfig } from '../../steps/kubernetes/kubeadm/kubeadm-config-settings.ts';
 import { type ListedCertificate, readCertificates } from '../credentials/certificates.ts';
@@ -44,7 +44,7 @@ export async function readHandover(
   signal: AbortSignal,
 ): Promise<Handover> {
   const { certificates } = await readCertificates(context, signal);
-  const present = clusterOf(view)?.kubeadmConfig ?? null;
+  const present = liveCluster(view)?.kubeadmConfig ?? null;
   const dryRuns = [...context.ports.machines]
     .filter(([on]) => present !== null && view.desired.controlPlanes.has(on))
     .map(([, { read }]) => differencesOn(read, view, wantedKubeadmConfig(view, present ?? ''), signal));
@@ -62,7 +62,7 @@ function lostAddresses(view: View): readonly Finding[] {
     const address = parsedFields(text ?? '')?.address;
     return typeof address === 'string' ? address : '0.0.0.0';
   };
-  const shared = addressIn(clusterOf(view)?.kubeletConfig);
+  const shared = addressIn(liveCluster(view)?.kubeletConfig);
   return view.desired.nodes.flatMap(({ host }) => {
     const own = addressIn(textOn(view, host, paths.nodeKubeletConfig));
     const isPatched = patchedKubeletFields(view.desired.files.patches[host] ?? []).has('address');
@@ -110,8 +110,8 @@ async function differencesOn(host: ReadHost, view: View, shared: string, signal:
   const on = host.id;
   const [init] = (controlPlanes.get(on) ?? '').split('\n---\n');
   const config = withPatches(`${init}\n---\n${shared.replace(/^---\n/, '').trimEnd()}\n`, files.patches[on] ?? []);
-  const made = componentsOf(await ask(host, askComponents(config, []), signal), config, []);
-  const etcd = hosts.has(on) ? await ask(host, etcdManifest(config), signal) : null;
+  const made = componentsOf(await runRead(host, askComponents(config, []), signal), config, []);
+  const etcd = hosts.has(on) ? await runRead(host, etcdManifest(config), signal) : null;
   if (made.is !== 'made' || (etcd?.exitCode ?? 0) !== 0) {
     const why =
       made.is === 'no-kubeadm'
@@ -126,7 +126,7 @@ async function differencesOn(host: ReadHost, view: View, shared: string, signal:
   }
   const member = factOf(view, on, 'files').text.get(paths.manifest) ?? '';
   return [
-    ...components.flatMap((name) => difference(on, name, releasedManifest(view, on, name), made.texts[name])),
+    ...staticPodComponents.flatMap((name) => difference(on, name, releasedManifest(view, on, name), made.texts[name])),
     ...(etcd === null ? [] : difference(on, 'etcd', member, etcd.stdout)),
   ];
 }

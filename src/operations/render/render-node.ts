@@ -8,7 +8,7 @@ import type { View } from '../../facts/types.ts';
 import { tomlText, withSettings } from '../../render/containerd-merge.ts';
 import { ownKubeletFiles } from '../../state/nodes/own-kubelet.ts';
 import { sharedKeys } from '../../steps/kubernetes/control-plane/cluster-keys.ts';
-import { setsOf } from '../../steps/kubernetes/control-plane/component-files.ts';
+import { fileSetsOn } from '../../steps/kubernetes/control-plane/component-files.ts';
 import { patchFiles } from '../../steps/kubernetes/kubeadm/kubeadm-patches.ts';
 import { dropInSettings } from '../../steps/machine/containerd-settings.ts';
 import type { Rendered } from './render.ts';
@@ -42,7 +42,7 @@ export function renderedNode(view: View, node: Node): readonly Rendered[] {
       { path: keyPath, mode: KEY_MODE, content: null, note: 'issued by kubeadm on the machine' },
     ]),
     ...patches,
-    ...setsOf(view, node.host).flatMap(({ folder, files }) =>
+    ...fileSetsOn(view, node.host).flatMap(({ folder, files }) =>
       files.map(({ name }): Rendered => {
         const file = { path: `${folder}/${name}`, mode: '600' };
         const content = generatedFiles(desired.config, desired.files).get(name);

@@ -15,7 +15,7 @@ import type { FileSpec } from '../../model/file.ts';
 import { hostRecordText } from '../../model/host-record.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import type { Vault } from '../../ports/vault.ts';
 import { yamlText } from '../../render/yaml.ts';
@@ -251,7 +251,7 @@ async function manifestFile(
   kubeadm: ReadHost | null,
   signal: AbortSignal,
 ): Promise<Rendered> {
-  const answer = kubeadm === null ? null : await ask(kubeadm, askManifest(host, 'running', []), signal);
+  const answer = kubeadm === null ? null : await runRead(kubeadm, askManifest(host, 'running', []), signal);
   const made = answer === null ? null : manifestOf(answer, host, 'running', []);
   if (made?.is === 'made') return { path: paths.manifest, mode: '600', content: made.text, ...tokenNote(desired) };
   if (made?.is === 'failed')

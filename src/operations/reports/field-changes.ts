@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { configDigest } from '../../config/digest.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import { isMap } from '../../model/fields.ts';
@@ -20,7 +20,7 @@ export interface FieldChange {
 
 /** Returns the changes since the last apply. Returns undefined if the vault does not have the configuration of that apply. */
 export async function changesSinceApply(view: View, vault: Vault): Promise<readonly FieldChange[] | undefined> {
-  const { configDigest: digest, appliedAt } = inventoryIn(view) ?? {};
+  const { configDigest: digest, appliedAt } = appliedInventory(view) ?? {};
   // If `appliedAt` equals `adoptedAt`, the inventory was written by `keelson adopt`. No apply has finished since then, so there is nothing to compare with.
   if (digest === undefined || appliedAt === view.desired.cluster.adoptedAt) return undefined;
   if (digest === configDigest(view.desired.config)) return [];

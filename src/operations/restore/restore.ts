@@ -2,7 +2,7 @@ import { paths } from '../../desired/paths.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import { hostId } from '../../model/ids.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import type { PlanResult } from '../../plan/types.ts';
 import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
 import { apply } from '../apply.ts';
@@ -174,7 +174,7 @@ function withoutReturn(error: KeelsonError, state: string, { destroyed, commandL
   const names = findings.filter(isDestroyed).flatMap(({ host }) => host ?? []);
   if (names.length === 0) return error;
   const apply = commandLine(['apply', ...names.map((name) => `--remove ${name}`)].join(' '));
-  const action = `${state} Remove ${list(names)} from cluster.yaml, and run ${apply}. Kubernetes needs about a minute to notice the loss. To let an empty machine take the same name, run ${commandLine('hosts trust --replace NAME')} instead, and then apply.`;
+  const action = `${state} Remove ${joinWords(names)} from cluster.yaml, and run ${apply}. Kubernetes needs about a minute to notice the loss. To let an empty machine take the same name, run ${commandLine('hosts trust --replace NAME')} instead, and then apply.`;
   const advised = findings.map((one) => (isDestroyed(one) ? { ...one, action } : one));
   return new KeelsonError(error.code, error.message, {
     ...error.details,

@@ -7,10 +7,10 @@ import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { waitFor } from '../../ports/wait.ts';
-import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
-import { waitingIn } from '../../steps/kubernetes/node/nodes-ready.ts';
+import { liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
+import { unreadyNodes } from '../../steps/kubernetes/node/nodes-ready.ts';
 import { statusOf } from '../status/status.ts';
 import { stillStarting } from './await-members.ts';
 import { makePlan, type Subject } from './run.ts';
@@ -76,7 +76,7 @@ export async function awaitHealthy(
     });
     if (waited.is === 'late' && left.length === 0) left = [unconfirmed(waited.state)];
     const messages = left.map(({ message }) => message);
-    if (left.length > 0) note(`The cluster is not healthy yet: ${list(messages, 3)}. Run keelson status.`);
+    if (left.length > 0) note(`The cluster is not healthy yet: ${joinWords(messages, 3)}. Run keelson status.`);
     return left;
   } catch (error) {
     if (!(error instanceof KeelsonError) && !signal.aborted) throw error;
@@ -92,18 +92,18 @@ function unconfirmed(message: string): Finding {
 
 /** Describes a part that has not recovered from a restart; null if there is none. `status` tolerates some of these at first, and would fail moments later. */
 function unsettled(view: View): string | null {
-  const [starting, cluster, { kube }] = [stillStarting(view), clusterOf(view), view.facts];
+  const [starting, cluster, { kube }] = [stillStarting(view), liveCluster(view), view.facts];
   if (starting !== null || cluster === null || kube.is !== 'known') return starting;
   const idle = LEADERS.find((name) => {
     const lease = cluster.leases.get(name);
     return lease === undefined || lease.holder === '' || !isFresh(view, lease, Date.parse(kube.at), 1);
   });
   if (idle !== undefined) return `no ${idle} holds the lease`;
-  return waitingIn(view).find(({ node }) => cluster.nodes.has(node) && !isBrokenNode(view, node))?.why ?? null;
+  return unreadyNodes(view).find(({ node }) => cluster.nodes.has(node) && !isBrokenNode(view, node))?.why ?? null;
 }
 
 function isBrokenNode(view: View, name: string): boolean {
-  return isOld(view, nodeFactOf(view, name)?.notReadySince);
+  return isOld(view, liveNodeNamed(view, name)?.notReadySince);
 }
 
 async function hasBrokenPod(view: View, { kube }: Ports, signal: AbortSignal): Promise<boolean> {
@@ -123,7 +123,7 @@ function isLasting({ code, severity }: Finding): boolean {
 
 /** Whether the nodes wait for a pod network that the user has yet to install. */
 function lacksPodNetwork(view: View): boolean {
-  const nodes = [...(clusterOf(view)?.nodes.values() ?? [])];
+  const nodes = [...(liveCluster(view)?.nodes.values() ?? [])];
   return (
     !view.desired.podNetwork.isInstalled && nodes.length > 0 && nodes.every(({ ready, silent }) => !ready && !silent)
   );

@@ -1,13 +1,13 @@
 import { mustGoOn } from '../../checks/upgrade/health.ts';
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { patienceOf } from '../../config/patience.ts';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import { KUBELET } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import type { HostId } from '../../model/ids.ts';
-import { isOfUpgrade } from '../../plan/later.ts';
+import { isOfUpgrade } from '../../plan/follow-up.ts';
 import type { Plan, PlanResult } from '../../plan/types.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { waitFor } from '../../ports/wait.ts';
@@ -110,7 +110,7 @@ function beginsUpgrade({ steps }: Plan, view: View): boolean {
 export function stillStarting(view: View): string | null {
   const ill = [
     ...presentMembers(view).map(({ host }) => ({ name: 'etcd', host, why: memberHealth(view, host) })),
-    ...components.flatMap((name) => unhealthyInstances(view, name).map((one) => ({ name, ...one }))),
+    ...staticPodComponents.flatMap((name) => unhealthyInstances(view, name).map((one) => ({ name, ...one }))),
   ].filter(({ why }) => why !== null);
   const willStart = ill.every(({ name, host }) =>
     name === 'etcd' ? stateOf(view, host) !== 'down' : kubeletStarts(view, host, name),
@@ -150,7 +150,7 @@ function apiServerStarting({ result, view }: { result: PlanResult; view: View })
  * files were missing.
  */
 function componentsStarting(view: View): string {
-  return components
+  return staticPodComponents
     .flatMap((component) =>
       unhealthyInstances(view, component).map(({ host, why }) => `${component} of ${host}: ${why}`),
     )

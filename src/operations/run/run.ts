@@ -20,7 +20,7 @@ import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import { beingAdopted } from '../../plan/refusals/ownership/adoption.ts';
 import type { Intent, Plan, PlanResult } from '../../plan/types.ts';
-import { awayWorkers, withoutUnreachable } from '../../plan/unreachable.ts';
+import { unreachableWorkers, withoutUnreachable } from '../../plan/unreachable.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { recordJoining } from '../../steps/vault/joining.ts';
 import { recordSecurityFlags } from '../../steps/vault/last-applied-settings.ts';
@@ -229,7 +229,7 @@ export function withoutDead(ports: Ports, seen: View | undefined, intent: Intent
   const leaving = seen.desired.leaving.filter(({ host, replaced }) => !replaced && isUnreachable(seen, host));
   const { destroyed = [] } = intent.kind === 'restore' || intent.kind === 'survivors' ? intent : {};
   const gone = destroyed.filter((host) => isUnreachable(seen, host));
-  const dead = new Set([...leaving.map(({ host }) => host), ...awayWorkers(seen, intent), ...gone]);
+  const dead = new Set([...leaving.map(({ host }) => host), ...unreachableWorkers(seen, intent), ...gone]);
   return { ...ports, machines: new Map([...ports.machines].filter(([id]) => !dead.has(id))) };
 }
 

@@ -7,7 +7,7 @@ import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { Plan } from '../../plan/types.ts';
 import type { Clock } from '../../ports/clock.ts';
-import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
+import { liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
 import type { Lookups, ProbeReport, Writes } from '../reports/probe-report.ts';
 
 export interface Probe {
@@ -93,14 +93,14 @@ async function lookUp(
   view: View,
   until: AbortSignal,
 ): Promise<Lookups | null> {
-  if (dns === undefined || (clusterOf(view)?.dns ?? null) === null) return null;
+  if (dns === undefined || (liveCluster(view)?.dns ?? null) === null) return null;
   const { config, nodes } = view.desired;
   const question = {
     server: serviceAddresses(config).dns,
     name: `kubernetes.default.svc.${config.spec.network.dnsDomain}`,
   };
   const hosts = nodes
-    .filter(({ role, name }) => role === 'control-plane' && nodeFactOf(view, name)?.ready === true)
+    .filter(({ role, name }) => role === 'control-plane' && liveNodeNamed(view, name)?.ready === true)
     .map(({ host }) => host);
   const write: Attempt = (on, _value, signal) => dns({ ...question, on }, signal);
   const { writes, lost: _lost, ...rest } = await writeOn({ write, hosts, clock, until });

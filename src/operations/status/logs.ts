@@ -14,12 +14,12 @@ import { nodeLogsIn } from '../../diagnosis/node-logs.ts';
 import { LEADERS } from '../../facts/kube.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import type { ReadCommand } from '../../ports/command.ts';
 import { nodeLogs } from '../../ports/commands/node/node-logs.ts';
 import { serviceLog } from '../../ports/commands/services.ts';
 import type { ReadHost } from '../../ports/host.ts';
-import { nodeFactOf } from '../../state/cluster-view.ts';
+import { liveNodeNamed } from '../../state/cluster-view.ts';
 import { factIfKnown, hasExited } from '../../state/fact.ts';
 
 /** Only log lines of containers and the kubelet from this many past minutes are read. */
@@ -37,7 +37,7 @@ export async function gatherLogs(
     if (view.facts.hosts.get(host)?.machine.is !== 'known') return [];
     const read = async (command: ReadCommand): Promise<string> => {
       try {
-        return (await ask(connection, command, signal)).stdout;
+        return (await runRead(connection, command, signal)).stdout;
       } catch {
         signal.throwIfAborted();
         return '';
@@ -58,7 +58,7 @@ async function logsOn(
 ): Promise<Logged> {
   const units = factIfKnown(view.facts, host, 'units');
   const exits = (name: string): boolean => units !== undefined && hasExited(units.get(name));
-  const isSilent = view.desired.nodes.some((node) => node.host === host && nodeFactOf(view, node.name)?.silent);
+  const isSilent = view.desired.nodes.some((node) => node.host === host && liveNodeNamed(view, node.name)?.silent);
   const words = nodeLogsIn(failing.length > 0 || exits(KUBELET) || isSilent ? await read(nodeLogs(MINUTES)) : '');
   const causes = new Map<Component, Cause>();
   const errors = new Map<string, string | null>([

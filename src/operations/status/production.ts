@@ -6,7 +6,7 @@ import type { Ports } from '../../engine/types.ts';
 import { gatherGrants } from '../../facts/live-grants.ts';
 import { gatherLiveUse } from '../../facts/live-use.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { makePlan, type Subject } from '../run/run.ts';
 
 export type { Demand };
@@ -35,7 +35,7 @@ export async function readProduction(
       },
     );
   const { view, result } = await makePlan(subject, ports, { kind: 'apply' }, signal);
-  const through = clusterOf(view)?.through;
+  const through = liveCluster(view)?.through;
   const call = through === undefined ? null : { on: through, signal };
   const [use, grants] = await Promise.all([
     call && gatherLiveUse(ports.kube, call, networkManifests(view.desired)).catch(() => null),

@@ -1,7 +1,7 @@
 import { holdersOf } from '../../desired/load-balancer.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { otherHolders } from '../../ports/commands/load-balancer/other-holders.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import { factIfKnown } from '../../state/fact.ts';
@@ -27,7 +27,7 @@ export async function foreignHolders(
   // If several machines of the cluster have the virtual IP, another finding reports that.
   if (connection === undefined || holders.length > 1) return [];
   try {
-    const { stdout } = await ask(connection, otherHolders(loadBalancer.virtualIp), signal);
+    const { stdout } = await runRead(connection, otherHolders(loadBalancer.virtualIp), signal);
     return [...stdout.matchAll(/^other=(\S+)$/gm)].map(([, mac = '']) => mac);
   } catch {
     signal.throwIfAborted();

@@ -8,7 +8,7 @@ import { recordHostKeys } from '../../host/known-hosts.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { textAt } from '../../render/fields.ts';
 import { holdsOf } from '../../state/adoption/holds.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { type RecoveredVault, type VaultWritten, writeRecovered } from '../../vault/recover.ts';
 import { type Context, type OpenOptions, openContext, vaultFolderOf } from '../open/context.ts';
 import { vaultOptions } from '../open/ports.ts';
@@ -130,7 +130,7 @@ async function write(
       ? result.plan.steps.filter(({ risk }) => risk !== 'safe').map(({ title }) => title)
       : [];
     const firstApply = result.ok ? { steps: result.plan.steps.length, disruptive } : { refusals: result.refusals };
-    return { identityMade, holds: holdsOf(view), firstApply, isPreviewComplete: clusterOf(view) !== null };
+    return { identityMade, holds: holdsOf(view), firstApply, isPreviewComplete: liveCluster(view) !== null };
   } finally {
     await context[Symbol.asyncDispose]();
   }

@@ -11,7 +11,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { publicHalvesIn } from '../../model/trusted.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { readFiles } from '../../ports/commands/files/files.ts';
 import type { ClusterIdentity } from '../../ports/vault.ts';
 import { settingsDigest } from '../../state/adoption/adoption.ts';
@@ -47,7 +47,7 @@ async function serviceCa(survey: Survey, ports: Ports, signal: AbortSignal): Pro
     const { path, key } = serviceCaOn(machine);
     const host = ports.machines.get(machine.id)?.read;
     if (key === undefined || host === undefined) continue;
-    const text = parseTexts((await ask(host, readFiles([path]), signal)).stdout).get(path) ?? '';
+    const text = parseTexts((await runRead(host, readFiles([path]), signal)).stdout).get(path) ?? '';
     const several = severalIn(text, path, machine.id);
     if (several.length > 0) throw refused(several);
     return { name: 'etcd-ca', public: text, path: key, on: machine.id };

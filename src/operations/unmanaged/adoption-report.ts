@@ -1,7 +1,7 @@
 import type { Description } from '../../adoption/describe.ts';
 import { controllerOf, listedIn } from '../../adoption/draft.ts';
 import { installerOf } from '../../adoption/refusals.ts';
-import { componentFields, components } from '../../desired/components.ts';
+import { componentFields, staticPodComponents } from '../../desired/components.ts';
 import type { Survey } from '../../facts/survey/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { addedFlags } from '../../state/adoption/adopted-kubelet.ts';
@@ -69,7 +69,7 @@ function keptIn(survey: Survey, { config: { spec }, patched }: Description): Ado
   const flags = (entries: readonly { name: string; value?: string | undefined }[] = []) => [
     ...new Set(entries.map(({ name, value }) => (value === undefined ? `no --${name}` : `--${name}`))),
   ];
-  const owners = [...components.map((pod) => [pod, componentFields[pod]] as const), ['etcd', 'etcd'] as const];
+  const owners = [...staticPodComponents.map((pod) => [pod, componentFields[pod]] as const), ['etcd', 'etcd'] as const];
   return [
     ...owners.flatMap(([pod, of]) => [
       { what: `flags of ${pod}`, names: flags((of === 'etcd' ? spec.etcd : spec.controlPlane?.[of])?.extraArgs) },

@@ -5,7 +5,7 @@ import type { StatusInput } from '../../checks/status/types.ts';
 import { parsePrefix } from '../../config/fields/prefix.ts';
 import { reservedArgument } from '../../config/fields/reserved-arguments.ts';
 import { ClusterConfig } from '../../config/schema.ts';
-import { type Component, componentFields, componentManifests, components } from '../../desired/components.ts';
+import { type Component, componentFields, componentManifests, staticPodComponents } from '../../desired/components.ts';
 import { desire } from '../../desired/desire.ts';
 import { ZONE } from '../../desired/nodes.ts';
 import { paths } from '../../desired/paths.ts';
@@ -28,7 +28,7 @@ import type { VaultState } from '../../ports/vault.ts';
 import { at } from '../../render/fields.ts';
 import { flagValue } from '../../render/flags.ts';
 import { manifestMounts } from '../../render/manifest.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { gatherLogs } from '../status/logs.ts';
 import { statusInput, troublesOf } from '../status/status.ts';
 import type { Surveyed } from './survey.ts';
@@ -78,7 +78,7 @@ export async function readAsManaged(
   signal: AbortSignal,
 ): Promise<AsManaged | Unread> {
   if (survey.api.is === 'unknown' || kube === null) return { unread: 'no API server answers' };
-  if (clusterOf(view) === null) return { unread: 'no API server has returned the cluster’s objects' };
+  if (liveCluster(view) === null) return { unread: 'no API server has returned the cluster’s objects' };
   const [use, upgrade] = await Promise.all([
     gatherLiveUse(kube, { on: survey.api.value.through, signal }).catch(() => null),
     gatherUpgrade(view, { hosts, kube, clock }, { drains: true, apis: true }, signal),
@@ -93,7 +93,7 @@ export async function readStatusInput(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<StatusInput> {
-  const through = clusterOf(view)?.through;
+  const through = liveCluster(view)?.through;
   const down = seenIn(survey).filter(({ id, seen }) => {
     const status = survey.members.find(({ host }) => host === id)?.status;
     return seen.manifests.has(paths.manifest) && seen.etcd === null && status?.is !== 'ok';
@@ -134,7 +134,7 @@ function configOf(survey: Survey): ClusterConfig | Unread {
   if (data?.spec.controlPlane === undefined)
     return { unread: `keelson cannot describe this cluster’s ${String(error?.issues[0]?.path.at(-1))}` };
   const usual = data.spec.controlPlane;
-  const own = components.map((pod) => [
+  const own = staticPodComponents.map((pod) => [
     componentFields[pod],
     { ...usual[componentFields[pod]], ...filesOf(withPkiPaths(survey), pod) },
   ]);

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { parse } from 'yaml';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { ENCRYPTION_FLAG } from '../../desired/encryption.ts';
 import { paths } from '../../desired/paths.ts';
 import { lines } from '../../facts/probe.ts';
@@ -8,7 +8,7 @@ import { flagsOn, manifestPaths, type Seen } from '../../facts/survey/cluster.ts
 import { isPath, keysBeside } from '../../facts/survey/machine.ts';
 import { fitsTar } from '../../files/tar.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { wholeFiles } from '../../ports/commands/files/files.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import { flagsOf } from '../../render/flags.ts';
@@ -73,7 +73,7 @@ export async function readMachineFiles(machine: Seen, host: ReadHost, signal: Ab
   const [files, unread] = [new Map<string, SavedFile & { content: Buffer }>(), new Map<string, string>()];
   const read = async (wanted: readonly string[]): Promise<void> => {
     const fresh = [...new Set(wanted)].filter((path) => !files.has(path));
-    for (const line of fresh.length === 0 ? [] : lines((await ask(host, wholeFiles(fresh), signal)).stdout)) {
+    for (const line of fresh.length === 0 ? [] : lines((await runRead(host, wholeFiles(fresh), signal)).stdout)) {
       const file = parseLine(line);
       if ('why' in file) unread.set(file.path, file.why);
       else if (fitsTar(`${folder}${file.path}`)) files.set(file.path, file);
@@ -142,7 +142,7 @@ export function missingKeys(all: readonly MachineFiles[]): readonly BackupGap[] 
 function namedByFlags({ seen }: Seen): readonly Named[] {
   const kubelet = flagsOf(seen.kubelet?.argv ?? []).filter(({ name }) => KUBELET_FLAG.test(name));
   return [
-    ...[...components, 'etcd' as const].map((pod) => ({
+    ...[...staticPodComponents, 'etcd' as const].map((pod) => ({
       flags: flagsOn(seen, pod),
       manifest: seen.manifests.get(manifestPaths[pod]),
     })),

@@ -5,7 +5,7 @@ import { flagsOn, type Seen } from '../../facts/survey/cluster.ts';
 import { hasExpired } from '../../model/authority.ts';
 import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { readSecretFiles } from '../../ports/commands/files/files.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import { at, textAt } from '../../render/fields.ts';
@@ -68,5 +68,5 @@ function isValid(certificate: string | undefined, now: Date): boolean {
 }
 
 async function secretsOn(host: ReadHost, files: readonly string[], signal: AbortSignal): Promise<Map<string, string>> {
-  return parseTexts((await ask(host, readSecretFiles(files), signal)).stdout);
+  return parseTexts((await runRead(host, readSecretFiles(files), signal)).stdout);
 }

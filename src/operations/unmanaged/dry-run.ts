@@ -1,6 +1,6 @@
 import type { Render } from '../../adoption/describe.ts';
 import { serverVersion } from '../../adoption/draft.ts';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { desire } from '../../desired/desire.ts';
 import { errorIn } from '../../diagnosis/kubeadm-failure.ts';
 import { askComponents, componentsOf } from '../../facts/components.ts';
@@ -8,7 +8,7 @@ import { askManifest, manifestOf } from '../../facts/manifests.ts';
 import type { StaticPod } from '../../facts/survey/cluster.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import type { VaultState } from '../../ports/vault.ts';
 
@@ -36,12 +36,12 @@ export function dryRuns(hosts: ReadonlyMap<HostId, ReadHost>, signal: AbortSigna
     const [control, member] = [desired.controlPlanes.get(id), desired.hosts.get(id)];
     const texts = new Map<StaticPod, string>();
     if (control !== undefined) {
-      const made = componentsOf(await ask(host, askComponents(control, []), signal), control, []);
+      const made = componentsOf(await runRead(host, askComponents(control, []), signal), control, []);
       if (made.is !== 'made') throw failed(id, made);
-      for (const component of components) texts.set(component, made.texts[component]);
+      for (const component of staticPodComponents) texts.set(component, made.texts[component]);
     }
     if (member !== undefined) {
-      const made = manifestOf(await ask(host, askManifest(member, 'running', []), signal), member, 'running', []);
+      const made = manifestOf(await runRead(host, askManifest(member, 'running', []), signal), member, 'running', []);
       if (made.is !== 'made') throw failed(id, made);
       texts.set('etcd', made.text);
     }

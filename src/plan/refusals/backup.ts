@@ -2,11 +2,11 @@ import { normalizeAddress } from '../../config/fields/address.ts';
 import { ENCRYPTION_FLAG } from '../../desired/encryption.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import { paths } from '../../desired/paths.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { nameOfKey } from '../../ports/history.ts';
 import { recordedHosts } from '../../ports/vault.ts';
 import { manifestCommand } from '../../render/manifest.ts';
@@ -67,7 +67,7 @@ const movedOn: RestoreRefusal = ({ facts }, { backup }) => {
 const unknownServers: RestoreRefusal = (view, { destroyed }) => {
   const { desired, facts } = view;
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : {};
-  if (desired.config.spec.etcd.topology !== 'external' || inventoryIn(view) === undefined) return [];
+  if (desired.config.spec.etcd.topology !== 'external' || appliedInventory(view) === undefined) return [];
   const known = [...[...desired.members, ...recordedHosts(vault)].map(({ address }) => address), ...destroyed];
   for (const on of desired.controlPlanes.keys()) {
     const manifest = factIfKnown(facts, on, 'files')?.text.get(paths.apiServerManifest) ?? '';
@@ -77,7 +77,7 @@ const unknownServers: RestoreRefusal = (view, { destroyed }) => {
     );
     const unknown = addresses.filter((address) => !known.includes(address));
     if (unknown.length === 0) continue;
-    const message = `the API server on ${on} uses etcd at ${list(unknown)}, which neither cluster.yaml nor this copy of the vault knows`;
+    const message = `the API server on ${on} uses etcd at ${joinWords(unknown)}, which neither cluster.yaml nor this copy of the vault knows`;
     const action = `Use the newest cluster.yaml and vault directory. If these machines are permanently lost, add ${unknown.map((address) => `--destroyed ${address}`).join(' ')}.`;
     return [{ ...refusal('safety.vault-old', message, on), action }];
   }
@@ -140,7 +140,7 @@ export const backupRefusals: readonly RestoreRefusal[] = [
 export function theftWarnings(view: View, { backup }: IntentOf<'restore'>): readonly Finding[] {
   const stolen = stolenAfter(view, backup);
   if (stolen.length === 0) return [];
-  const message = `${backup.file} was made while the cluster still trusted keys that are stolen: ${list(namesOf(stolen))}. The restored cluster will trust these keys too`;
+  const message = `${backup.file} was made while the cluster still trusted keys that are stolen: ${joinWords(namesOf(stolen))}. The restored cluster will trust these keys too`;
   const action = `Restore a later backup if there is one. Otherwise run ${commandAfterTheft(stolen)} right after the restore. keelson status fails until then.`;
   return [finding('restore.stolen', 'warning', message, { action })];
 }

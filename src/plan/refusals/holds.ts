@@ -8,7 +8,7 @@ import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { withoutSecretFields } from '../../model/redact.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { fieldDifferences, sameValue } from '../../render/fields.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
@@ -22,8 +22,8 @@ import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { needsManualInstall } from '../../state/software/awaited-programs.ts';
 import { kubeletVersion, versionChangeOf, versionsOfManifests } from '../../state/software/upgrade.ts';
 import { workersBehind } from '../../state/software/workers-behind.ts';
+import { excludedNodes } from '../excluded-nodes.ts';
 import { factProblem } from '../facts.ts';
-import { excludedNodes } from '../held.ts';
 import type { Intent } from '../types.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -58,7 +58,7 @@ export const holds: PlanRefusal = (view, intent) => {
       const refused = all.filter((on) => blocks[operation]?.(on));
       if (refused.length === 0) return [];
       const where = refused.includes(OPERATOR) ? hosts : refused;
-      const message = `the hold ${name} blocks ${operation} (${list(where)}). ${what.slice(0, -1)}`;
+      const message = `the hold ${name} blocks ${operation} (${joinWords(where)}). ${what.slice(0, -1)}`;
       return [finding('adopt.hold', 'error', message, { action: lift })];
     }),
   );

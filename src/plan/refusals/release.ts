@@ -1,12 +1,12 @@
 import { configDigest } from '../../config/digest.ts';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { sameManifest } from '../../render/manifest-difference.ts';
 import { isReleased, movedComponents, releasedManifest } from '../../state/adoption/release.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { currentLists } from '../../state/etcd/member-lists.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { encryptionLacks, hasOwnKeys, isLastState, nextPass, noteIn } from '../../state/keys/encryption.ts';
@@ -15,7 +15,7 @@ import { versionChangeOf } from '../../state/software/upgrade.ts';
 import { workersBehind } from '../../state/software/workers-behind.ts';
 import { factProblem } from '../facts.ts';
 import type { PlanRefusal } from './types.ts';
-import { unreached } from './unreached.ts';
+import { unreachableHosts } from './unreachable-hosts.ts';
 import { oldVault } from './vault/old-vault.ts';
 
 /**
@@ -24,7 +24,7 @@ import { oldVault } from './vault/old-vault.ts';
  * component's manifest.
  */
 export const release: PlanRefusal = (view, intent) => {
-  const away = unreached(view, intent);
+  const away = unreachableHosts(view, intent);
   if (away.length > 0) return isReleased(view) ? away.map(mayBeLeftOut) : away;
   if (isReleased(view) || view.desired.cluster.uid === null) return [];
   const { cluster, machines, nodes, controlPlanes } = view.desired;
@@ -35,7 +35,7 @@ export const release: PlanRefusal = (view, intent) => {
   if (what !== undefined)
     return [notReady(`${cluster.name} cannot be released yet: ${what}`, `First run keelson ${command}.`)];
   if (currentLists(view).length === 0) return [refusal('safety.quorum', 'etcd has no quorum')];
-  if (nodes.length > 0 && clusterOf(view) === null) return [refusal('kube.unreachable', 'no API server is ready')];
+  if (nodes.length > 0 && liveCluster(view) === null) return [refusal('kube.unreachable', 'no API server is ready')];
   return [...controlPlanes.keys()].flatMap((on) => manifestProblems(view, on));
 };
 
@@ -70,7 +70,7 @@ function unfinishedWork(view: View): readonly [what: string, command: string] | 
 function manifestProblems(view: View, on: HostId): readonly Finding[] {
   const made = factIfKnown(view.facts, on, 'components');
   const wanted = made?.is === 'made' ? made.texts : null;
-  return components.flatMap((name) => {
+  return staticPodComponents.flatMap((name) => {
     const text = releasedManifest(view, on, name);
     // A missing manifest (empty `text`) is not refused. An interrupted restart may have removed it, and the component's restart step puts it back.
     const isOther =

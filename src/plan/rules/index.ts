@@ -2,7 +2,7 @@ import type { SafetyRule } from '../types.ts';
 import { balancersServe } from './balancers-serve.ts';
 import { clusterId } from './cluster-id.ts';
 import { dataGone } from './data-gone.ts';
-import { leaving } from './leaving.ts';
+import { memberRemoval } from './member-removal.ts';
 import { othersHealthy } from './others-healthy.ts';
 import { othersServe } from './others-serve.ts';
 import { quorum } from './quorum.ts';
@@ -17,5 +17,5 @@ export const safetyRules: readonly SafetyRule[] = [
   othersHealthy,
   othersServe,
   balancersServe,
-  leaving,
+  memberRemoval,
 ];

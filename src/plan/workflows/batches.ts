@@ -2,7 +2,7 @@ import type { View } from '../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { workersAtOnce, zoneOf } from '../../state/nodes/worker-budget.ts';
 import { batchBegins } from '../../steps/drain/batch-begins.ts';
-import type { Add } from '../candidate.ts';
+import type { AddStep } from '../candidate.ts';
 
 export interface WorkerSteps {
   /** The workers, in the order of their upgrade or reboot. All workers in the first worker's zone are handled before any other zone. */
@@ -22,7 +22,7 @@ export function inBatches(
   view: View,
   { hosts, isDue, addWorker }: WorkerSteps,
   after: readonly string[],
-  add: Add,
+  add: AddStep,
 ): ReadonlyMap<HostId, string> {
   const keys = new Map(hosts.filter((on) => !isDue(on)).map((on) => [on, addWorker(on, after)]));
   const zones = [...Map.groupBy(hosts.filter(isDue), (on) => zoneOf(view, on)).values()];

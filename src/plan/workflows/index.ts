@@ -9,7 +9,7 @@ import { releasesOfOthers, unlistedReleases } from '../../steps/objects/chart-pl
 import { keptObjects } from '../../steps/objects/dropped-objects.ts';
 import { leftToOthers } from '../../steps/objects/foreign-objects.ts';
 import { traitsOf } from '../../steps/registry.ts';
-import { excludedNodes, heldWarnings } from '../held.ts';
+import { excludedNodes, exclusionWarnings } from '../excluded-nodes.ts';
 import type { Policy } from '../policy.ts';
 import { rotateEncryption } from '../refusals/changes/encryption.ts';
 import { rotationInEndpointChange } from '../refusals/changes/endpoint-change.ts';
@@ -17,27 +17,27 @@ import { networkPending } from '../refusals/changes/network-change.ts';
 import { relocationPending, withRelocation } from '../refusals/changes/relocation.ts';
 import { missedMembers } from '../refusals/etcd/missed-members.ts';
 import { beingAdopted, changedSinceAdopt } from '../refusals/ownership/adoption.ts';
+import { duplicateHosts } from '../refusals/ownership/duplicate-hosts.ts';
 import { foreignControlPlanes, foreignNodes } from '../refusals/ownership/foreign-nodes.ts';
 import { ownership } from '../refusals/ownership/ownership.ts';
-import { twins } from '../refusals/ownership/twins.ts';
 import { reboot } from '../refusals/reboot.ts';
 import { release } from '../refusals/release.ts';
 import { reset } from '../refusals/reset.ts';
 import { rotate } from '../refusals/rotation/rotate.ts';
 import { rotateKeys } from '../refusals/rotation/rotate-keys.ts';
 import type { PlanRefusal } from '../refusals/types.ts';
-import { unreached } from '../refusals/unreached.ts';
+import { unreachableHosts } from '../refusals/unreachable-hosts.ts';
 import { awaitedOnWorkers } from '../refusals/upgrade/awaited-programs.ts';
 import { oldVault } from '../refusals/vault/old-vault.ts';
 import { settingWarnings } from '../setting-warnings.ts';
 import type { Stage } from '../stage.ts';
 import type { Intent, IntentOf } from '../types.ts';
 import { adoptCandidates } from './adopt.ts';
-import { withoutRestoreImage } from './apply/backups.ts';
-import { atNextPass } from './apply/encryption.ts';
 import { applyCandidates } from './apply/index.ts';
 import { applyRefusals } from './apply/refusals.ts';
-import { revocationCandidates } from './apply/revocation.ts';
+import { withoutRestoreImage } from './apply/tasks/backups.ts';
+import { atNextPass } from './apply/tasks/encryption.ts';
+import { revocationCandidates } from './apply/tasks/revocation.ts';
 import { backUpCandidates } from './back-up.ts';
 import { prepareCandidates, prepareWarnings } from './prepare.ts';
 import { rebootCandidates, rebootWarnings } from './reboot.ts';
@@ -46,7 +46,7 @@ import { resetCandidates, resetWarnings } from './reset.ts';
 import { restartStages } from './restart-founding.ts';
 import { discardCandidates, putBackCandidates, restoreCandidates, restoreWarnings } from './restore.ts';
 import { restoreRefusals } from './restore-refusals.ts';
-import { rotationStages, stopOfEtcd } from './rotate.ts';
+import { etcdOutageWarning, rotationStages } from './rotate.ts';
 import { encryptionStages } from './rotate-encryption.ts';
 import { keyRotationStages } from './rotate-keys.ts';
 import { afterTheft } from './rotation-records.ts';
@@ -72,7 +72,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       intent.restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view), intent),
     warnings: (view, intent) => [
       ...beingAdopted(view).map((found) => ({ ...found, severity: 'warning' as const })),
-      ...heldWarnings(view, intent),
+      ...exclusionWarnings(view, intent),
       ...settingWarnings(view.desired.config, view.desired.files.patches),
       ...mistakeWarnings(view),
       ...unusedCas(view.desired, historyOf(view), 'warning'),
@@ -91,38 +91,44 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     warnings: prepareWarnings,
   },
   reset: {
-    refusals: [twins, reset],
+    refusals: [duplicateHosts, reset],
     stages: (view, intent) => [{ view, candidates: resetCandidates(view, intent) }],
     warnings: resetWarnings,
   },
-  release: { refusals: [release, twins, ownership], stages: (view) => [{ view, candidates: releaseCandidates(view) }] },
+  release: {
+    refusals: [release, duplicateHosts, ownership],
+    stages: (view) => [{ view, candidates: releaseCandidates(view) }],
+  },
   restore: {
     refusals: restoreRefusals,
     stages: (view, intent) => [{ view, candidates: restoreCandidates(view, intent) }],
     warnings: restoreWarnings,
   },
   survivors: {
-    refusals: [twins, ownership, oldVault],
+    refusals: [duplicateHosts, ownership, oldVault],
     stages: (view, intent) => [{ view, candidates: survivorCandidates(view, intent) }],
   },
   revoke: {
-    refusals: [twins, ownership, oldVault],
+    refusals: [duplicateHosts, ownership, oldVault],
     stages: (view) => [{ view, candidates: revocationCandidates(view) }],
   },
   adopt: {
-    refusals: [unreached, twins, ownership, changedSinceAdopt],
+    refusals: [unreachableHosts, duplicateHosts, ownership, changedSinceAdopt],
     stages: (view) => [{ view, candidates: adoptCandidates(view) }],
   },
-  'back-up': { refusals: [twins, ownership], stages: (view) => [{ view, candidates: backUpCandidates(view) }] },
+  'back-up': {
+    refusals: [duplicateHosts, ownership],
+    stages: (view) => [{ view, candidates: backUpCandidates(view) }],
+  },
   reboot: {
-    refusals: [unreached, twins, ownership, oldVault, foreignNodes, reboot],
+    refusals: [unreachableHosts, duplicateHosts, ownership, oldVault, foreignNodes, reboot],
     stages: (view, intent) => [{ view, candidates: rebootCandidates(view, intent) }],
     warnings: rebootWarnings,
   },
   rotate: {
     // A rotation runs the steps of `apply`, so the refusals of `apply` are checked too.
     refusals: [
-      unreached,
+      unreachableHosts,
       (view, intent) => rotationOf(intent).refusal(view, intent),
       relocationPending,
       rotationInEndpointChange,
@@ -139,14 +145,14 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     ],
     stages: (view, intent) =>
       afterTheft(view, intent, (known) => rotationOf(intent).stages(known, intent)).map(withoutRestoreImage),
-    warnings: stopOfEtcd,
+    warnings: etcdOutageWarning,
   },
   'discard-old': {
-    refusals: [twins, ownership, oldVault],
+    refusals: [duplicateHosts, ownership, oldVault],
     stages: (view) => [{ view, candidates: discardCandidates(view) }],
   },
   'put-back': {
-    refusals: [twins, ownership, foreignControlPlanes, oldVault, missedMembers],
+    refusals: [duplicateHosts, ownership, foreignControlPlanes, oldVault, missedMembers],
     stages: (view) => [{ view, candidates: putBackCandidates(view) }],
   },
 };

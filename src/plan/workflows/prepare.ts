@@ -8,9 +8,9 @@ import { hopParams } from '../../steps/upgrade/hop.ts';
 import { upgradePrepared, upgradeStaged } from '../../steps/upgrade/upgrade-prepared.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 import type { IntentOf } from '../types.ts';
-import { giveFiles } from './apply/component-files.ts';
 import { applyCandidates } from './apply/index.ts';
-import { importInTurn } from './apply/upgrade.ts';
+import { importInTurn } from './apply/modes/upgrade.ts';
+import { writeComponentFiles } from './apply/tasks/component-files.ts';
 
 /**
  * Lists the steps of `keelson prepare`. They put images and binaries on the machines in advance, as `apply` would do before it stops anything. No step restarts
@@ -30,7 +30,7 @@ export function prepareCandidates(view: View, { held = [] }: IntentOf<'prepare'>
       .get(on)
       ?.reduce(
         (after, { params }) => [add(upgradeStaged, on, after, why, { ...hopParams(params) })],
-        giveFiles(view, on, imported(on), add),
+        writeComponentFiles(view, on, imported(on), add),
       );
   return found;
 }

@@ -1,9 +1,9 @@
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import type { RebootRequest } from '../../ports/vault.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { unhealthyInstances } from '../../state/control-plane/component-health.ts';
 import { careOrder, leaderOf } from '../../state/etcd/quorum.ts';
 import { factIfKnown } from '../../state/fact.ts';
@@ -19,8 +19,8 @@ import {
   unknownReboots,
 } from '../../state/nodes/reboot.ts';
 import { dnsSpread } from '../../steps/kubernetes/node/dns-spread.ts';
-import { nodeToDrain } from '../../steps/reboot/leave-machine.ts';
 import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
+import { nodeToDrain } from '../../steps/reboot/prepare-reboot.ts';
 import { rebootBegun, rebootEnded, requestParams } from '../../steps/reboot/reboot-recorded.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 import type { IntentOf } from '../types.ts';
@@ -54,7 +54,7 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
   };
   if (workers.hosts.length > 0) last = [...inBatches(view, workers, last, add).values()];
   const drains = hosts.some((on) => nodeToDrain(view, on) !== undefined);
-  if (drains && view.desired.podNetwork.isInstalled && (clusterOf(view)?.dns?.pods.length ?? 0) > 0)
+  if (drains && view.desired.podNetwork.isInstalled && (liveCluster(view)?.dns?.pods.length ?? 0) > 0)
     last = [add(dnsSpread, OPERATOR, last, 'the drains may leave all CoreDNS pods on one node', params)];
   add(rebootEnded, OPERATOR, last, 'the next keelson reboot then starts from the beginning', params);
   return found;
@@ -104,7 +104,7 @@ export function rebootWarnings(view: View, intent: RebootIntent): readonly Findi
     const boot = machineFacts(view, id)?.bootId;
     return boot !== undefined && boots[id] !== undefined && boot !== boots[id] ? [id] : [];
   });
-  const skipped = done.length === 0 ? '' : `, and skips ${list(done)}, which rebooted since then`;
+  const skipped = done.length === 0 ? '' : `, and skips ${joinWords(done)}, which rebooted since then`;
   const action =
     done.length === 0
       ? 'Nothing needs to be done.'

@@ -1,5 +1,5 @@
 import { paths } from '../../desired/paths.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { OPERATOR } from '../../model/ids.ts';
 import { isReleased, movedComponents } from '../../state/adoption/release.ts';
@@ -12,8 +12,8 @@ import { kubeadmConfigSettings } from '../../steps/kubernetes/kubeadm/kubeadm-co
 import { etcdKeysRemoved, releaseRecorded } from '../../steps/release/cluster-released.ts';
 import { machineReleased } from '../../steps/release/machine-released.ts';
 import { vaultRetire } from '../../steps/vault/vault-retire.ts';
-import { type Add, type Candidate, candidateList } from '../candidate.ts';
-import { giveFiles } from './apply/component-files.ts';
+import { type AddStep, type Candidate, candidateList } from '../candidate.ts';
+import { writeComponentFiles } from './apply/tasks/component-files.ts';
 
 /**
  * Lists the steps of `keelson release`, which hands the cluster back to kubeadm.
@@ -29,16 +29,16 @@ export function releaseCandidates(view: View): readonly Candidate[] {
   const left = hosts.map((on) => add(machineReleased, on, [recorded], 'kubeadm takes over'));
   // If the inventory is missing, an earlier run was interrupted during `vaultRetire`. That run has already deleted keelson's keys from etcd. The deletion is
   // not repeated, because the vault may no longer have etcd's CA.
-  if (inventoryIn(view) !== undefined)
+  if (appliedInventory(view) !== undefined)
     left.push(add(etcdKeysRemoved, OPERATOR, [...left], 'no timer writes them any more'));
   add(vaultRetire, OPERATOR, left, 'older backups may need its keys', { hosts: hosts.join(',') });
   return found;
 }
 
-function moveFiles(view: View, add: Add): readonly string[] {
+function moveFiles(view: View, add: AddStep): readonly string[] {
   const controlPlanes = [...view.desired.controlPlanes.keys()];
   const why = 'keelson’s directories are removed';
-  const placed = controlPlanes.flatMap((on) => giveFiles(view, on, [], add));
+  const placed = controlPlanes.flatMap((on) => writeComponentFiles(view, on, [], add));
   let last =
     controlPlanes.length === 0 ? [] : [add(kubeadmConfigSettings, OPERATOR, placed, 'kubeadm upgrade reads it')];
   for (const on of controlPlanes)

@@ -4,9 +4,9 @@ import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { OPERATOR } from '../../model/ids.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { recordedHosts } from '../../ports/vault.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { currentLists } from '../../state/etcd/member-lists.ts';
 import { remainsOf } from '../../state/nodes/reset-inventory.ts';
 import { resetHost } from '../../steps/machine/reset-host.ts';
@@ -104,10 +104,10 @@ function leftOut(on: HostId): Finding {
 function unknownMachines(view: View): Finding[] {
   const known = new Set<string>(clusterHosts(view));
   const members = currentLists(view).flatMap((members) => members.map(({ name }) => name));
-  const names = new Set([...members, ...(clusterOf(view)?.nodes.keys() ?? [])]);
+  const names = new Set([...members, ...(liveCluster(view)?.nodes.keys() ?? [])]);
   const unknown = [...names].filter((name) => name !== '' && !known.has(name));
   if (unknown.length === 0) return [];
-  const message = `the reset will not remove the data and keys on ${list(unknown)}: it cleans only machines that cluster.yaml or the vault lists, and the cluster has more`;
+  const message = `the reset will not remove the data and keys on ${joinWords(unknown)}: it cleans only machines that cluster.yaml or the vault lists, and the cluster has more`;
   return [finding('reset.unknown-machine', 'warning', message)];
 }
 

@@ -4,20 +4,20 @@ import { switchedOff } from '../../state/keys/encryption.ts';
 import { backupRefusals, retiredKeys } from '../refusals/backup.ts';
 import { networkChanges, networkEdited } from '../refusals/changes/network-change.ts';
 import { allMoved } from '../refusals/etcd/all-moved.ts';
-import { founding } from '../refusals/etcd/bootstrap.ts';
+import { unsafeBootstrap } from '../refusals/etcd/bootstrap.ts';
 import { initialMembers } from '../refusals/etcd/initial-members.ts';
 import { lostData } from '../refusals/etcd/lost-data.ts';
 import { lostQuorum } from '../refusals/etcd/lost-quorum.ts';
 import { removedMembers } from '../refusals/etcd/removed-members.ts';
 import { restartFounding } from '../refusals/etcd/restart-founding.ts';
 import { missedVoters, unknownMembers } from '../refusals/etcd/unknown-members.ts';
-import { leaving } from '../refusals/leaving.ts';
+import { machineRemoval } from '../refusals/machine-removal.ts';
 import { foreignControlPlanes, foreignNodes, foreignWorkers } from '../refusals/ownership/foreign-nodes.ts';
 import { formerOwnership } from '../refusals/ownership/ownership.ts';
 import { restore } from '../refusals/restore.ts';
-import { silentServers } from '../refusals/silent-servers.ts';
 import type { PlanRefusal } from '../refusals/types.ts';
-import { unreached } from '../refusals/unreached.ts';
+import { unreachableControlPlanes } from '../refusals/unreachable-control-planes.ts';
+import { unreachableHosts } from '../refusals/unreachable-hosts.ts';
 import { upgradeAfterRestore, upgradeMembers } from '../refusals/upgrade/upgrade-members.ts';
 import { oldCluster } from '../refusals/vault/old-cluster.ts';
 import type { IntentOf } from '../types.ts';
@@ -29,18 +29,18 @@ type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
  * A restore skips these refusals of `apply`. Either the restore repairs their cause (lost data, quorum or machines), or their advice does not fit a restore.
  */
 const CURED: readonly unknown[] = [
-  unreached,
+  unreachableHosts,
   foreignNodes,
-  founding,
+  unsafeBootstrap,
   initialMembers,
   restartFounding,
   lostData,
   lostQuorum,
-  silentServers,
+  unreachableControlPlanes,
   allMoved,
   removedMembers,
   unknownMembers,
-  leaving,
+  machineRemoval,
   upgradeMembers,
   networkChanges,
 ];

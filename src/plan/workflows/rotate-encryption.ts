@@ -3,8 +3,8 @@ import { isStolen } from '../../ports/history.ts';
 import { historyOf } from '../../state/history.ts';
 import type { Stage } from '../stage.ts';
 import type { IntentOf } from '../types.ts';
-import { atNextPass } from './apply/encryption.ts';
 import { applyCandidates } from './apply/index.ts';
+import { atNextPass } from './apply/tasks/encryption.ts';
 
 /**
  * Lists the steps for the next pass (`read`, `write` or `drop`) of a rotation of the encryption key. `apply` runs the same passes when the encryption settings

@@ -15,7 +15,7 @@ import { type Candidate, candidateList } from '../candidate.ts';
 import type { Stage } from '../stage.ts';
 import type { IntentOf } from '../types.ts';
 import { applyCandidates } from './apply/index.ts';
-import { keysOf } from './rotate.ts';
+import { awaitedKeys } from './rotate.ts';
 import { afterEnd } from './rotation-records.ts';
 
 /** A placeholder for a new key, until the run has created it. */
@@ -42,7 +42,7 @@ function passStages(view: View, after: readonly string[]): readonly Stage[] {
   // Restarts the pod network's pods, so that they get new service account tokens. The restart is postponed while a worker is down, because a DaemonSet cannot
   // restart its pod on that worker.
   if (tokenMark(view) !== null && view.desired.away.length === 0 && !formerKeyStillSigns(view))
-    add(tokensRenewed, OPERATOR, keysOf(made), 'the next pass refuses the tokens that they have copied');
+    add(tokensRenewed, OPERATOR, awaitedKeys(made), 'the next pass refuses the tokens that they have copied');
   const candidates = [...made, ...found];
   const last = view.desired.keyRotation?.pass === 'drop' ? ending(view, candidates) : [];
   return [{ view, candidates }, ...afterEnd(view, last)];
@@ -51,7 +51,7 @@ function passStages(view: View, after: readonly string[]): readonly Stage[] {
 function ending({ desired }: View, before: readonly Candidate[]): readonly Candidate[] {
   const { found, add } = candidateList();
   const hosts = desired.nodes.map(({ host }) => host).join(',');
-  add(keysEnded, OPERATOR, keysOf(before), 'nobody trusts them any more', { hosts });
+  add(keysEnded, OPERATOR, awaitedKeys(before), 'nobody trusts them any more', { hosts });
   return found;
 }
 

@@ -44,7 +44,7 @@ function passStages(view: View, after: readonly string[]): readonly Stage[] {
   const made = applyCandidates(view, after);
   const { found, add } = candidateList();
   if (view.desired.config.spec.etcd.topology === 'stacked')
-    add(rotationSettled, OPERATOR, keysOf(made), 'the next pass begins with a complete cluster');
+    add(rotationSettled, OPERATOR, awaitedKeys(made), 'the next pass begins with a complete cluster');
   const candidates = [...made, ...found];
   const last = view.desired.rotation?.pass === 'drop' ? ending(view, candidates) : [];
   return [{ view, candidates }, ...afterEnd(view, last)];
@@ -53,12 +53,12 @@ function passStages(view: View, after: readonly string[]): readonly Stage[] {
 function ending({ desired }: View, before: readonly Candidate[]): readonly Candidate[] {
   const { found, add } = candidateList();
   const hosts = [...new Set([...desired.members.map(({ host }) => host), ...desired.controlPlanes.keys()])];
-  add(rotationEnded, OPERATOR, keysOf(before), 'nobody trusts it any more', { hosts: hosts.join(',') });
+  add(rotationEnded, OPERATOR, awaitedKeys(before), 'nobody trusts it any more', { hosts: hosts.join(',') });
   return found;
 }
 
 /** Returns the keys of the steps that a rotation pass must wait for. Optional steps (`mayWait`) are left out, except those that keep backups complete. */
-export function keysOf(candidates: readonly Candidate[]): readonly string[] {
+export function awaitedKeys(candidates: readonly Candidate[]): readonly string[] {
   return candidates
     .filter((one) => traitsOf(one).mayWait !== true || [vaultCopied.kind, backupSchedule.kind].includes(one.kind))
     .map(({ key }) => key);
@@ -68,7 +68,7 @@ export function keysOf(candidates: readonly Candidate[]): readonly string[] {
  * Predicts the vault's trusted CA certificates and rotation record after the CA rotation has advanced to the state `to`. `next` is the new CA's certificate,
  * and is needed only if the rotation has not begun yet.
  */
-export function authorityAt(
+export function etcdCaAt(
   { caCertificate, rotation }: { caCertificate: string | null; rotation?: Rotation | undefined },
   to: RotationState,
   next: string | null = null,
@@ -85,7 +85,7 @@ export function authorityAt(
 
 /** Returns the view as it will be after the vault has moved to the rotation state `to`. */
 function viewAt({ desired, facts }: View, to: RotationState, cross: string | undefined): View {
-  const { caCertificate, rotation } = authorityAt(desired, to, desired.configuredCa);
+  const { caCertificate, rotation } = etcdCaAt(desired, to, desired.configuredCa);
   const lent = desired.rotation?.lent;
   const kept = { ...(cross === undefined ? {} : { cross }), ...(lent === undefined ? {} : { lent }) };
   const moved = { caCertificate, rotation: { ...rotation, ...kept } };
@@ -97,7 +97,10 @@ function viewAt({ desired, facts }: View, to: RotationState, cross: string | und
 }
 
 /** Warns that rotating a stolen etcd CA interrupts a two-member etcd: it accepts no writes while either member restarts. */
-export function stopOfEtcd({ desired }: View, { stolen, keys, encryption }: IntentOf<'rotate'>): readonly Finding[] {
+export function etcdOutageWarning(
+  { desired }: View,
+  { stolen, keys, encryption }: IntentOf<'rotate'>,
+): readonly Finding[] {
   if (stolen !== true || keys !== undefined || encryption === true || desired.members.length !== 2) return [];
   const message = 'etcd has only two members, so it takes no writes while either restarts; pods keep running';
   const action =

@@ -3,7 +3,7 @@ import { OPERATOR } from '../../model/ids.ts';
 import { withTheft } from '../../ports/history.ts';
 import { historyOf } from '../../state/history.ts';
 import { theftRecorded } from '../../steps/rotation/theft-recorded.ts';
-import { keepersOfCopies, vaultCopied } from '../../steps/vault/vault-copied.ts';
+import { vaultCopied, vaultCopyHosts } from '../../steps/vault/vault-copied.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 import type { Stage } from '../stage.ts';
 import type { IntentOf } from '../types.ts';
@@ -39,7 +39,7 @@ export function afterTheft(
 export function afterEnd(view: View, ending: readonly Candidate[]): readonly Stage[] {
   const { found, add } = candidateList();
   const after = ending.map(({ key }) => key);
-  for (const on of after.length === 0 ? [] : keepersOfCopies(view))
+  for (const on of after.length === 0 ? [] : vaultCopyHosts(view))
     add(vaultCopied, on, after, 'backups have only the new keys from now on', { after: 'rotation' });
   const { rotation: _rotation, keyRotation: _keyRotation, ...desired } = view.desired;
   return [

@@ -1,6 +1,6 @@
 import { paths } from '../../desired/paths.ts';
 import { KUBELET } from '../../desired/units.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { TraitsFact, UnitFacts, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { hasMark } from '../../model/mark.ts';
@@ -20,7 +20,7 @@ export function isAdoptedMachine(view: View, on: HostId): boolean {
   if (!isAdopted(view)) return false;
   // The vault gets its list of machines (the inventory) only at the end of the adoption. Until then, every machine counts as part of the cluster. The exception
   // is the restore of a backup: in that case no machine counts.
-  return inventoryIn(view) === undefined ? view.desired.cluster.seed === null : isKnownMachine(view, on);
+  return appliedInventory(view) === undefined ? view.desired.cluster.seed === null : isKnownMachine(view, on);
 }
 
 export function traitsOn({ facts }: View, on: HostId): TraitsFact | null {

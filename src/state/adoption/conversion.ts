@@ -1,11 +1,11 @@
 import { ETCD_SERVICE, installerPaths, rootDirectories } from '../../desired/installers.ts';
 import { paths } from '../../desired/paths.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileFact } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { liveCluster } from '../cluster-view.ts';
 import { factIfKnown } from '../fact.ts';
 import { isAdopted, unitOn } from './adopted.ts';
 import { convertedKubelet, isKubeletToConvert } from './adopted-kubelet.ts';
@@ -31,7 +31,7 @@ export function isEtcdSystemdUnit(view: View, on: HostId): boolean {
   const { hosts, leaving } = view.desired;
   if (!hosts.has(on) && !leaving.some(({ member }) => member?.host === on)) return false;
   // If the machine has not joined the cluster yet, an etcd service on it is not one of the cluster's members.
-  const isAdoptedMachine = inventoryIn(view)?.hosts.some(({ name }) => name === on) ?? true;
+  const isAdoptedMachine = appliedInventory(view)?.hosts.some(({ name }) => name === on) ?? true;
   // The unit counts only if it is enabled or running. A distribution's etcd package may have left an unused unit behind.
   const { enabled = false, active = '' } = unitOn(view, on, ETCD_SERVICE) ?? {};
   const hasUnit = isAdoptedMachine && (enabled || ['active', 'activating'].includes(active));
@@ -79,7 +79,7 @@ function isRotating({ desired: { rotation, keyRotation, encryption } }: View): b
 /** Whether kubelets and software may be converted now. Repairs, restores and renewals do not need that, so they come first. */
 function isCalm(view: View): boolean {
   const { machines, renewal, cluster } = view.desired;
-  if (isRotating(view) || renewal !== undefined || !isBootstrapped(cluster.phase) || clusterOf(view) === null)
+  if (isRotating(view) || renewal !== undefined || !isBootstrapped(cluster.phase) || liveCluster(view) === null)
     return false;
   return machines.every(({ id, role }) => role === 'worker' || view.facts.hosts.get(id)?.files.is === 'known');
 }

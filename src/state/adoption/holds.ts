@@ -9,9 +9,9 @@ import { isLoopback, parseHostPorts } from '../../facts/survey/cluster.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { urlHost } from '../../model/ip.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { minorOf } from '../../model/version.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { liveCluster } from '../cluster-view.ts';
 import { isUp, textOn } from '../fact.ts';
 import { hasForeignKubelet, hasOtherRuntime, isAdopted, traitsOn, unitOn } from './adopted.ts';
 import { hasEditedDropIn } from './adopted-kubelet.ts';
@@ -87,7 +87,7 @@ function among(
 }
 
 function namesOn(hosts: readonly HostId[], namesOf: (on: HostId) => Iterable<string> | undefined): string {
-  return list([...new Set(hosts.flatMap((on) => [...(namesOf(on) ?? [])]))]);
+  return joinWords([...new Set(hosts.flatMap((on) => [...(namesOf(on) ?? [])]))]);
 }
 
 function machineOf({ desired }: View, on: HostId): { address: string; role: string } | undefined {
@@ -172,8 +172,8 @@ const installerDirectories: Row = (view) => {
 const nodeBalancer: Row = (view) => {
   const { config, controlPlanes } = view.desired;
   const serverPort = apiPortOf(view);
-  const [proxy] = parseHostPorts(clusterOf(view)?.kubeProxy?.server).filter(({ address }) => isLoopback(address));
-  const isNamed = clusterOf(view)?.localhostUsers !== undefined;
+  const [proxy] = parseHostPorts(liveCluster(view)?.kubeProxy?.server).filter(({ address }) => isLoopback(address));
+  const isNamed = liveCluster(view)?.localhostUsers !== undefined;
   const has = (on: HostId): boolean => {
     const server = kubeletServerOn(view, on);
     if (server === undefined) return false;
@@ -203,7 +203,7 @@ const nodeBalancer: Row = (view) => {
 /** Says how nodes get to the endpoint. It never names one of several control planes, because all nodes would then depend on that machine. */
 function leavingBalancers(view: View, hosts: readonly HostId[]): string {
   const { config, controlPlanes } = view.desired;
-  const users = list([...new Set(hosts.flatMap((on) => otherProxyUsers(view, on)))], 5);
+  const users = joinWords([...new Set(hosts.flatMap((on) => otherProxyUsers(view, on)))], 5);
   const commands = movingCommands(view).join(' && ');
   const how = commands === '' ? '' : ` (${commands})`;
   const others =
@@ -288,7 +288,7 @@ const hostFiles: Row = ({ desired, facts }) => {
   return [
     {
       hosts: [...desired.controlPlanes.keys()],
-      what: `The control plane needs files that keelson neither copies nor backs up: ${list(files)}.`,
+      what: `The control plane needs files that keelson neither copies nor backs up: ${joinWords(files)}.`,
       blocks: { 'joining a control plane': (on) => traitsOn({ desired, facts }, on)?.lacking.length !== 0 },
       lift: 'List them in spec.controlPlane.files, and point the flags there. Until then, copy them to a new control plane before it joins.',
     },
@@ -342,7 +342,7 @@ const anonymousAuth: Row = (view) => {
       hosts,
       what: 'API servers refuse anonymous requests, so kubeadm join cannot read the ConfigMap kube-public/cluster-info.',
       // A restore onto a new machine starts the first API server without a join.
-      blocks: { 'joining a node': () => clusterOf(view) !== null },
+      blocks: { 'joining a node': () => liveCluster(view) !== null },
       lift: 'Remove anonymous-auth from extraArgs, and run keelson apply before you add machines. An AuthenticationConfiguration can limit anonymous access to /healthz, /livez, /readyz and that ConfigMap.',
     },
   ];
@@ -366,7 +366,7 @@ const renewalTimer: Row = (view) => {
 const unlistedNodes: Row = (view) => {
   const { config, leaving } = view.desired;
   const listed = new Set([...config.spec.hosts.map(({ name }) => name), ...leaving.map(({ host }) => host)]);
-  const hosts = [...(clusterOf(view)?.nodes.keys() ?? [])].filter((name) => !listed.has(name)) as HostId[];
+  const hosts = [...(liveCluster(view)?.nodes.keys() ?? [])].filter((name) => !listed.has(name)) as HostId[];
   if (hosts.length === 0) return [];
   return [
     {

@@ -3,7 +3,7 @@ import { isLoopback, parseHostPorts } from '../../facts/survey/cluster.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { urlHost } from '../../model/ip.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { liveCluster } from '../cluster-view.ts';
 import { factIfKnown } from '../fact.ts';
 import { traitsOn } from './adopted.ts';
 
@@ -36,20 +36,20 @@ export function kubeletUsesProxy(view: View, on: HostId): boolean {
 /** Whether kube-proxy or the kubelet of a worker reaches the API through localhost. */
 export function usesOwnProxies(view: View): boolean {
   return (
-    isLocalhost(clusterOf(view)?.kubeProxy?.server) ||
+    isLocalhost(liveCluster(view)?.kubeProxy?.server) ||
     view.desired.nodes.some(({ host }) => kubeletUsesProxy(view, host))
   );
 }
 
 /** Names what needs a worker's proxy, and what keelson cannot move. A pod keeps its connection after its settings have changed, until it restarts. */
 export function otherProxyUsers(view: View, on: HostId): readonly string[] {
-  const proxy = clusterOf(view)?.kubeProxy;
+  const proxy = liveCluster(view)?.kubeProxy;
   const restartsProxy = isLocalhost(proxy?.server) || proxy?.changed !== proxy?.runs;
   const moved = restartsProxy ? ['kubelet', 'kube-proxy'] : ['kubelet'];
   const connected = (traitsOn(view, on)?.localClients ?? []).filter(
     ({ port, program }) => (port ?? apiPortOf(view)) === apiPortOf(view) && !moved.includes(program),
   );
-  const named = (clusterOf(view)?.localhostUsers ?? []).map(({ name }) => name);
+  const named = (liveCluster(view)?.localhostUsers ?? []).map(({ name }) => name);
   return [...named, ...connected.map(({ program }) => `${program} on ${on}`)];
 }
 
@@ -58,7 +58,7 @@ export function movingCommands(view: View): readonly string[] {
   const { endpoint } = view.desired;
   if (endpoint === null || !hasLastingEndpoint(view) || usesOwnProxies(view)) return [];
   const data = { KUBERNETES_SERVICE_HOST: endpoint.host, KUBERNETES_SERVICE_PORT: String(endpoint.port) };
-  const commands = (clusterOf(view)?.localhostUsers ?? [])
+  const commands = (liveCluster(view)?.localhostUsers ?? [])
     .flatMap(({ from }) => from ?? [])
     .flatMap(({ namespace, configMap, daemonSet }) => [
       `kubectl -n ${namespace} patch configmap ${configMap} -p '${JSON.stringify({ data })}'`,

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { fileSetsOf } from '../../desired/component-files.ts';
-import { type Component, componentFields, componentManifests, components } from '../../desired/components.ts';
+import { type Component, componentFields, componentManifests, staticPodComponents } from '../../desired/components.ts';
 import { plainPaths } from '../../desired/release.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
@@ -20,7 +20,7 @@ export function isReleased({ facts: { vault } }: View): boolean {
  */
 export function movedComponents({ desired }: View): readonly Component[] {
   const sets = fileSetsOf(desired.config, desired.files);
-  return components.filter((name) => sets.some(({ of }) => of === componentFields[name]));
+  return staticPodComponents.filter((name) => sets.some(({ of }) => of === componentFields[name]));
 }
 
 /**

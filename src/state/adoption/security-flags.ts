@@ -1,12 +1,12 @@
 import { configDigest } from '../../config/digest.ts';
 import { type ArgumentOwner, entriesOf, flagsSetBy } from '../../config/extra-args.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
-import { componentFields, componentManifests, components, nextManifest } from '../../desired/components.ts';
+import { componentFields, componentManifests, nextManifest, staticPodComponents } from '../../desired/components.ts';
 import { serialOf } from '../../desired/encryption.ts';
 import { inPki } from '../../desired/installers.ts';
 import { kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
 import { paths } from '../../desired/paths.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { FilesFact, View } from '../../facts/types.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -16,7 +16,7 @@ import { withoutSecretValues } from '../../model/redact.ts';
 import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
 import type { NameValue } from '../../render/kubeadm-config.ts';
 import { flagsIn, manifestCommand } from '../../render/manifest.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { liveCluster } from '../cluster-view.ts';
 import { componentProblem } from '../control-plane/component-health.ts';
 import { factIfKnown } from '../fact.ts';
 import { appliedSince } from '../last-applied.ts';
@@ -45,7 +45,7 @@ const BUILT_IN = new RegExp(
  * have left it.
  */
 const pods = [
-  ...components.map((pod) => ({
+  ...staticPodComponents.map((pod) => ({
     pod,
     of: componentFields[pod],
     places: [componentManifests[pod], ...(pod === 'kube-apiserver' ? [paths.heldApiServer] : []), nextManifest(pod)],
@@ -106,7 +106,7 @@ export function unrecordedFlags(view: View): readonly string[] {
  * cluster.yaml.
  */
 function isFirstApply(view: View): boolean {
-  return inventoryIn(view) === undefined && view.desired.cluster.seed === null;
+  return appliedInventory(view) === undefined && view.desired.cluster.seed === null;
 }
 
 function judgePod(view: View, host: HostId, files: FilesFact, { pod, of, places }: (typeof pods)[number]): Judged {
@@ -139,7 +139,7 @@ function judgePod(view: View, host: HostId, files: FilesFact, { pod, of, places 
 
 /** Whether a component is down with a flag that no Kubernetes version has. Such a flag protects nothing, because the component exits with "unknown flag". */
 function isRejected(view: View, host: HostId, pod: string, { name }: NameValue): boolean {
-  const component = components.find((one) => one === pod);
+  const component = staticPodComponents.find((one) => one === pod);
   if (component === undefined || componentProblem(view, host, component) === null) return false;
   // The components read an underscore in a flag's name as a hyphen.
   return firstWith(({ flags }) => flags[component], name.replaceAll('_', '-')) === undefined;
@@ -183,11 +183,11 @@ const digestOfConfig = rememberedByIdentity((config: ClusterConfig) => configDig
 function lastFlags(view: View, of: ArgumentOwner, host: HostId): readonly NameValue[] {
   const { desired, facts } = view;
   const stored = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value.applied : undefined;
-  const digest = inventoryIn(view)?.configDigest;
+  const digest = appliedInventory(view)?.configDigest;
   const config = stored !== undefined && digestOf(stored) === digest ? (stored as ClusterConfig) : desired.config;
   if (config !== desired.config || digestOfConfig(config) === digest)
     return [...flagsOf(view, config, of), ...flagsOf(view, config, of, host)];
-  const text = asV1beta4(clusterOf(view)?.kubeadmConfig ?? '');
+  const text = asV1beta4(liveCluster(view)?.kubeadmConfig ?? '');
   const flags = settingIn(text, [...(of === 'etcd' ? ['etcd', 'local'] : [of]), 'extraArgs']);
   return Array.isArray(flags) ? (flags as NameValue[]) : [];
 }

@@ -1,4 +1,4 @@
-import { type Component, components } from '../../desired/components.ts';
+import { type Component, staticPodComponents } from '../../desired/components.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { memberHealth } from '../etcd/member-health.ts';
@@ -32,5 +32,5 @@ export function componentProblem({ facts }: View, host: HostId, component: Compo
 export function isBroken(view: View, on: HostId): boolean {
   const isMember = view.desired.members.some(({ host }) => host === on);
   if (isMember && memberHealth(view, on) !== null) return true;
-  return components.some((name) => componentProblem(view, on, name) !== null);
+  return staticPodComponents.some((name) => componentProblem(view, on, name) !== null);
 }

@@ -1,8 +1,8 @@
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import type { NodeFact, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { kubeadmBegan, wasEverComplete } from '../cluster-complete.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../cluster-view.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../cluster-view.ts';
 import { factIfKnown, factOf } from '../fact.ts';
 import { isKnownMachine } from '../nodes/known-machine.ts';
 import { trustsOurs } from '../nodes/node-remains.ts';
@@ -17,8 +17,8 @@ export function isControlPlane(view: View, on: HostId): boolean {
   if (!wasEverComplete(view)) return hasOutlivedEtcd(view, on);
   const state = factOf(view, on, 'node');
   if (state === null || !state.kubeletConfigured || state.kubeadmPids.length > 0) return false;
-  const begun = components.some((name) => state.manifests.has(name));
-  const cluster = clusterOf(view);
+  const begun = staticPodComponents.some((name) => state.manifests.has(name));
+  const cluster = liveCluster(view);
   if (cluster === null) {
     const alone = view.desired.controlPlanes.size === 1 && state.kubeconfigs.has('admin');
     return begun || alone || isKnownMachine(view, on);
@@ -40,7 +40,7 @@ export function hasOutlivedEtcd(view: View, on: HostId): boolean {
   if (cluster.seed === null || config.spec.etcd.topology !== 'external') return false;
   const state = factOf(view, on, 'node');
   if (state === null || !state.kubeletCertificate || state.kubeadmPids.length > 0) return false;
-  return components.every((name) => state.manifests.has(name)) && trustsOurs(view, on);
+  return staticPodComponents.every((name) => state.manifests.has(name)) && trustsOurs(view, on);
 }
 
 /**
@@ -57,7 +57,7 @@ export function lostMark(view: View, on: HostId): boolean {
 }
 
 function hasMark(view: View, on: HostId): boolean {
-  return nodeFactOf(view, nodeOf(view, on).name)?.labels[CONTROL_PLANE_LABEL] !== undefined;
+  return liveNodeNamed(view, desiredNode(view, on).name)?.labels[CONTROL_PLANE_LABEL] !== undefined;
 }
 
 /**
@@ -86,7 +86,7 @@ export function lacksControlPlanes(view: View): boolean {
  */
 export function hasNoServer(view: View): boolean {
   const { config, controlPlanes } = view.desired;
-  if (config.spec.etcd.topology !== 'external' || !wasEverComplete(view) || clusterOf(view) !== null) return false;
+  if (config.spec.etcd.topology !== 'external' || !wasEverComplete(view) || liveCluster(view) !== null) return false;
   return [...controlPlanes.keys()].every((host) => {
     const node = factIfKnown(view.facts, host, 'node');
     // kubeadm configures the kubelet last. So a machine with an interrupted `kubeadm init` still counts as new, and the init is continued.

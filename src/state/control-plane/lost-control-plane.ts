@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { liveCluster } from '../cluster-view.ts';
 import { votersLeft } from '../etcd/leaving-members.ts';
 import { isKnown } from '../last-applied.ts';
 import { isUnreachable } from '../nodes/leaving-machine.ts';
@@ -11,7 +11,7 @@ import { hasToJoinAgain, joinedControlPlanes } from '../software/upgrade.ts';
  * member while the stacked etcd has only two, or would stop one of the few remaining API servers. Other new control planes join after the upgrade.
  */
 export function replacements(view: View): readonly HostId[] {
-  if (clusterOf(view) === null) return [];
+  if (liveCluster(view) === null) return [];
   const standing = new Set(joinedControlPlanes(view).map(({ host }) => host));
   const { nodes, leaving } = view.desired;
   const hosts = nodes.flatMap(({ host, role }) => (role === 'control-plane' && !standing.has(host) ? [host] : []));

@@ -1,5 +1,5 @@
 import { serviceAddresses } from '../../desired/service-addresses.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import { DNS } from '../../facts/kube-dns.ts';
 import type { Installed, KubeInstalledFact } from '../../facts/kube-installed.ts';
 import type { View } from '../../facts/types.ts';
@@ -8,7 +8,7 @@ import type { KubeRef } from '../../ports/kube-api.ts';
 import { settingIn } from '../../render/cluster-configuration.ts';
 import { ADMINS, bindsKubeletClient, JOIN_RBAC, KUBELET_CLIENT } from '../../render/kubeadm-rbac.ts';
 import { isAdopted } from '../adoption/adopted.ts';
-import { clusterOf, nodeFactOf } from '../cluster-view.ts';
+import { liveCluster, liveNodeNamed } from '../cluster-view.ts';
 import { factIfKnown } from '../fact.ts';
 
 export interface LostObject {
@@ -25,9 +25,9 @@ export function lostObjects(view: View): readonly LostObject[] {
 
 /** Returns the missing objects of `kubeadm init` that nobody else manages. Some may have been deleted on purpose. */
 export function missingObjects(view: View): readonly LostObject[] {
-  const cluster = clusterOf(view);
+  const cluster = liveCluster(view);
   const installed = cluster?.installed;
-  if (installed === undefined || inventoryIn(view) === undefined) return [];
+  if (installed === undefined || appliedInventory(view) === undefined) return [];
   const scaled: LostObject[] = cluster?.dns?.replicas === 0 ? [{ of: 'coredns', ref: DNS, isScaledDown: true }] : [];
   return [...installed.absent, ...scaled].filter(({ of }) => !isOfOthers(view, installed, of));
 }
@@ -54,7 +54,7 @@ export function effectOf(view: View, lost: LostObject): string | null {
 function isWanted(view: View, lost: LostObject): boolean {
   if (lost.of === 'kube-proxy') return needsProxy(view) || !missingObjects(view).some(isProxy);
   // The owner of an adopted cluster may have removed objects on purpose, before the adoption or after it.
-  if (isAdopted(view)) return lost.of === 'coredns' && clusterOf(view)?.installed?.hadDns === true;
+  if (isAdopted(view)) return lost.of === 'coredns' && liveCluster(view)?.installed?.hadDns === true;
   if (isForJoins(lost)) return someoneJoins(view);
   return lost.ref.name !== KUBELET_CLIENT || allBindKubeletClient(view);
 }
@@ -63,13 +63,13 @@ function isWanted(view: View, lost: LostObject): boolean {
 function needsProxy(view: View): boolean {
   const { config, podNetwork } = view.desired;
   if (podNetwork.isFlannel || config.spec.network.withoutKubeProxy === false) return true;
-  return clusterOf(view)?.workloads.some(({ name }) => /^(?:kube-flannel|canal$|weave-net$)/.test(name)) === true;
+  return liveCluster(view)?.workloads.some(({ name }) => /^(?:kube-flannel|canal$|weave-net$)/.test(name)) === true;
 }
 
 function someoneJoins(view: View): boolean {
   return view.desired.nodes.some(({ host, name }) => {
     const node = factIfKnown(view.facts, host, 'node');
-    return node !== undefined && (node?.kubeletConfigured !== true || nodeFactOf(view, name) === undefined);
+    return node !== undefined && (node?.kubeletConfigured !== true || liveNodeNamed(view, name) === undefined);
   });
 }
 
@@ -87,7 +87,7 @@ function isOfOthers(view: View, { ofOthers }: KubeInstalledFact, of: Installed):
   if (of === 'kubeadm') return false;
   const { network, upgrade } = view.desired.config.spec;
   const field = of === 'coredns' ? 'dns' : 'proxy';
-  if (ofOthers.includes(of) || settingIn(clusterOf(view)?.kubeadmConfig ?? '', [field, 'disabled']) === true)
+  if (ofOthers.includes(of) || settingIn(liveCluster(view)?.kubeadmConfig ?? '', [field, 'disabled']) === true)
     return true;
   return of === 'coredns' ? upgrade?.skipCoreDNS === true || asksOtherDns(view) : network.withoutKubeProxy === true;
 }

@@ -1,7 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import { bindingText, type Grant, grantedBy, grantsIn, subjectText } from '../../model/rbac.ts';
-import { list, sanitizedLine } from '../../model/text.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { joinWords, sanitizedLine } from '../../model/text.ts';
+import { liveCluster } from '../cluster-view.ts';
 
 /** Kubernetes' default user-facing roles. Each has all the permissions of the roles before it. */
 const ROLES = ['view', 'edit', 'admin', 'cluster-admin'];
@@ -13,7 +13,7 @@ const ROLES = ['view', 'edit', 'admin', 'cluster-admin'];
 export function revokedGrants(view: View): readonly Grant[] {
   const { rights } = view.desired;
   const isWanted = grantedBy(rights);
-  const present = [...(clusterOf(view)?.rights.values() ?? [])].flatMap(({ object }) => grantsIn(object));
+  const present = [...(liveCluster(view)?.rights.values() ?? [])].flatMap(({ object }) => grantsIn(object));
   const surplus = present.filter((grant) => !isWanted(grant));
   if (surplus.length === 0) return [];
   const wanted = Map.groupBy(
@@ -28,7 +28,7 @@ export function revokedGrants(view: View): readonly Grant[] {
  * applies the replacements together with the revocation, so that an interrupted run locks nobody out.
  */
 export function replacingGrants(view: View, revoked: readonly Grant[]): readonly Grant[] {
-  const present = [...(clusterOf(view)?.rights.values() ?? [])];
+  const present = [...(liveCluster(view)?.rights.values() ?? [])];
   const isPresent = grantedBy(present);
   // The role that each binding has in the cluster now. If that role differs from the one in cluster.yaml, no subject may be added to the binding.
   const roles = new Map(
@@ -52,5 +52,5 @@ export function holdersText(grants: readonly Grant[]): string {
   const names = Map.groupBy(grants, ({ subject: { name, namespace } }) =>
     sanitizedLine(namespace === undefined ? name : `${namespace}/${name}`),
   );
-  return [...names].map(([name, own]) => `${name} (${list(own.map(bindingText).map(sanitizedLine))})`).join(', ');
+  return [...names].map(([name, own]) => `${name} (${joinWords(own.map(bindingText).map(sanitizedLine))})`).join(', ');
 }

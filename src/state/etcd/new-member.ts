@@ -1,10 +1,10 @@
 import type { Member } from '../../desired/types.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { nodeFactOf } from '../cluster-view.ts';
+import { liveNodeNamed } from '../cluster-view.ts';
 import { factIfKnown } from '../fact.ts';
 import { currentLists } from './member-lists.ts';
 import { restoredOn } from './restored-on.ts';
@@ -19,7 +19,7 @@ export function isToJoin(view: View, host: HostId): boolean {
   if (!isBootstrapped(cluster.phase)) return false;
   const member = view.desired.members.find((m) => m.host === host);
   if (member === undefined && config.spec.etcd.topology !== 'stacked') return false;
-  const inventory = inventoryIn(view);
+  const inventory = appliedInventory(view);
   const before = inventory?.hosts.find(({ name }) => name === host);
   const replaced = before?.replaced === true;
   if (inventory === undefined || (before !== undefined && !replaced)) return false;
@@ -35,7 +35,7 @@ export function isToJoin(view: View, host: HostId): boolean {
  */
 export function notJoined(view: View): readonly HostId[] {
   const { cluster, machines, members, nodes } = view.desired;
-  const inventory = inventoryIn(view);
+  const inventory = appliedInventory(view);
   if (inventory === undefined || !isBootstrapped(cluster.phase)) return [];
   return machines.flatMap(({ id }) => {
     const member = members.find(({ host }) => host === id);
@@ -43,7 +43,7 @@ export function notJoined(view: View): readonly HostId[] {
     const isKnown =
       inventory.hosts.some(({ name }) => name === id) ||
       (member !== undefined && listed(view).some((entry) => isMember(entry, member))) ||
-      (node !== undefined && nodeFactOf(view, node.name) !== undefined);
+      (node !== undefined && liveNodeNamed(view, node.name) !== undefined);
     return isKnown ? [] : [id];
   });
 }

@@ -5,7 +5,7 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { restoreImageOf } from '../../model/restore-tool.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { hasOtherRuntime } from '../adoption/adopted.ts';
 import { factIfKnown } from '../fact.ts';
@@ -47,7 +47,7 @@ export function restoreImageWarnings(
   return [...Map.groupBy(members, ({ image }) => image)].flatMap(([image, same]) => {
     const further = furtherImage(image);
     if (further === null) return [];
-    const hosts = list(same.map(({ host }) => host));
+    const hosts = joinWords(same.map(({ host }) => host));
     const message = `etcd’s image ${image} has no etcdutl, so restores and scheduled backups need the image ${further} on ${hosts}`;
     return [finding('backup.restore-image', 'warning', message, { action: action(further) })];
   });

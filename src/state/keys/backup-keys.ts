@@ -1,6 +1,6 @@
 import { encryptionFile } from '../../desired/encryption.ts';
 import { replacedAt } from '../../desired/key-rotation.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { type BackupKeys, isStolen, type KeyId, nameOfKey, withTheft } from '../../ports/history.ts';
 import { historyOf, keysInUse, namesOf } from '../history.ts';
@@ -30,7 +30,7 @@ export function isAheadOfVault(view: View, { createdAt, keys }: Backup): boolean
   if (keys.inUse.every((id) => known.includes(id) || nameOfKey(id) === 'encryption-key')) return false;
   // Timestamps are compared too, because the vault's history does not record rotations by older versions of keelson.
   const times = [
-    inventoryIn(view)?.appliedAt ?? createdAt,
+    appliedInventory(view)?.appliedAt ?? createdAt,
     replacedAt(view.desired, 'kubernetes-ca'),
     replacedAt(view.desired, 'front-proxy-ca'),
   ];

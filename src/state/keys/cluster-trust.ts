@@ -4,7 +4,7 @@ import type { KubeTrustFact } from '../../facts/kube-trust.ts';
 import type { View } from '../../facts/types.ts';
 import { publicHalvesIn } from '../../model/trusted.ts';
 import type { KubeRef } from '../../ports/kube-api.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { liveCluster } from '../cluster-view.ts';
 import { historyOf, namesOf } from '../history.ts';
 import { markOn } from './key-files.ts';
 
@@ -30,7 +30,7 @@ export function trustLacks(view: View): TrustLacks | null {
   const { desired } = view;
   const { keyRotation } = desired;
   if (keyRotation === undefined) return NOTHING;
-  const trust = clusterOf(view)?.trust;
+  const trust = liveCluster(view)?.trust;
   if (trust === undefined) return null;
   return {
     pods: rotates(desired, 'kubernetes-ca') && trust.ofPods.some((cas) => cas !== podTrust(desired)),
@@ -68,7 +68,7 @@ export function tokenHolders(view: View): readonly KubeRef[] {
   const mark = tokenMark(view);
   const isOfKubeadm = ({ namespace, name }: KubeRef): boolean =>
     namespace === 'kube-system' && ['kube-proxy', 'coredns'].includes(name);
-  return (clusterOf(view)?.trust?.workloads ?? []).flatMap(({ ref, restartedFor }) =>
+  return (liveCluster(view)?.trust?.workloads ?? []).flatMap(({ ref, restartedFor }) =>
     mark === null || restartedFor === mark || isOfKubeadm(ref) ? [] : [ref],
   );
 }
@@ -90,7 +90,7 @@ function extensionsLack({ desired }: View, { ofExtensions }: KubeTrustFact): Tru
  */
 export function isClusterInfoOld(view: View): boolean {
   const { desired } = view;
-  const present = clusterOf(view)?.joinAuthorities;
+  const present = liveCluster(view)?.joinAuthorities;
   if (present === undefined || present === desired.clusterKeys.get('kubernetes-ca')) return false;
   return lastRotationOf(view) !== null || desired.keyRotation !== undefined;
 }

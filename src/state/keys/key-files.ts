@@ -1,6 +1,6 @@
 import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
 import { companyChain, podTrust } from '../../desired/company-ca.ts';
-import { type Component, components, type KubeconfigName, kubeconfigsOf } from '../../desired/components.ts';
+import { type Component, type KubeconfigName, kubeconfigsOf, staticPodComponents } from '../../desired/components.ts';
 import { chainOf, hasTwoCas, signerOf, trustedPublicKeys } from '../../desired/key-rotation.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
@@ -88,7 +88,7 @@ export function oldKubeconfigs(view: View, on: HostId): readonly KubeconfigName[
   const wanted = view.desired.clusterKeys.get('kubernetes-ca');
   const isInUse = (name: string): boolean =>
     view.desired.keyRotation !== undefined &&
-    components.some((one) => one === `kube-${name}` && (node.componentArguments.get(one) ?? []).length > 0);
+    staticPodComponents.some((one) => one === `kube-${name}` && (node.componentArguments.get(one) ?? []).length > 0);
   return kubeconfigsOf(view.desired).filter((name) =>
     node.kubeconfigs.has(name) ? (node.kubeconfigAuthorities?.get(name) ?? wanted) !== wanted : isInUse(name),
   );

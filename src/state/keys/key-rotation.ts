@@ -1,5 +1,5 @@
 import { clusterKeyFiles, controlPlaneCertificateFiles } from '../../desired/cluster-keys.ts';
-import { components, nextManifest } from '../../desired/components.ts';
+import { nextManifest, staticPodComponents } from '../../desired/components.ts';
 import { chainOf, rotates, signerOf } from '../../desired/key-rotation.ts';
 import { KUBELET_SERVING, signsKubelets } from '../../desired/kubelet-serving.ts';
 import { API_SERVER_CERTIFICATE } from '../../desired/node-certificates.ts';
@@ -47,7 +47,7 @@ function ofControlPlane(view: View, on: HostId): readonly string[] {
   ];
   return [
     ...old.map((path) => `${path} on ${on} has not been updated for this pass`),
-    ...[...components, 'kube-vip' as const]
+    ...[...staticPodComponents, 'kube-vip' as const]
       .filter((name) => fileExists(files, nextManifest(name)))
       .map((name) => `${name} on ${on} has not restarted`),
   ];

@@ -1,5 +1,5 @@
 import type { View } from '../../facts/types.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { liveCluster } from '../cluster-view.ts';
 import { factIfKnown } from '../fact.ts';
 
 /** The size of a cluster, as far as its DNS depends on it. */
@@ -16,7 +16,7 @@ export function dnsReplicasFor({ nodes, cores }: ClusterSize): number {
 /** Returns the size that the cluster has after the plan: nodes that join are counted, and nodes that leave are not. */
 export function sizeAfterPlan(view: View): ClusterSize {
   const { desired, facts } = view;
-  const cores = new Map([...(clusterOf(view)?.nodes ?? [])].map(([name, node]) => [name, node.cores]));
+  const cores = new Map([...(liveCluster(view)?.nodes ?? [])].map(([name, node]) => [name, node.cores]));
   for (const { host } of desired.leaving) cores.delete(host);
   for (const { name, host } of desired.nodes) {
     if (!cores.has(name)) cores.set(name, factIfKnown(facts, host, 'machine')?.cpus ?? 0);

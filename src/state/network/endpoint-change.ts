@@ -8,7 +8,7 @@ import { tryParseCertificate } from '../../model/x509.ts';
 import { kubeadmNetworking } from '../../render/cluster-configuration.ts';
 import { isLocalhost, usesOwnProxies } from '../adoption/own-proxies.ts';
 import { wasEverComplete } from '../cluster-complete.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { liveCluster } from '../cluster-view.ts';
 import { factIfKnown, textOn } from '../fact.ts';
 
 // A running cluster can get another control plane endpoint. The old one keeps working (see former-endpoint.ts), so the clients can move one at a time.
@@ -19,7 +19,7 @@ import { factIfKnown, textOn } from '../fact.ts';
  * - `published`: the ConfigMap has the endpoint, but some clients may still use an old one.
  */
 export function endpointChange(view: View): 'wanted' | 'published' | null {
-  const cluster = clusterOf(view);
+  const cluster = liveCluster(view);
   const running = runningEndpoint(view);
   if (cluster === null || running === undefined) return null;
   if (running === null ? view.desired.endpoint === null : running === controlPlaneEndpoint(view.desired.config))
@@ -65,7 +65,7 @@ export function adminPlaces(view: View): readonly string[] {
 /** Returns the endpoints that clients are leaving, as `host:port`. There are several if cluster.yaml has changed again before all clients had moved. */
 export function formerPlaces(view: View): readonly string[] {
   if (endpointChange(view) === null) return [];
-  const { formerServer = '', joinServer = '' } = clusterOf(view) ?? {};
+  const { formerServer = '', joinServer = '' } = liveCluster(view) ?? {};
   const servers = [...formerServer.split(' '), joinServer, runningEndpoint(view) ?? ''];
   const places = new Set(servers.flatMap((server) => placeOf(view, server) ?? []));
   return [...places].filter((place) => place !== controlPlaneEndpoint(view.desired.config));
@@ -73,7 +73,7 @@ export function formerPlaces(view: View): readonly string[] {
 
 /** Returns the endpoint in kubeadm's ConfigMap as `host:port`; null if it has none, and undefined if the ConfigMap is unknown. */
 export function runningEndpoint(view: View): string | null | undefined {
-  const there = kubeadmNetworking(clusterOf(view)?.kubeadmConfig ?? '');
+  const there = kubeadmNetworking(liveCluster(view)?.kubeadmConfig ?? '');
   return there === null ? undefined : placeOf(view, there.controlPlaneEndpoint ?? '');
 }
 

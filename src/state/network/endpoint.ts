@@ -3,7 +3,7 @@ import { isSilence } from '../../facts/load-balancer.ts';
 import type { EndpointFact, View } from '../../facts/types.ts';
 import { type ErrorCode, errorCodes } from '../../model/codes.ts';
 import type { HostId } from '../../model/ids.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { liveCluster } from '../cluster-view.ts';
 
 /**
  * Whether an endpoint that does not respond may still be correct: some load balancers respond only when an API server is healthy. keelson assumes this if
@@ -12,7 +12,7 @@ import { clusterOf } from '../cluster-view.ts';
  */
 export function mayWake(view: View, { is }: EndpointFact): boolean {
   const { controlPlane } = view.desired.config.spec;
-  return is === 'timed-out' && controlPlane?.loadBalancer?.kind === 'external' && clusterOf(view) === null;
+  return is === 'timed-out' && controlPlane?.loadBalancer?.kind === 'external' && liveCluster(view) === null;
 }
 
 /** Describes the endpoint's response, as a phrase that follows the endpoint's address. */

@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { nodeFactOf, nodeOf } from '../cluster-view.ts';
+import { desiredNode, liveNodeNamed } from '../cluster-view.ts';
 
 /** The command after which flannel on every node has read all Nodes again. */
 export const RESTART_FLANNEL = 'kubectl -n kube-flannel delete pod -l app=flannel';
@@ -16,7 +16,7 @@ export function flannelAnnotation(address: string): string {
  */
 export function flannelAddress(view: View, on: HostId): string | undefined {
   if (!view.desired.podNetwork.isFlannel) return undefined;
-  const { name, address } = nodeOf(view, on);
-  const [key, annotations] = [flannelAnnotation(address), nodeFactOf(view, name)?.annotations ?? {}];
+  const { name, address } = desiredNode(view, on);
+  const [key, annotations] = [flannelAnnotation(address), liveNodeNamed(view, name)?.annotations ?? {}];
   return `${key}-overwrite` in annotations ? undefined : annotations[key];
 }

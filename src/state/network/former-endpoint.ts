@@ -10,7 +10,7 @@ import { keepalivedAddresses } from '../../render/keepalived.ts';
 import { kubeVipAddresses } from '../../render/kube-vip.ts';
 import { isLocalhost } from '../adoption/own-proxies.ts';
 import { wasEverComplete } from '../cluster-complete.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { liveCluster } from '../cluster-view.ts';
 import { factIfKnown } from '../fact.ts';
 import { isMarked } from '../owner.ts';
 import { adminPlaces, formerPlaces, ownerOf } from './endpoint-change.ts';
@@ -62,8 +62,8 @@ const hostOf = (place: string): string => parseEndpoint(place)?.host ?? '';
 
 /** Returns the names and addresses of old endpoints that clients may still use. While no API server answers, admin.conf shows the old endpoint. */
 export function formerNames(view: View): readonly string[] {
-  if (view.desired.endpoint === null && clusterOf(view) === null) return [];
-  const places = clusterOf(view) === null ? adminPlaces(view) : formerPlaces(view);
+  if (view.desired.endpoint === null && liveCluster(view) === null) return [];
+  const places = liveCluster(view) === null ? adminPlaces(view) : formerPlaces(view);
   return [...new Set([...places.map(hostOf), ...formerAddresses(view)])];
 }
 
@@ -106,5 +106,5 @@ export function unmanagedNodes(view: View): readonly string[] {
     ...leaving.map(({ host }) => host),
     ...away.map(({ id }) => id),
   ]);
-  return [...(clusterOf(view)?.nodes.keys() ?? [])].filter((name) => !known.has(name));
+  return [...(liveCluster(view)?.nodes.keys() ?? [])].filter((name) => !known.has(name));
 }

@@ -3,7 +3,7 @@ import type { Node } from '../../desired/nodes.ts';
 import { podNetworkName, type ReleaseName, releaseIn } from '../../desired/pod-network.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../cluster-view.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../cluster-view.ts';
 import { isKnown, lastApplied } from '../last-applied.ts';
 
 /** While one pod network replaces another, the vault records both names with this between them. Either may then be on the machines. */
@@ -32,7 +32,7 @@ export function networkChange(view: View): NetworkChange | null {
   if (from === undefined || view.desired.nodes.length === 0) return null;
   // A pod network that the user has installed with helm can be handed over to keelson.
   const isInstalled = view.desired.releases.some(
-    ({ id, isPodNetwork }) => isPodNetwork && clusterOf(view)?.releases?.get(id)?.revisions.length,
+    ({ id, isPodNetwork }) => isPodNetwork && liveCluster(view)?.releases?.get(id)?.revisions.length,
   );
   if (from === 'none' && isInstalled) return null;
   const release = releaseIn(from);
@@ -41,14 +41,16 @@ export function networkChange(view: View): NetworkChange | null {
 
 /** Returns the nodes that take part in a replacement. Machines join and leave after it. */
 export function presentNodes(view: View): readonly Node[] {
-  return view.desired.nodes.filter(({ host, name }) => isKnown(view, host) && nodeFactOf(view, name) !== undefined);
+  return view.desired.nodes.filter(({ host, name }) => isKnown(view, host) && liveNodeNamed(view, name) !== undefined);
 }
 
 /** Whether the old pod network has yet to be removed from the machine. */
 export function hasOldNetwork(view: View, on: HostId): boolean {
   const change = networkChange(view);
   if (change === null) return false;
-  return change.begun.length === 0 || nodeFactOf(view, nodeOf(view, on).name)?.annotations[CLEARED_FOR] !== change.to;
+  return (
+    change.begun.length === 0 || liveNodeNamed(view, desiredNode(view, on).name)?.annotations[CLEARED_FOR] !== change.to
+  );
 }
 
 /** Whether cluster.yaml names Cilium, as a chart or as manifests. */

@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../cluster-view.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../cluster-view.ts';
 import { factOf } from '../fact.ts';
 
 /** Returns why other machines cannot reach this machine's pods, if an old subnet is the cause; otherwise null. */
@@ -8,8 +8,8 @@ export function formerSubnet(view: View, on: HostId): string | null {
   const there = [...(factOf(view, on, 'node')?.podSubnets ?? [])];
   const [first] = there;
   // No problem is reported while no API server answers, because keelson then cannot tell whether the Node exists.
-  if (first === undefined || clusterOf(view) === null) return null;
-  const node = nodeFactOf(view, nodeOf(view, on).name);
+  if (first === undefined || liveCluster(view) === null) return null;
+  const node = liveNodeNamed(view, desiredNode(view, on).name);
   if (node === undefined) return `they have addresses of ${first}, and the node was deleted`;
   const wanted = subnetOf(view, on);
   const former = there.find((subnet) => subnet !== wanted);
@@ -27,7 +27,7 @@ const ANNOUNCED = 'flannel.alpha.coreos.com/backend-type';
  * IPv4 pod CIDR.
  */
 export function subnetOf(view: View, on: HostId): string | null {
-  const range = nodeFactOf(view, nodeOf(view, on).name)?.podCidr ?? '';
+  const range = liveNodeNamed(view, desiredNode(view, on).name)?.podCidr ?? '';
   const [, begin, last, length] = /^(\d+\.\d+\.\d+\.)(\d+)(\/\d+)$/.exec(range) ?? [];
   return begin === undefined ? null : `${begin}${Number(last) + 1}${length}`;
 }

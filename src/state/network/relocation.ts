@@ -1,7 +1,7 @@
 import { parseEndpoint } from '../../config/fields/address.ts';
 import { controlPlaneEndpoint, kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
 import { paths } from '../../desired/paths.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { parseIp } from '../../model/ip.ts';
@@ -27,7 +27,7 @@ export interface Move {
 /** Returns the machines of a pending relocation; empty if there is none. */
 export const movesIn = rememberedByIdentity((view: View): readonly Move[] => {
   const { machines, cluster, controlPlanes } = view.desired;
-  const known = new Map(inventoryIn(view)?.hosts.map((host) => [host.name, host]));
+  const known = new Map(appliedInventory(view)?.hosts.map((host) => [host.name, host]));
   const moves = machines.flatMap(({ id, address, role }) => {
     const old = known.get(id);
     if (old === undefined || old.replaced === true) return [];
@@ -62,7 +62,7 @@ export function needsOldAddresses(view: View): boolean {
 
 /** Whether all of the cluster's machines with this role have moved. */
 export function haveAllMoved(view: View, role: 'control-plane' | 'etcd'): boolean {
-  const all = (inventoryIn(view)?.hosts ?? []).filter(
+  const all = (appliedInventory(view)?.hosts ?? []).filter(
     ({ name, roles, replaced }) =>
       roles.includes(role) && replaced !== true && view.desired.machines.some(({ id }) => id === name),
   );
@@ -73,7 +73,7 @@ const ADDRESS = /(?<![\w.])\d+(?:\.\d+){3}(?![\w.])|(?<![\w:])[\da-f]*(?::[\da-f
 
 /** Whether the machines that answer have all been moved already, so that only an old copy of the vault still has other addresses. */
 export function isOnlyVaultBehind(view: View): boolean {
-  const seen = (inventoryIn(view)?.hosts ?? []).flatMap(({ name, address: old }) => {
+  const seen = (appliedInventory(view)?.hosts ?? []).flatMap(({ name, address: old }) => {
     const { address = old, role } = view.desired.machines.find(({ id }) => id === name) ?? {};
     const files = factIfKnown(view.facts, name, 'files');
     if (address === old || role === 'worker' || files === undefined) return [];

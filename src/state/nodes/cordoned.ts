@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { nodeFactOf, nodeOf } from '../cluster-view.ts';
+import { desiredNode, liveNodeNamed } from '../cluster-view.ts';
 import { AWAITED, awaitedIn } from './awaited-pods.ts';
 
 /**
@@ -17,11 +17,13 @@ export function leavingMarks(annotations: Readonly<Record<string, string>>): rea
 /** Whether keelson has begun to drain, upgrade or reboot the machine's node, and has yet to uncordon the node or to wait until its pods are ready. */
 export function isInMaintenance(view: View, on: HostId): boolean {
   const node = view.desired.nodes.find(({ host }) => host === on);
-  const { annotations = {} } = (node === undefined ? undefined : nodeFactOf(view, node.name)) ?? {};
+  const { annotations = {} } = (node === undefined ? undefined : liveNodeNamed(view, node.name)) ?? {};
   return annotations[LEAVING] !== undefined || annotations[AWAITED] !== undefined;
 }
 
 /** Whether keelson has begun to change the node's kubelet settings, labels or taints, and has not yet seen its workloads become ready again. */
 export function isClosedForKubelet(view: View, on: HostId): boolean {
-  return awaitedIn(nodeFactOf(view, nodeOf(view, on).name)?.annotations ?? {}).some((one) => one.purpose === 'kubelet');
+  return awaitedIn(liveNodeNamed(view, desiredNode(view, on).name)?.annotations ?? {}).some(
+    (one) => one.purpose === 'kubelet',
+  );
 }

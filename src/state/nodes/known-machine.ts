@@ -1,9 +1,9 @@
 import { etcdCa } from '../../desired/certificates.ts';
 import { paths } from '../../desired/paths.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../cluster-view.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../cluster-view.ts';
 import { factIfKnown, factOf } from '../fact.ts';
 import { isMarked } from '../owner.ts';
 import { trustsAnother, trustsOurs, wasNode } from './node-remains.ts';
@@ -13,7 +13,7 @@ import { trustsAnother, trustsOurs, wasNode } from './node-remains.ts';
  * this cluster, even when its host record is missing.
  */
 export function isKnownMachine(view: View, host: HostId): boolean {
-  const before = inventoryIn(view)?.hosts.find(({ name }) => name === host);
+  const before = appliedInventory(view)?.hosts.find(({ name }) => name === host);
   const facts = view.facts.hosts.get(host);
   if (before === undefined || before.replaced === true || facts?.machine.is !== 'known' || facts.files.is !== 'known')
     return false;
@@ -37,7 +37,9 @@ export function hasLostRecord(view: View, host: HostId): boolean {
 /** Whether the machine was a node after the last finished apply, but its Node has been deleted since. */
 export function isNodeGone(view: View, host: HostId): boolean {
   return (
-    clusterOf(view) !== null && nodeFactOf(view, nodeOf(view, host).name) === undefined && isKnownMachine(view, host)
+    liveCluster(view) !== null &&
+    liveNodeNamed(view, desiredNode(view, host).name) === undefined &&
+    isKnownMachine(view, host)
   );
 }
 

@@ -2,12 +2,12 @@ import { kubeletFlagsOf } from '../../desired/kubelet.ts';
 import type { Node } from '../../desired/nodes.ts';
 import { paths } from '../../desired/paths.ts';
 import { KUBELET } from '../../desired/units.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { hasForeignKubelet } from '../adoption/adopted.ts';
-import { nodeFactOf, nodeOf } from '../cluster-view.ts';
+import { desiredNode, liveNodeNamed } from '../cluster-view.ts';
 import { factOf, newerThan } from '../fact.ts';
 import { flannelAddress } from '../network/flannel-address.ts';
 import { recordedKubelet } from './own-kubelet.ts';
@@ -55,7 +55,7 @@ export function flagsWithNodeName(view: View, on: HostId): FileSpec | null {
  */
 export function withOwnFlags(view: View, on: HostId, flags: readonly string[]): readonly string[] {
   const former = recordedKubelet(view, on).flags;
-  const single = former.includes('node-ip') ? [['node-ip', nodeOf(view, on).address] as const] : [];
+  const single = former.includes('node-ip') ? [['node-ip', desiredNode(view, on).address] as const] : [];
   const wanted = new Map([...single, ...kubeletFlagsOf(view.desired, on)]);
   const texts = [...wanted].map(([name, value]) => `--${name}=${value}`);
   const others = flags.filter((flag) => {
@@ -89,8 +89,8 @@ const UNSPECIFIED = ['0.0.0.0', '::'];
  *   because an administrator may have chosen it.
  */
 export function hasMoved(view: View, on: HostId): boolean {
-  const { address } = nodeOf(view, on);
-  const before = inventoryIn(view)?.hosts.find(({ name, replaced }) => name === on && replaced !== true)?.address;
+  const { address } = desiredNode(view, on);
+  const before = appliedInventory(view)?.hosts.find(({ name, replaced }) => name === on && replaced !== true)?.address;
   if (before !== undefined && before !== address) return true;
   const { files, units, node } = view.facts.hosts.get(on) ?? {};
   if (files?.is !== 'known' || units?.is !== 'known' || node?.is !== 'known') return false;
@@ -113,7 +113,7 @@ export function wrongNodeName(view: View, on: HostId): string | null {
   if (name === undefined || machine?.is !== 'known' || files?.is !== 'known' || units?.is !== 'known') return null;
   const hostname = machine.value.hostname.toLowerCase();
   const unit = units.value.get(KUBELET);
-  if (hostname === name || unit?.active !== 'active' || nodeFactOf(view, name)?.silent !== true) return null;
+  if (hostname === name || unit?.active !== 'active' || liveNodeNamed(view, name)?.silent !== true) return null;
   const startedWithout =
     flagsWithNodeName(view, on) !== null || newerThan(files.value, paths.kubeletFlags, unit.startedAt);
   const hasFlag = unit.argv.some((arg) => arg.startsWith('--hostname-override'));

@@ -4,7 +4,7 @@ import type { ErrorCode } from '../../model/codes.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
-import { clusterOf, isNodeOf } from '../cluster-view.ts';
+import { isNodeOf, liveCluster } from '../cluster-view.ts';
 import { memberLists } from '../etcd/member-lists.ts';
 import { holdsData, isMember } from '../etcd/new-member.ts';
 import { factIfKnown } from '../fact.ts';
@@ -58,7 +58,7 @@ export function listedAs(view: View, leaving: Leaving): EtcdMember | null | 'unk
  */
 export function hasLeft(view: View, leaving: Leaving): boolean {
   const { host, role } = leaving;
-  const cluster = clusterOf(view);
+  const cluster = liveCluster(view);
   const node = cluster?.nodes.get(host);
   if (role !== 'etcd' && (cluster === null || (node !== undefined && isNodeOf(leaving, node)))) return false;
   if (listedAs(view, leaving) !== null) return false;

@@ -4,7 +4,7 @@ import type { MachineFacts, UnitFacts, View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { list, sanitizedLine } from '../../model/text.ts';
+import { joinWords, sanitizedLine } from '../../model/text.ts';
 
 /** Finds settings and services that work on a machine now, but will not work after its next boot. */
 export function nextBoot({ desired, facts }: View, host: HostId): readonly Finding[] {
@@ -26,7 +26,7 @@ export function bootObstacles(
 ): readonly Finding[] {
   const found: Finding[] = [];
   if (bootSwap.length > 0 && swapKiB === 0 && failsOnSwap) {
-    const message = `swap is off on ${host}, but the next boot turns it on (${list(bootSwap.map(sanitizedLine))}): then the kubelet does not start`;
+    const message = `swap is off on ${host}, but the next boot turns it on (${joinWords(bootSwap.map(sanitizedLine))}): then the kubelet does not start`;
     found.push(
       finding('check.swap', 'warning', message, {
         host,
@@ -60,7 +60,7 @@ export function notEnabled(host: HostId, name: string, unit: UnitFacts | undefin
 /** Reports files that a running program has read at its start, and that are gone. */
 export function lackedFiles(host: HostId, program: string, paths: readonly string[]): readonly Finding[] {
   if (paths.length === 0) return [];
-  const message = `${program} on ${host} would not start again: it needs ${list(paths.map(sanitizedLine), 3)}, which the machine lacks`;
+  const message = `${program} on ${host} would not start again: it needs ${joinWords(paths.map(sanitizedLine), 3)}, which the machine lacks`;
   const action = 'Put the file back, from another control plane or from a backup.';
   return [finding('check.next-boot', 'warning', message, { host, action })];
 }

@@ -1,5 +1,5 @@
 import { type ClusterKeyFile, clusterKeyFiles, controlPlaneCertificateFiles } from '../../desired/cluster-keys.ts';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { trustedPublicKeys } from '../../desired/key-rotation.ts';
 import { paths } from '../../desired/paths.ts';
 import type { FilesFact, View } from '../../facts/types.ts';
@@ -36,7 +36,7 @@ export function nodeRemainsOf(view: View, on: HostId): NodeRemains | null {
   return {
     manifests: [
       // Only these static pods come from keelson or kubeadm. Any others are left alone.
-      ...[...components, 'etcd']
+      ...[...staticPodComponents, 'etcd']
         .filter((name) => state.manifests.has(name))
         .map((name) => `${paths.manifestDirectory}/${name}.yaml`),
       ...[paths.kubeVipManifest, paths.haproxyManifest, paths.keepalivedManifest].filter((path) =>

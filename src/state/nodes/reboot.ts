@@ -1,11 +1,11 @@
 import { HAPROXY, KEEPALIVED } from '../../desired/units.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { MachineFacts, View } from '../../facts/types.ts';
 import { type Finding, finding, type Severity } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { list, moment, sanitizedLine } from '../../model/text.ts';
+import { joinWords, moment, sanitizedLine } from '../../model/text.ts';
 import type { RebootRequest } from '../../ports/vault.ts';
-import { clusterOf } from '../cluster-view.ts';
+import { liveCluster } from '../cluster-view.ts';
 import { componentProblem } from '../control-plane/component-health.ts';
 import { memberHealth } from '../etcd/member-health.ts';
 import { factIfKnown } from '../fact.ts';
@@ -14,7 +14,7 @@ const DAY_MS = 86_400_000;
 
 /** Returns the reboot request that has started but not finished; null when there is none. */
 export function rebootInProgress(view: View): RebootRequest | null {
-  return inventoryIn(view)?.reboot ?? null;
+  return appliedInventory(view)?.reboot ?? null;
 }
 
 /** Returns when the reboot was requested, as text for a message: ` from <date> (3 days ago)`. Empty when the request has no date. */
@@ -29,7 +29,7 @@ export function unknownReboots(view: View, severity: Severity): readonly Finding
   const byReason = Map.groupBy(view.desired.machines, ({ id }) => machineFacts(view, id)?.rebootUnknown);
   return [...byReason].flatMap(([why, machines]) => {
     if (why === undefined) return [];
-    const message = `cannot tell whether a reboot is needed on ${list(machines.map(({ id }) => id))}: ${sanitizedLine(why)}`;
+    const message = `cannot tell whether a reboot is needed on ${joinWords(machines.map(({ id }) => id))}: ${sanitizedLine(why)}`;
     return [finding('status.reboot-unknown', severity, message)];
   });
 }
@@ -75,7 +75,7 @@ export function notBack(view: View, host: HostId): string | null {
   if (node === undefined) return null;
   const server = node.role === 'control-plane' ? componentProblem(view, host, 'kube-apiserver') : null;
   if (server !== null) return `its API server is not ready: ${server}`;
-  const cluster = clusterOf(view);
+  const cluster = liveCluster(view);
   if (cluster === null) return 'no API server reports the state of its node';
   const found = cluster.nodes.get(node.name);
   if (found === undefined) return `there is no Node ${node.name}`;

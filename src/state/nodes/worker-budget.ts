@@ -1,13 +1,13 @@
 import { ZONE } from '../../desired/nodes.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { nodeFactOf } from '../cluster-view.ts';
+import { liveNodeNamed } from '../cluster-view.ts';
 import { isInMaintenance } from './cordoned.ts';
 
 /** Returns the workers that are unreachable, not Ready or cordoned, unless keelson itself has cordoned them. */
 export function unavailableWorkers(view: View): readonly HostId[] {
   const down = view.desired.nodes.filter(({ role, name, host }) => {
-    const node = role === 'worker' ? nodeFactOf(view, name) : undefined;
+    const node = role === 'worker' ? liveNodeNamed(view, name) : undefined;
     return node !== undefined && (!node.ready || node.unschedulable) && !isInMaintenance(view, host);
   });
   return [...view.desired.away.map(({ id }) => id), ...down.map(({ host }) => host)];
@@ -34,5 +34,5 @@ export function workersAtOnce(view: View): number {
 /** Returns a node's zone, from cluster.yaml or else from its label; empty when it has none. */
 export function zoneOf(view: View, on: HostId): string {
   const node = view.desired.nodes.find(({ host }) => host === on);
-  return node === undefined ? '' : (node.labels.get(ZONE) ?? nodeFactOf(view, node.name)?.labels[ZONE] ?? '');
+  return node === undefined ? '' : (node.labels.get(ZONE) ?? liveNodeNamed(view, node.name)?.labels[ZONE] ?? '');
 }

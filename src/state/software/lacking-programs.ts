@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { factOf } from '../fact.ts';
 
 export type PackageManager = keyof NeededProgram['from'];
@@ -36,7 +36,7 @@ export function toInstallByHand(code: ErrorCode, view: View, on: HostId, lacking
     preinstalled: ', and spec.software.source is preinstalled',
     packages: '',
   }[view.desired.software.source];
-  const users = list([...new Set(lacking.map(({ neededBy }) => neededBy))]);
+  const users = joinWords([...new Set(lacking.map(({ neededBy }) => neededBy))]);
   const message = `${on} has no ${lacking.map(({ program }) => program).join(' and no ')} for ${users}${why}`;
   return finding(code, 'error', message, { host: on, action: `On ${on}, run: ${commands.join(' && ')}` });
 }

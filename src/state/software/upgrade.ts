@@ -1,13 +1,13 @@
-import { componentManifests, components } from '../../desired/components.ts';
+import { componentManifests, staticPodComponents } from '../../desired/components.ts';
 import type { Node } from '../../desired/nodes.ts';
 import { paths } from '../../desired/paths.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, isSameMinor, minorOf, parseVersion } from '../../model/version.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { wasEverComplete } from '../cluster-complete.ts';
-import { clusterOf, nodeFactOf } from '../cluster-view.ts';
+import { liveCluster, liveNodeNamed } from '../cluster-view.ts';
 import { isControlPlane } from '../control-plane/control-plane.ts';
 import { factIfKnown, textOn } from '../fact.ts';
 import { needsManualInstall } from './awaited-programs.ts';
@@ -23,7 +23,7 @@ export interface VersionChange {
  * version. Workers with an older version are normal, and `workers-behind.ts` handles them.
  */
 export function versionChangeOf(view: View): VersionChange | null {
-  const recorded = inventoryIn(view)?.kubernetesVersion;
+  const recorded = appliedInventory(view)?.kubernetesVersion;
   const { phase } = view.desired.cluster;
   if (recorded === undefined || phase !== 'handed-over' || !(view.desired.nodes.length === 0 || wasEverComplete(view)))
     return null;
@@ -37,7 +37,7 @@ export function versionChangeOf(view: View): VersionChange | null {
  * newer version is then the only sign that the cluster's settings still need the rollback.
  */
 function versionsOfSettings(view: View): readonly string[] {
-  const image = clusterOf(view)?.kubeProxy?.image;
+  const image = liveCluster(view)?.kubeProxy?.image;
   return joinedControlPlanes(view).flatMap(({ host }) => {
     const settled = textOn(view, host, paths.upgradeSettled)?.trim();
     return settled !== undefined && image?.endsWith(`:${settled}`) === true ? [settled] : [];
@@ -49,7 +49,7 @@ function versionsOfSettings(view: View): readonly string[] {
  * used instead. That version counts only if it is of a later minor version than the one recorded in the vault.
  */
 export function versionsOfServers(view: View): readonly string[] {
-  const recorded = inventoryIn(view)?.kubernetesVersion;
+  const recorded = appliedInventory(view)?.kubernetesVersion;
   return joinedControlPlanes(view).flatMap(({ host }) => {
     const versions = versionsOfManifests(view, host);
     // With preinstalled software, the kubelet's version does not show the control plane's version, because users install the new kubelet before the upgrade.
@@ -65,7 +65,7 @@ export function versionsOfServers(view: View): readonly string[] {
  * skip versions, so the list is empty when only workers are behind.
  */
 export function intermediateMinors(view: View, { to }: Pick<VersionChange, 'to'>): readonly number[] {
-  const recorded = inventoryIn(view)?.kubernetesVersion ?? to;
+  const recorded = appliedInventory(view)?.kubernetesVersion ?? to;
   const oldest = Math.min(...[recorded, ...versionsOfServers(view)].map(minorOf));
   return Array.from({ length: Math.max(0, minorOf(to) - oldest - 1) }, (_, n) => oldest + 1 + n);
 }
@@ -100,7 +100,7 @@ export function joinedControlPlanes(view: View): readonly Node[] {
 export function versionsOfManifests({ facts }: View, on: HostId): readonly string[] {
   const files = factIfKnown(facts, on, 'files');
   if (files === undefined) return [];
-  return components.flatMap((name) => {
+  return staticPodComponents.flatMap((name) => {
     const version = versionOfImage(files.text.get(componentManifests[name]));
     return version === null ? [] : [version];
   });
@@ -117,7 +117,7 @@ function versionOfImage(manifest: string | undefined): string | null {
  */
 export function kubeletVersion(view: View, on: HostId): string | null {
   const node = view.desired.nodes.find(({ host }) => host === on);
-  const running = node === undefined ? undefined : nodeFactOf(view, node.name)?.kubeletVersion;
+  const running = node === undefined ? undefined : liveNodeNamed(view, node.name)?.kubeletVersion;
   if (running !== undefined && parseVersion(running) !== null) return running;
   const program = factIfKnown(view.facts, on, 'tools')?.get('kubelet')?.version;
   return program === undefined ? null : `v${program}`;
@@ -158,7 +158,7 @@ export function isControlPlaneAt(view: View, on: HostId, change: VersionChange):
   // With preinstalled software, the user installs the new kubelet. Until the user has done so, the old kubelet keeps running, so its version is ignored here.
   const kubelet = needsManualInstall(view, on, 'kubelet') ? change.to : kubeletVersion(view, on);
   return (
-    versions.length === components.length &&
+    versions.length === staticPodComponents.length &&
     kubelet !== null &&
     [...versions, kubelet].every((version) => hasReached(version, change))
   );

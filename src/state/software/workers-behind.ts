@@ -1,11 +1,11 @@
 import { paths } from '../../desired/paths.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { rememberedByIdentity } from '../../model/memoize.ts';
 import { compareVersions, isSameMinor, parseVersion } from '../../model/version.ts';
 import { wasEverComplete } from '../cluster-complete.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../cluster-view.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../cluster-view.ts';
 import { factIfKnown, fileExists, textOn } from '../fact.ts';
 import { isInMaintenance } from '../nodes/cordoned.ts';
 import { needsManualInstall } from './awaited-programs.ts';
@@ -59,7 +59,7 @@ export function isUnfinished(view: View, on: HostId): boolean {
 /** Whether the worker's upgrade is unfinished because keelson still has to uncordon the Node, or to wait until the Node or its pods are ready. */
 export function isNotBack(view: View, on: HostId): boolean {
   if (!isUnfinished(view, on)) return false;
-  return isInMaintenance(view, on) || nodeFactOf(view, nodeOf(view, on).name)?.ready === false;
+  return isInMaintenance(view, on) || liveNodeNamed(view, desiredNode(view, on).name)?.ready === false;
 }
 
 /** Whether a worker still awaits its upgrade, and its installed kubelet differs in minor version from cluster.yaml. Such a kubelet may reject new settings. */
@@ -89,12 +89,12 @@ function isPreparedByApply({ facts }: View, on: HostId): boolean {
  * again.
  */
 function joinedWorkers(view: View): readonly HostId[] {
-  if (inventoryIn(view) === undefined || !wasEverComplete(view)) return [];
+  if (appliedInventory(view) === undefined || !wasEverComplete(view)) return [];
   return view.desired.nodes
     .filter(
       ({ host, name, role }) =>
         role === 'worker' &&
-        (clusterOf(view) === null || nodeFactOf(view, name) !== undefined) &&
+        (liveCluster(view) === null || liveNodeNamed(view, name) !== undefined) &&
         view.facts.hosts.get(host)?.node.is === 'known' &&
         !hasToJoinAgain(view, host),
     )

@@ -2,9 +2,9 @@ import { refOf } from '../../facts/kube-refs.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { bindingText, type Grant, grantsIn, subjectText } from '../../model/rbac.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { holdersText, replacingGrants, revokedGrants } from '../../state/control-plane/revoked-rights.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -33,10 +33,10 @@ export const rightsRevoked = defineStep({
     const changes = instead.length === 0 ? [] : [{ summary: `grant instead: ${holdersText(instead)}` }];
     return { is: 'needed', changes, title: `revoke the permissions of ${holdersText(revoked)}` };
   },
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
     const revoked = revokedGrants(view);
     const gone = new Set(revoked.map(keyOf));
     const instead = Map.groupBy(replacingGrants(view, revoked), bindingText);
@@ -49,13 +49,13 @@ export const rightsRevoked = defineStep({
       if (!instead.has(name) && !grants.some((grant) => gone.has(keyOf(grant)))) continue;
       const subjects = subjectsOf([...grants.filter((grant) => !gone.has(keyOf(grant))), ...(instead.get(name) ?? [])]);
       instead.delete(name);
-      const patched = await world.kube.mergePatch(call, refOf(object), { subjects });
+      const patched = await ctx.kube.mergePatch(call, refOf(object), { subjects });
       if (patched.is !== 'ok' && patched.is !== 'absent') refusals.push(`${name}: ${patched.message}`);
     }
     // Errors from the API server are ignored for these new bindings. Their namespace may not exist yet, because the later step `rights-given` creates it.
     for (const { object } of view.desired.rights.filter((one) => one.object.roleRef !== undefined)) {
       const subjects = subjectsOf(instead.get(nameOf(object)));
-      if (subjects.length > 0) await world.kube.apply(call, { ...object, subjects });
+      if (subjects.length > 0) await ctx.kube.apply(call, { ...object, subjects });
     }
     if (refusals.length > 0)
       throw new KeelsonError('kube.refused', `the API server refused to change ${refusals[0]}`, { host: call.on });

@@ -1,5 +1,5 @@
 import { BACKUP_SSH_KEY } from '../../desired/backup.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -15,15 +15,15 @@ export const backupKey = defineStep({
   judge: (_params, { facts }) => {
     const vault = facts.vault.is === 'known' ? facts.vault.value : null;
     const there = vault?.is === 'open' && vault.backupAccess?.has(BACKUP_SSH_KEY) === true;
-    return needed(
+    return verdictFor(
       there
         ? []
         : [{ summary: 'create an SSH key, sealed; keelson backup access prints its public half for the targets' }],
     );
   },
-  apply: async (_params, world) => {
+  apply: async (_params, ctx) => {
     // Every version of OpenSSH can read this type of key in PEM.
-    const { key } = await world.pki.createKeyPair('ecdsa-p256');
-    await world.vault.storeBackupAccess(BACKUP_SSH_KEY, key);
+    const { key } = await ctx.pki.createKeyPair('ecdsa-p256');
+    await ctx.vault.storeBackupAccess(BACKUP_SSH_KEY, key);
   },
 });

@@ -5,13 +5,13 @@ import { KeelsonError } from '../../model/errors.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { plainText } from '../../model/text.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { readFiles } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
-import { needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { nameParam } from '../lib/params.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 
@@ -40,13 +40,13 @@ export const backupMade = defineStep<{ after: string }, { after: string }>({
         finding: finding('backup.unscheduled', 'error', `spec.backup has not been applied to ${on} yet`, { host: on }),
       };
     if (isOther(files.text.get(paths.backupDone), after)) return { is: 'satisfied' };
-    return needed([{ summary: 'make a backup, verify it with a test restore, and send it to the targets' }]);
+    return verdictFor([{ summary: 'make a backup, verify it with a test restore, and send it to the targets' }]);
   },
-  apply: async ({ after }, world, view, on) => {
+  apply: async ({ after }, ctx, view, on) => {
     const failedBefore = factOf(view, on, 'files').text.get(paths.backupFailed);
-    await must(world, systemctl('start', [BACKUP_SERVICE]));
-    const late = await waitUntil(world, { withinMs: MOST_MS, everyMs: LOOK_MS, mayStop: true }, async () => {
-      const answer = await ask(world.host, readFiles([paths.backupDone, paths.backupFailed]), world.signal);
+    await runOrThrow(ctx, systemctl('start', [BACKUP_SERVICE]));
+    const late = await waitUntil(ctx, { withinMs: MOST_MS, everyMs: LOOK_MS, mayStop: true }, async () => {
+      const answer = await runRead(ctx.host, readFiles([paths.backupDone, paths.backupFailed]), ctx.signal);
       const texts = parseTexts(answer.stdout);
       if (isOther(texts.get(paths.backupDone), after)) return null;
       const failed = texts.get(paths.backupFailed);

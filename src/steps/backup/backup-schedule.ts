@@ -20,11 +20,11 @@ import { BACKUP_JOB } from '../../render/backup-job.ts';
 import { jobService, jobTimer } from '../../render/timer.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { lackingPrograms, toInstallByHand } from '../../state/software/lacking-programs.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
-import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { carriedChanges, carriedToPlace } from './carried-files.ts';
 
@@ -46,7 +46,7 @@ export const backupSchedule = defineStep({
     const files = factOf(view, on, 'files');
     if (view.desired.config.spec.backup === undefined)
       return {
-        ...needed(leftovers(view, on).map((path) => ({ summary: `remove ${path}` }))),
+        ...verdictFor(leftovers(view, on).map((path) => ({ summary: `remove ${path}` }))),
         title: `stop scheduled backups on ${on}`,
       };
     const timer = factOf(view, on, 'units').get(BACKUP_TIMER);
@@ -69,17 +69,17 @@ export const backupSchedule = defineStep({
     ];
     if (timer?.enabled !== true) changes.push({ summary: `enable ${BACKUP_TIMER}` });
     if (timer?.active !== 'active') changes.push({ summary: `start ${BACKUP_TIMER}` });
-    return needed(changes.length === 0 ? [] : [...changes, { summary: 'make a backup now' }]);
+    return verdictFor(changes.length === 0 ? [] : [...changes, { summary: 'make a backup now' }]);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     if (view.desired.config.spec.backup === undefined) {
-      await endTimers(world, [ownTimer('backup')]);
-      await must(world, removePaths([paths.backupFolder, paths.backupState, ...leftovers(view, on)]));
-      await must(world, systemctl('daemon-reload'));
+      await endTimers(ctx, [ownTimer('backup')]);
+      await runOrThrow(ctx, removePaths([paths.backupFolder, paths.backupState, ...leftovers(view, on)]));
+      await runOrThrow(ctx, systemctl('daemon-reload'));
       return;
     }
-    await must(world, makeDirectory(paths.backupAccess, '700'));
-    const known = await world.vault.backupAccess();
+    await runOrThrow(ctx, makeDirectory(paths.backupAccess, '700'));
+    const known = await ctx.vault.backupAccess();
     const secrets = accessFiles(view).flatMap(({ path, name }): FileSpec[] => {
       const content = known.get(name);
       return content === undefined ? [] : [{ path, content, mode: '600' }];
@@ -88,23 +88,19 @@ export const backupSchedule = defineStep({
     // The machine is about to connect to the targets for the first time, or with a new SSH key. Its known_hosts file is replaced with the host keys that the
     // user's computer has recorded.
     if (hasOldKey(view, on) || !fileExists(factOf(view, on, 'files'), paths.backupTimer)) {
-      await must(world, makeDirectory(paths.backupState, '700'));
-      if (hostKeys === undefined) await must(world, removePaths([HOST_KEYS]));
+      await runOrThrow(ctx, makeDirectory(paths.backupState, '700'));
+      if (hostKeys === undefined) await runOrThrow(ctx, removePaths([HOST_KEYS]));
       else secrets.push({ path: HOST_KEYS, content: hostKeys, mode: '600' });
     }
-    await must(world, removePaths(uselessAccess(view, on)));
+    await runOrThrow(ctx, removePaths(uselessAccess(view, on)));
     // The backup settings are written after the key files, because the settings state which keys exist on the machine.
-    await placeFiles(world, view, on, [
-      ...secrets,
-      ...(await carriedToPlace(world, view, on)),
-      ...backupFiles(view, on),
-    ]);
-    await must(world, systemctl('enable', [BACKUP_TIMER]));
-    await must(world, systemctl('daemon-reload'));
-    await must(world, systemctl('restart', [BACKUP_TIMER]));
+    await placeFiles(ctx, view, on, [...secrets, ...(await carriedToPlace(ctx, view, on)), ...backupFiles(view, on)]);
+    await runOrThrow(ctx, systemctl('enable', [BACKUP_TIMER]));
+    await runOrThrow(ctx, systemctl('daemon-reload'));
+    await runOrThrow(ctx, systemctl('restart', [BACKUP_TIMER]));
     // The first backup starts at once, so that `status` soon shows whether the targets are reachable. Every etcd machine starts the service, but only one of
     // them makes the backup.
-    await must(world, systemctl('start', [BACKUP_SERVICE]));
+    await runOrThrow(ctx, systemctl('start', [BACKUP_SERVICE]));
   },
 });
 

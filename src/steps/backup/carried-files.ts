@@ -5,8 +5,8 @@ import { digestOf } from '../../model/canonical-json.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import type { Vault } from '../../ports/vault.ts';
-import type { World } from '../../ports/world.ts';
 import { factOf } from '../../state/fact.ts';
 import { attributeChanges } from '../lib/compare.ts';
 import type { Change } from '../lib/types.ts';
@@ -36,7 +36,7 @@ export function carriedChanges(view: View, on: HostId): readonly Change[] {
   return isSame ? attributeChanges(files, PATH, MODE) : [{ summary: `change ${PATH}` }];
 }
 
-export async function carriedToPlace({ vault }: World, view: View, on: HostId): Promise<readonly FileSpec[]> {
+export async function carriedToPlace({ vault }: StepContext, view: View, on: HostId): Promise<readonly FileSpec[]> {
   if (carriedChanges(view, on).length === 0) return [];
   const named = view.desired.files.named ?? NONE;
   const content = textOf(await carriedFiles(named, vault));

@@ -3,9 +3,9 @@ import { paths } from '../../desired/paths.ts';
 import { reverseLink } from '../../ports/commands/conversion/conversion.ts';
 import { ownByRoot } from '../../ports/commands/files/files.ts';
 import { hasLinkedPki, othersDirectories } from '../../state/adoption/conversion.ts';
-import { needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 
 /**
@@ -21,16 +21,16 @@ export const directoriesConverted = defineStep({
   title: (_params, on) => `lay out /etc/kubernetes on ${on} as kubeadm does`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) =>
-    needed([
+    verdictFor([
       ...othersDirectories(view, on).map((path) => ({ summary: `make root the owner of ${path}` })),
       ...(hasLinkedPki(view, on)
         ? [{ summary: `rename ${installerPaths.ssl} to ${paths.pkiDirectory}, and leave a link at the old path` }]
         : []),
     ]),
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const isLinked = hasLinkedPki(view, on);
     const directories = [...othersDirectories(view, on), ...(isLinked ? [installerPaths.ssl] : [])];
-    await must(world, ownByRoot(directories));
-    if (isLinked) await must(world, reverseLink(paths.pkiDirectory, installerPaths.ssl));
+    await runOrThrow(ctx, ownByRoot(directories));
+    if (isLinked) await runOrThrow(ctx, reverseLink(paths.pkiDirectory, installerPaths.ssl));
   },
 });

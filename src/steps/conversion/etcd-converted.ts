@@ -10,9 +10,9 @@ import { minorOf } from '../../model/version.ts';
 import { podToService, serviceToPod } from '../../ports/commands/conversion/conversion.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { endStaticPod } from '../../ports/commands/reset/reset.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { wantedEtcd } from '../../state/etcd/etcd-change.ts';
 import { lacksSpace } from '../../state/etcd/etcd-disk-space.ts';
 import { hasManifest, memberHealth } from '../../state/etcd/member-health.ts';
@@ -21,12 +21,12 @@ import { factOf, isUp } from '../../state/fact.ts';
 import { hostOf } from '../../state/keys/certificates.ts';
 import { makeManifest, manifestDifference, memberCheck } from '../etcd/etcd-member.ts';
 import { etcdStarts } from '../etcd/etcd-starts.ts';
-import { letAnotherLead } from '../etcd/leadership.ts';
+import { resignLeadership } from '../etcd/leadership.ts';
 import { tryMember } from '../etcd/try-member.ts';
-import { apiServerBack } from '../kubernetes/control-plane/api-server.ts';
-import { must } from '../lib/must.ts';
+import { awaitApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 
@@ -69,13 +69,13 @@ export const etcdConverted = defineStep({
     const effect = `${alone}The member keeps its data and its ID. If the pod does not become healthy, the service starts again.`;
     return { is: 'needed', changes, effect };
   },
-  apply: async (_params, world, view, on) => {
-    if (!hasManifest(view, on)) await startPod(world, view, on);
-    const failure = await failureOf(world, view, on);
-    if (failure !== null) throw await rolledBack(world, view, on, failure);
-    await must(world, makeDirectory(view.desired.config.spec.etcd.dataDir, '700'));
-    await must(world, removePaths([converting]));
-    if (clusterOf(view) !== null) await apiServerBack(world, view);
+  apply: async (_params, ctx, view, on) => {
+    if (!hasManifest(view, on)) await startPod(ctx, view, on);
+    const failure = await failureOf(ctx, view, on);
+    if (failure !== null) throw await rolledBack(ctx, view, on, failure);
+    await runOrThrow(ctx, makeDirectory(view.desired.config.spec.etcd.dataDir, '700'));
+    await runOrThrow(ctx, removePaths([converting]));
+    if (liveCluster(view) !== null) await awaitApiServer(ctx, view);
   },
 });
 
@@ -97,51 +97,51 @@ function otherMinor(view: View, on: HostId) {
   );
 }
 
-async function startPod(world: World, view: View, on: HostId): Promise<void> {
+async function startPod(ctx: StepContext, view: View, on: HostId): Promise<void> {
   if (!isUp(factOf(view, on, 'units').get(KUBELET)))
     throw new KeelsonError('etcd.ends', `the kubelet on ${on} does not run, so it could not start etcd’s pod`, {
       host: on,
       action: `Start ${KUBELET} there, and run the same command again.`,
     });
-  const { config, text } = await makeManifest(world, view, on, 'running');
-  await tryMember(world, view, on, text);
-  if (memberHealth(view, on) === null) await letAnotherLead(world, view, on);
-  await placeFiles(world, view, on, [
+  const { config, text } = await makeManifest(ctx, view, on, 'running');
+  await tryMember(ctx, view, on, text);
+  if (memberHealth(view, on) === null) await resignLeadership(ctx, view, on);
+  await placeFiles(ctx, view, on, [
     { path: paths.kubeadmConfig, content: config, mode: '600' },
     { path: paths.preparedManifest, content: text, mode: '600' },
     { path: converting, content: '', mode: '600' },
   ]);
-  await must(world, serviceToPod(ETCD_SERVICE, formerUnit, paths.preparedManifest, paths.manifest));
+  await runOrThrow(ctx, serviceToPod(ETCD_SERVICE, formerUnit, paths.preparedManifest, paths.manifest));
 }
 
 /** Waits for the static pod, and returns why it is not healthy; null when it is. */
-async function failureOf(world: World, view: View, on: HostId): Promise<KeelsonError | null> {
+async function failureOf(ctx: StepContext, view: View, on: HostId): Promise<KeelsonError | null> {
   try {
-    await etcdStarts(world, view, on);
+    await etcdStarts(ctx, view, on);
   } catch (error) {
-    world.signal.throwIfAborted();
+    ctx.signal.throwIfAborted();
     return asKeelsonError(error);
   }
-  const late = await untilHealthy(world, view, on);
+  const late = await untilHealthy(ctx, view, on);
   return late === null ? null : new KeelsonError('etcd.ends', `etcd’s pod on ${on} does not become healthy: ${late}`);
 }
 
-function untilHealthy(world: World, view: View, on: HostId): Promise<string | null> {
+function untilHealthy(ctx: StepContext, view: View, on: HostId): Promise<string | null> {
   const endpoint = clientEndpoint(view.desired, hostOf(view, on).member);
-  return waitUntil(world, { withinMs: 60_000, everyMs: 500, mayStop: false }, async () => {
-    const read = await world.etcd.get(endpoint, 'keelson/cluster', world.signal, { linearizable: true });
+  return waitUntil(ctx, { withinMs: 60_000, everyMs: 500, mayStop: false }, async () => {
+    const read = await ctx.etcd.get(endpoint, 'keelson/cluster', ctx.signal, { linearizable: true });
     return read.is === 'ok' ? null : read.message;
   });
 }
 
 /** Undoes a failed conversion: removes etcd's static pod, and starts etcd's systemd service again. Returns the error to report. */
-async function rolledBack(world: World, view: View, on: HostId, failure: KeelsonError): Promise<KeelsonError> {
+async function rolledBack(ctx: StepContext, view: View, on: HostId, failure: KeelsonError): Promise<KeelsonError> {
   const { dataDir } = view.desired.config.spec.etcd;
-  world.note(`starting ${ETCD_SERVICE} again`, 'important');
-  await must(world, endStaticPod(paths.manifest, dataDir));
-  await must(world, podToService(ETCD_SERVICE, formerUnit, paths.manifest, dataDir));
-  await must(world, removePaths([converting]));
-  const late = await untilHealthy(world, view, on);
+  ctx.note(`starting ${ETCD_SERVICE} again`, 'important');
+  await runOrThrow(ctx, endStaticPod(paths.manifest, dataDir));
+  await runOrThrow(ctx, podToService(ETCD_SERVICE, formerUnit, paths.manifest, dataDir));
+  await runOrThrow(ctx, removePaths([converting]));
+  const late = await untilHealthy(ctx, view, on);
   const state = late === null ? 'is healthy again' : `is started again, but is not healthy either: ${late}`;
   return new KeelsonError('etcd.ends', `${failure.message}. ${ETCD_SERVICE} ${state}`, {
     action: `Read why the pod did not start: journalctl -u kubelet on ${on}, and /var/log/pods. Then run the same command again.`,

@@ -12,9 +12,9 @@ import { factOf, fileExists, textOn } from '../../state/fact.ts';
 import { isMarked } from '../../state/owner.ts';
 import { kubeletUnit } from '../kubernetes/kubelet/restart-kubelet.ts';
 import { fileChanges } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type PreviousFile, previousFiles, restartService } from '../lib/service.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -48,13 +48,13 @@ export const kubeletConverted = defineStep({
     const effect = 'The kubelet keeps its flags and settings. If it does not stay up, it starts as before.';
     return { is: 'needed', changes, effect };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const files = convertedKubelet(view, on);
     if (files === null) return;
-    await must(world, setAside('copy', SET_ASIDE, overwritten(view, on, files)));
-    await placeFiles(world, view, on, files);
-    await must(world, systemctl('daemon-reload'));
-    await restartService(world, view, kubeletUnit, { previous: before(view, on, files) });
+    await runOrThrow(ctx, setAside('copy', SET_ASIDE, overwritten(view, on, files)));
+    await placeFiles(ctx, view, on, files);
+    await runOrThrow(ctx, systemctl('daemon-reload'));
+    await restartService(ctx, view, kubeletUnit, { previous: before(view, on, files) });
   },
 });
 

@@ -1,10 +1,10 @@
 import { installerPaths, SET_ASIDE } from '../../desired/installers.ts';
 import { setAside } from '../../ports/commands/conversion/conversion.ts';
 import { replacedSources, uncopiedPrograms } from '../../state/adoption/adopted-software.ts';
-import { needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 
 /** apt and dnf ignore a file with this ending, without a warning. */
@@ -24,16 +24,16 @@ export const softwareConverted = defineStep({
     'vault',
   ],
   judge: (_params, view, on) =>
-    needed([
+    verdictFor([
       ...replacedSources(view, on).map((path) => ({ summary: `rename ${path} to ${path}${DISABLED}` })),
       ...uncopiedPrograms(view, on).map((path) => ({ summary: `keep a copy of ${path} as ${path}${SET_ASIDE}` })),
     ]),
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const [sources, programs] = [replacedSources(view, on), uncopiedPrograms(view, on)];
-    if (sources.length > 0) await must(world, setAside('move', DISABLED, sources));
+    if (sources.length > 0) await runOrThrow(ctx, setAside('move', DISABLED, sources));
     if (programs.length === 0) return;
-    await must(world, setAside('copy', SET_ASIDE, programs));
+    await runOrThrow(ctx, setAside('copy', SET_ASIDE, programs));
     const content = programs.map((path) => `${path}${SET_ASIDE}\n`).join('');
-    await placeFiles(world, view, on, [{ path: installerPaths.copiedPrograms, mode: '600', content }]);
+    await placeFiles(ctx, view, on, [{ path: installerPaths.copiedPrograms, mode: '600', content }]);
   },
 });

@@ -5,7 +5,7 @@ import type { ErrorCode } from '../../model/codes.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 
 const RETRY_MS = 1_000;
 
@@ -21,8 +21,8 @@ const PASSING: ReadonlySet<ErrorCode> = new Set([
 export type AnyServer = <T>(requests: (call: KubeCall) => Promise<T>) => Promise<T>;
 
 /** Creates an {@link AnyServer} that prefers ready API servers, and among them those not on the machine `beside`. `pauses` aborts the wait between tries. */
-export function anyServer(world: World, view: View, beside: HostId, pauses = world.signal): AnyServer {
-  const { clock, signal } = world;
+export function anyServer(ctx: StepContext, view: View, beside: HostId, pauses = ctx.signal): AnyServer {
+  const { clock, signal } = ctx;
   const ready = readyServers(view).toSorted((a, b) => Number(a === beside) - Number(b === beside));
   const servers = [...new Set([...ready, ...view.desired.controlPlanes.keys()])];
   const patienceMs = goDurationSeconds(view.desired.config.spec.timeouts.nodeReady) * 1000;
@@ -35,7 +35,7 @@ export function anyServer(world: World, view: View, beside: HostId, pauses = wor
         return await requests({ on: servers[tried % servers.length] ?? beside, signal });
       } catch (error) {
         if (!(error instanceof KeelsonError) || !PASSING.has(error.code) || clock.monotonicMs() >= end) throw error;
-        if (isFirst && turn === tried) world.note(`waiting for an API server: ${error.message}`, 'important');
+        if (isFirst && turn === tried) ctx.note(`waiting for an API server: ${error.message}`, 'important');
         // Parallel requests may all fail on the same server. `turn` then advances only once, so that the next server is not skipped.
         turn = Math.max(turn, tried + 1);
         await clock.sleep(RETRY_MS, pauses);

@@ -1,7 +1,7 @@
 import pLimit from 'p-limit';
 import { mustGet, type Replicas, readNodePods, readReplicas } from '../../facts/upgrade/node-pods.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { AWAITED, type Awaited, awaitedIn, isAgent, lackOf, startsWatch } from '../../state/nodes/awaited-pods.ts';
 import { listed } from '../../state/nodes/leaving-pods.ts';
 import { annotate } from '../kubernetes/node/cordon.ts';
@@ -21,7 +21,7 @@ const STEADY_MS = 3_000;
 type Place = Pick<Drain, 'node' | 'ask'>;
 
 /** Returns the workloads whose pods must be ready again after a node's drain, from the Node's annotation; null when there is no such annotation. */
-export async function readAwaited({ kube }: World, { node, ask }: Place): Promise<readonly Awaited[] | null> {
+export async function readAwaited({ kube }: StepContext, { node, ask }: Place): Promise<readonly Awaited[] | null> {
   const { annotations = {} } = (await ask((call) => mustGet(kube, call, whichNode(node))))?.metadata ?? {};
   return annotations[AWAITED] === undefined ? null : awaitedIn(annotations);
 }
@@ -31,11 +31,11 @@ export async function readAwaited({ kube }: World, { node, ask }: Place): Promis
  * from an interrupted run are kept, because the pods that it evicted may still be missing. Pods that run to completion, such as those of Jobs, are not
  * recorded, because they need no ready replacement.
  */
-export async function recordWorkloads(world: World, place: Place & Partial<Drain>): Promise<void> {
+export async function recordWorkloads(ctx: StepContext, place: Place & Partial<Drain>): Promise<void> {
   const { node, ask, purpose } = place;
   const mark = purpose === 'kubelet' ? { purpose } : {};
-  const known = (await readAwaited(world, place)) ?? [];
-  const ready = (await ask((call) => readNodePods(world.kube, call, node))).flatMap(({ owner, ...pod }) => {
+  const known = (await readAwaited(ctx, place)) ?? [];
+  const ready = (await ask((call) => readNodePods(ctx.kube, call, node))).flatMap(({ owner, ...pod }) => {
     // Pods that a Node owns get no replacement. These are the mirrors of static pods, and keelson's own test pods.
     const isReplaced = owner !== undefined && owner.kind !== 'Node' && !pod.mirror && pod.completes !== true;
     const counts = isReplaced && pod.ready && pod.endsBy === null;
@@ -45,15 +45,15 @@ export async function recordWorkloads(world: World, place: Place & Partial<Drain
   const added = await pLimit(AT_A_TIME).map(owners.values(), async (owner): Promise<Awaited> => {
     const pods = ready.filter((pod) => pod.owner.uid === owner.uid).map(({ name }) => name);
     if (isAgent(owner)) return { ...owner, ...mark, pods, ready: 1 };
-    const all = await ask((call) => readReplicas(world.kube, call, owner, node));
+    const all = await ask((call) => readReplicas(ctx.kube, call, owner, node));
     return { ...owner, ...mark, pods, ready: all.pods.filter(({ problem }) => problem === null).length };
   });
-  if (added.length > 0) await ask((call) => annotate(world, call, node, AWAITED, JSON.stringify([...known, ...added])));
+  if (added.length > 0) await ask((call) => annotate(ctx, call, node, AWAITED, JSON.stringify([...known, ...added])));
 }
 
 /** Waits until the DaemonSets' pods on the node are ready, and stay so for a moment. */
 export async function awaitAgents(
-  world: World,
+  ctx: StepContext,
   place: Place,
   agents: readonly Awaited[],
   within: string,
@@ -61,11 +61,11 @@ export async function awaitAgents(
   if (agents.length === 0) return;
   let readySince: number | null = null;
   const advice = `The node stays cordoned. If these pods depend on a pod that can run only on this node, run kubectl uncordon ${place.node}.`;
-  await awaitOrStop(world, place, { within, advice, everyMs: POLL_MS.from }, async () => {
-    const lacks = [...(await lacksOf(world, place, agents)).values()];
-    readySince = lacks.length > 0 ? null : (readySince ?? world.clock.monotonicMs());
+  await awaitOrStop(ctx, place, { within, advice, everyMs: POLL_MS.from }, async () => {
+    const lacks = [...(await lacksOf(ctx, place, agents)).values()];
+    readySince = lacks.length > 0 ? null : (readySince ?? ctx.clock.monotonicMs());
     if (readySince === null) return listed(lacks);
-    return world.clock.monotonicMs() - readySince >= STEADY_MS ? null : 'its DaemonSets’ pods must stay ready';
+    return ctx.clock.monotonicMs() - readySince >= STEADY_MS ? null : 'its DaemonSets’ pods must stay ready';
   });
 }
 
@@ -74,15 +74,15 @@ export async function awaitAgents(
  * its pods again.
  */
 export async function awaitReplacements(
-  world: World,
+  ctx: StepContext,
   place: Place,
   workloads: readonly Awaited[],
   within: string,
 ): Promise<void> {
   let left = workloads;
   const watches = new Map(workloads.map((workload) => [workload, startsWatch(workload)]));
-  await awaitOrStop(world, place, { within, advice: '', everyMs: POLL_MS }, async () => {
-    const lacks = await lacksOf(world, place, left, (workload, now) => watches.get(workload)?.(now) === true);
+  await awaitOrStop(ctx, place, { within, advice: '', everyMs: POLL_MS }, async () => {
+    const lacks = await lacksOf(ctx, place, left, (workload, now) => watches.get(workload)?.(now) === true);
     left = [...lacks.keys()];
     return left.length === 0 ? null : listed([...lacks.values()]);
   });
@@ -92,19 +92,19 @@ export async function awaitReplacements(
  * Updates the Node's annotation that lists the workloads to wait for. Only workloads with missing pods stay in the list, and the node's next drain waits for
  * them. Returns a description of what each one lacks.
  */
-export async function keepLacking(world: World, place: Place): Promise<readonly string[]> {
-  const known = await readAwaited(world, place);
+export async function updateAwaited(ctx: StepContext, place: Place): Promise<readonly string[]> {
+  const known = await readAwaited(ctx, place);
   if (known === null) return [];
-  const lacks = await lacksOf(world, place, known);
+  const lacks = await lacksOf(ctx, place, known);
   const lacking = [...lacks.keys()];
   await place.ask((call) =>
-    annotate(world, call, place.node, AWAITED, lacking.length === 0 ? null : JSON.stringify(lacking)),
+    annotate(ctx, call, place.node, AWAITED, lacking.length === 0 ? null : JSON.stringify(lacking)),
   );
   return [...lacks.values()];
 }
 
 async function lacksOf(
-  { kube }: World,
+  { kube }: StepContext,
   { node, ask }: Place,
   all: readonly Awaited[],
   hasComeUp: (workload: Awaited, now: Replicas) => boolean = () => false,
@@ -118,13 +118,13 @@ async function lacksOf(
 }
 
 async function awaitOrStop(
-  world: World,
+  ctx: StepContext,
   { node }: Place,
   { within, advice, everyMs }: Pick<Wait, 'everyMs'> & { within: string; advice: string },
   look: () => Promise<string | null>,
 ): Promise<void> {
   const wait = { within, everyMs, mayStop: false, tells: true };
-  const late = await waitUntil({ ...world, note: (text) => world.note(`waiting: ${text}`) }, wait, look);
+  const late = await waitUntil({ ...ctx, note: (text) => ctx.note(`waiting: ${text}`) }, wait, look);
   if (late === null) return;
   const action = [
     'Repair these pods, and run the same command again: it waits for them before it takes the next node.',

@@ -1,5 +1,5 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { textParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { mustSucceed, oneLine } from './users-command.ts';
@@ -15,7 +15,7 @@ export const batchBegins = defineStep<Batch, Batch>({
   attempts: 1,
   settleMs: 0,
   parse: textParams('nodes', 'pause'),
-  title: ({ nodes }) => `begin the batch of ${list(nodes.split(','))}`,
+  title: ({ nodes }) => `begin the batch of ${joinWords(nodes.split(','))}`,
   reads: () => [],
   judge: ({ pause }, { desired }) => {
     const line = desired.config.spec.upgrade?.beforeBatch;
@@ -27,14 +27,14 @@ export const batchBegins = defineStep<Batch, Batch>({
       ? { is: 'satisfied' }
       : { is: 'needed', changes: summaries.map((summary) => ({ summary })) };
   },
-  apply: async ({ nodes, pause }, world, { desired }) => {
-    await world.clock.sleep(goDurationSeconds(pause) * 1000, world.idle);
+  apply: async ({ nodes, pause }, ctx, { desired }) => {
+    await ctx.clock.sleep(goDurationSeconds(pause) * 1000, ctx.idle);
     const { config } = desired;
     const line = config.spec.upgrade?.beforeBatch;
     if (line === undefined) return;
-    world.note('running spec.upgrade.beforeBatch');
+    ctx.note('running spec.upgrade.beforeBatch');
     const environment = { KEELSON_CLUSTER: config.metadata.name, KEELSON_NODES: nodes.replaceAll(',', ' ') };
     // The first Ctrl-C also stops the user's command, because the batch will not start anyway.
-    mustSucceed(world, 'spec.upgrade.beforeBatch', await world.runLocally(line, environment, world.idle));
+    mustSucceed(ctx, 'spec.upgrade.beforeBatch', await ctx.runLocally(line, environment, ctx.idle));
   },
 });

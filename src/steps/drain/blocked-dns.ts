@@ -2,7 +2,7 @@ import { readDns } from '../../facts/kube-dns.ts';
 import { refOf } from '../../facts/kube-refs.ts';
 import type { KubePodFact } from '../../facts/types.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { DNS_BUDGET } from '../../render/dns.ts';
 
 /**
@@ -14,7 +14,7 @@ import { DNS_BUDGET } from '../../render/dns.ts';
  *   then deletes the CoreDNS pods in `held`, as if there were no budget.
  */
 export async function deleteBlockedDns(
-  { kube, note }: World,
+  { kube, note }: StepContext,
   call: KubeCall,
   held: readonly KubePodFact[],
   isLate: boolean,

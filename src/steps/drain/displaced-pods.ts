@@ -5,14 +5,14 @@ import type { Fields } from '../../model/fields.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { rememberedByIdentity } from '../../model/memoize.ts';
-import type { World } from '../../ports/world.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
 import { exceeded, losesSysctl, matchesNode, tolerates } from '../../state/nodes/admission.ts';
 import { hasNoController, listed, mustLeave, podName } from '../../state/nodes/leaving-pods.ts';
 import { taintText } from '../kubernetes/node/cordon.ts';
 import { wantedLabels, wantedTaints } from '../kubernetes/node/node-settings.ts';
-import type { Change, Check } from '../lib/types.ts';
-import { nodeToDrain } from '../reboot/leave-machine.ts';
+import type { Change, StepVerdict } from '../lib/types.ts';
+import { nodeToDrain } from '../reboot/prepare-reboot.ts';
 import { anyServer } from './any-server.ts';
 
 /** Running pods that a change of their node would terminate, all for the same reason. */
@@ -26,20 +26,20 @@ export interface Displaced {
 
 /** Returns the Node, unless its kubelet is silent. No drain can move that node's pods, and its repair must not wait for one. */
 export function liveNode(view: View, on: HostId): KubeNodeFact | undefined {
-  const fact = nodeFactOf(view, nodeOf(view, on).name);
+  const fact = liveNodeNamed(view, desiredNode(view, on).name);
   return fact?.silent === false ? fact : undefined;
 }
 
 /** Returns the node's pods for a plan; null if they could not be read. A running step calls {@link displacedNow} instead, because pods move during a run. */
 export function plannedPods(view: View, on: HostId): readonly RunningPod[] | null {
-  const pods = clusterOf(view)?.running?.get(nodeOf(view, on).name);
+  const pods = liveCluster(view)?.running?.get(desiredNode(view, on).name);
   return pods === undefined ? [] : pods;
 }
 
 /** Returns the `NoExecute` taints that the node is about to get. */
 export function evictingTaints(view: View, on: HostId): KubeNodeFact['taints'] {
   const present = liveNode(view, on)?.taints.map(taintText);
-  return nodeOf(view, on).taints.filter(
+  return desiredNode(view, on).taints.filter(
     (taint) => taint.effect === 'NoExecute' && present?.includes(taintText(taint)) === false,
   );
 }
@@ -48,7 +48,7 @@ export function evictingTaints(view: View, on: HostId): KubeNodeFact['taints'] {
 export function displacedBySettings(view: View, on: HostId, pods: readonly RunningPod[]): readonly Displaced[] {
   const fact = pods.length === 0 ? undefined : liveNode(view, on);
   if (fact === undefined) return [];
-  const node = nodeOf(view, on);
+  const node = desiredNode(view, on);
   const labels = wantedLabels(node, fact);
   return [
     {
@@ -69,7 +69,7 @@ export function displacedByKubelet(
   all: readonly RunningPod[],
   { present, next }: { present: Fields; next: Fields },
 ): readonly Displaced[] {
-  const [node, fact] = [nodeOf(view, on), liveNode(view, on)];
+  const [node, fact] = [desiredNode(view, on), liveNode(view, on)];
   if (fact === undefined) return [];
   const [labels, gone] = [wantedLabels(node, fact), displacedBySettings(view, on, all).flatMap((one) => one.pods)];
   const pods = all.filter((pod) => !gone.includes(pod));
@@ -94,7 +94,7 @@ function unmatched(pods: readonly RunningPod[], name: string, labels: KubeNodeFa
  * Blocks a step that restarts a working kubelet with unchanged settings, if the node has lost a label that its pods need; otherwise null. Repairs do not ask:
  * their kubelet is down or cut off, so no pod can be moved before it starts.
  */
-export function blockedRestart(view: View, on: HostId): Check | null {
+export function blockedRestart(view: View, on: HostId): StepVerdict | null {
   const [node, pods, waits] = [liveNode(view, on), plannedPods(view, on), 'with-dependants' as const];
   // Stolen keys must be replaced, even if pods fail.
   if (node === undefined || view.desired.keyRotation?.stolen === true) return null;
@@ -109,16 +109,16 @@ export function blockedRestart(view: View, on: HostId): Check | null {
 }
 
 /** Asks the question of {@link blockedRestart} again just before the restart, because pods and labels change during a run. */
-export async function mustKeepPods(world: World, view: View, on: HostId): Promise<void> {
+export async function mustKeepPods(ctx: StepContext, view: View, on: HostId): Promise<void> {
   if (liveNode(view, on) === undefined || view.desired.keyRotation?.stolen === true) return;
-  const pods = await anyServer(world, view, on)((call) => readRunningPods(world.kube, call, nodeOf(view, on).name));
+  const pods = await anyServer(ctx, view, on)((call) => readRunningPods(ctx.kube, call, desiredNode(view, on).name));
   const found = terminated(view, on, pods);
   if (found !== null) throw new KeelsonError(found.code, found.message, { host: on, action: found.action });
 }
 
 function terminated(view: View, on: HostId, pods: readonly RunningPod[]): Finding | null {
   const node = liveNode(view, on);
-  const lost = node === undefined ? [] : unmatched(pods, nodeOf(view, on).name, node.labels).map(podName);
+  const lost = node === undefined ? [] : unmatched(pods, desiredNode(view, on).name, node.labels).map(podName);
   if (lost.length === 0) return null;
   const message = `the kubelet of ${on} must restart, and would terminate pods that do not match its labels: ${listed(lost, 10)}`;
   const action = `Give the node its label again, or move these pods, for example with keelson reboot ${on}.`;
@@ -163,14 +163,14 @@ export function strandedPods(view: View, on: HostId, displaced: readonly Displac
 
 /** Reads the node's pods, and returns those that `find` says are displaced. Rejects if one of them would be lost. */
 export async function displacedNow(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   find: (pods: readonly RunningPod[]) => readonly Displaced[],
 ): Promise<readonly Displaced[]> {
   if (liveNode(view, on) === undefined) return [];
   const displaced = find(
-    await anyServer(world, view, on)((call) => readRunningPods(world.kube, call, nodeOf(view, on).name)),
+    await anyServer(ctx, view, on)((call) => readRunningPods(ctx.kube, call, desiredNode(view, on).name)),
   );
   const stranded = strandedPods(view, on, displaced);
   if (stranded !== null) throw new KeelsonError(stranded.code, stranded.message, { host: on });
@@ -193,10 +193,10 @@ function hasPlace(view: View, on: HostId, pod: RunningPod): boolean {
 }
 
 const futureNodes = rememberedByIdentity((view: View) => {
-  const all = new Map<string, Pick<KubeNodeFact, 'labels' | 'taints'>>(clusterOf(view)?.nodes);
+  const all = new Map<string, Pick<KubeNodeFact, 'labels' | 'taints'>>(liveCluster(view)?.nodes);
   for (const { host } of view.desired.leaving) all.delete(host);
   for (const node of view.desired.nodes) {
-    const fact = nodeFactOf(view, node.name);
+    const fact = liveNodeNamed(view, node.name);
     const wanted = fact === undefined ? [...node.labels] : Object.entries(wantedLabels(node, fact));
     // A node that must be drained itself may get its new labels too late for the pods of other nodes.
     const isLate =
@@ -208,6 +208,6 @@ const futureNodes = rememberedByIdentity((view: View) => {
       taints: fact === undefined ? node.taints : wantedTaints(node, fact),
     });
   }
-  for (const [name, { silent }] of clusterOf(view)?.nodes ?? []) if (silent) all.delete(name);
+  for (const [name, { silent }] of liveCluster(view)?.nodes ?? []) if (silent) all.delete(name);
   return [...all].map(([name, { labels, taints }]) => ({ name, labels, taints }));
 });

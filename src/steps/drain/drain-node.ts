@@ -3,14 +3,14 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { usersCommand } from '../../ports/commands/users-command.ts';
-import type { World } from '../../ports/world.ts';
-import { nodeOf } from '../../state/cluster-view.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { desiredNode } from '../../state/cluster-view.ts';
 import { AWAITED, isAgent } from '../../state/nodes/awaited-pods.ts';
 import { listed } from '../../state/nodes/leaving-pods.ts';
 import { annotate, cordon, uncordon } from '../kubernetes/node/cordon.ts';
 import type { Change } from '../lib/types.ts';
 import { anyServer } from './any-server.ts';
-import { awaitAgents, awaitReplacements, keepLacking, readAwaited, recordWorkloads } from './awaited-workloads.ts';
+import { awaitAgents, awaitReplacements, readAwaited, recordWorkloads, updateAwaited } from './awaited-workloads.ts';
 import { type Drain, evictPods } from './evict-pods.ts';
 import { takeTurn } from './take-turn.ts';
 import { mustSucceed, oneLine } from './users-command.ts';
@@ -31,27 +31,27 @@ export interface DrainOptions {
  * yet, so it can still run pods.
  */
 export async function drainNode(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   { purpose, evicts, check }: DrainOptions,
 ): Promise<void> {
-  const { name: node, role } = nodeOf(view, on);
+  const { name: node, role } = desiredNode(view, on);
   // No pod can move without an API server. A worker waits for one. A control plane does not, because its own change may repair the API server.
   if (role === 'control-plane' && readyServers(view).length === 0) return check?.();
-  const drain: Drain = { node, purpose, ask: anyServer(world, view, on) };
-  if (role === 'worker') await takeTurn(world, view, drain);
+  const drain: Drain = { node, purpose, ask: anyServer(ctx, view, on) };
+  if (role === 'worker') await takeTurn(ctx, view, drain);
   try {
-    if (evicts) await drain.ask((call) => cordon(world, call, node));
-    await recordWorkloads(world, drain);
-    if (evicts) await evictPods(world, view, drain);
-    if (purpose !== 'kubelet') await runUsersCommand(world, usersLine(view, evicts));
+    if (evicts) await drain.ask((call) => cordon(ctx, call, node));
+    await recordWorkloads(ctx, drain);
+    if (evicts) await evictPods(ctx, view, drain);
+    if (purpose !== 'kubelet') await runUsersCommand(ctx, usersLine(view, evicts));
     await check?.();
   } catch (error) {
-    world.signal.throwIfAborted();
+    ctx.signal.throwIfAborted();
     // A machine that has just become unreachable is not uncordoned. The engine waits for it, and repeats the step.
     if (error instanceof KeelsonError && error.code.startsWith('host.')) throw error;
-    const lacks = await reopen(world, drain).catch(() => null);
+    const lacks = await reopen(ctx, drain).catch(() => null);
     throw lacks !== null && evicts ? takesPodsAgain(error, node, lacks) : error;
   }
 }
@@ -60,21 +60,21 @@ export async function drainNode(
  * Returns a node to service after its disruption. Waits until the node's DaemonSet pods are ready again, uncordons the node, and then waits until the
  * replacements of the evicted pods are ready. If a wait times out, rejects with `drain.worse-off`, which stops the run.
  */
-export async function returnNode(world: World, view: View, on: HostId): Promise<void> {
+export async function returnNode(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const { nodeReady, drain } = view.desired.config.spec.timeouts;
-  const place = { node: nodeOf(view, on).name, ask: anyServer(world, view, on) };
-  const awaited = await readAwaited(world, place);
-  await awaitAgents(world, place, awaited?.filter(isAgent) ?? [], nodeReady);
+  const place = { node: desiredNode(view, on).name, ask: anyServer(ctx, view, on) };
+  const awaited = await readAwaited(ctx, place);
+  await awaitAgents(ctx, place, awaited?.filter(isAgent) ?? [], nodeReady);
   // Uncordons the node before waiting for the pods that replace the evicted ones, because some of these pods can run only on this node.
-  await place.ask((call) => uncordon(world, call, place.node));
+  await place.ask((call) => uncordon(ctx, call, place.node));
   if (awaited === null) return;
   await awaitReplacements(
-    world,
+    ctx,
     place,
     awaited.filter((workload) => !isAgent(workload)),
     drain,
   );
-  await place.ask((call) => annotate(world, call, place.node, AWAITED, null));
+  await place.ask((call) => annotate(ctx, call, place.node, AWAITED, null));
 }
 
 /** Returns the plan's entry for the user's shell command in `spec.upgrade.onDrainedNode`. The list is empty if the command will not run on this node. */
@@ -91,19 +91,15 @@ function usersLine({ desired: { config, nodes, away } }: View, evicts: boolean):
   return evicts || nodes.length + away.length === 1 ? config.spec.upgrade?.onDrainedNode : undefined;
 }
 
-async function runUsersCommand(world: World, line: string | undefined): Promise<void> {
+async function runUsersCommand(ctx: StepContext, line: string | undefined): Promise<void> {
   if (line === undefined) return;
-  world.note('running spec.upgrade.onDrainedNode');
-  mustSucceed(
-    world,
-    `spec.upgrade.onDrainedNode on ${world.host.id}`,
-    await world.host.run(usersCommand(line), world.signal),
-  );
+  ctx.note('running spec.upgrade.onDrainedNode');
+  mustSucceed(ctx, `spec.upgrade.onDrainedNode on ${ctx.host.id}`, await ctx.host.run(usersCommand(line), ctx.signal));
 }
 
-async function reopen(world: World, drain: Drain): Promise<readonly string[]> {
-  await drain.ask((call) => uncordon(world, call, drain.node));
-  return keepLacking(world, drain);
+async function reopen(ctx: StepContext, drain: Drain): Promise<readonly string[]> {
+  await drain.ask((call) => uncordon(ctx, call, drain.node));
+  return updateAwaited(ctx, drain);
 }
 
 function takesPodsAgain(error: unknown, node: string, lacks: readonly string[]): unknown {

@@ -5,7 +5,7 @@ import { readAttachments, readNodePods } from '../../facts/upgrade/node-pods.ts'
 import type { PlacedPod, PodWebhook } from '../../facts/upgrade/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import {
   type DrainPurpose,
   hasNoController,
@@ -68,8 +68,8 @@ export interface Drain {
  * A kubelet cannot stop its pods when it reaches no API server, or when its container runtime is broken. The drain then
  * ends without them, because the reset, reboot or upgrade that follows is what repairs this.
  */
-export async function evictPods(world: World, view: View, { node, purpose, ask }: Drain): Promise<void> {
-  const { clock, kube } = world;
+export async function evictPods(ctx: StepContext, view: View, { node, purpose, ask }: Drain): Promise<void> {
+  const { clock, kube } = ctx;
   const { drain } = view.desired.config.spec.timeouts;
   const drainMs = goDurationSeconds(drain) * 1000;
   const dnsEnd = clock.monotonicMs() + Math.min(DNS_MS, drainMs / 2);
@@ -78,17 +78,17 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
   if (purpose === 'removal' && left.some(hasNoController))
     throw new KeelsonError('drain.alone', aloneText(node, left.filter(hasNoController)));
   const hooks = await ask((call) => ownWebhooks(kube, call, left));
-  const isStuck = kubeletWatch(world, node, ask);
+  const isStuck = kubeletWatch(ctx, node, ask);
   let [said, end] = ['', clock.monotonicMs() + drainMs];
   while (left.length > 0) {
-    const round = await ask((call) => evictOnce(world, call, left, hooks));
+    const round = await ask((call) => evictOnce(ctx, call, left, hooks));
     const byBudget = left.filter(
       ({ uid }) => round.held.get(uid)?.code === 'drain.budget' || round.held.get(uid)?.code === 'drain.late',
     );
-    await ask((call) => deleteBlockedDns(world, call, byBudget, clock.monotonicMs() >= dnsEnd));
+    await ask((call) => deleteBlockedDns(ctx, call, byBudget, clock.monotonicMs() >= dnsEnd));
     if (await isStuck(left)) return;
     const text = progressText(round);
-    if (text !== said) world.note(text);
+    if (text !== said) ctx.note(text);
     said = text;
     const graceMs = round.held.size > 0 ? 0 : Math.max(...left.map((pod) => msUntilOverdue(pod, clock.now())));
     const untilEndMs = end - clock.monotonicMs();
@@ -97,7 +97,7 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
     // The first Ctrl-C stops a drain only if the node is being removed. In other cases, such as an upgrade or a reboot, keelson first finishes its work on the
     // node, so that the node is not left cordoned.
     const pause = Math.min(round.held.size > 0 ? HELD_POLL_MS : ENDING_POLL_MS, leftMs);
-    await clock.sleep(pause, purpose === 'removal' ? world.idle : world.signal);
+    await clock.sleep(pause, purpose === 'removal' ? ctx.idle : ctx.signal);
     const awaited = new Set(left.map(({ uid }) => uid));
     left = (await ask((call) => readNodePods(kube, call, node))).filter(({ uid }) => awaited.has(uid));
     if (left.length < awaited.size) end = clock.monotonicMs() + drainMs;
@@ -105,7 +105,7 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
   // The kubelet must run until the volumes are detached. Otherwise they stay attached to this node for 6 minutes, and
   // the pods that need them on other nodes wait.
   await waitUntil(
-    world,
+    ctx,
     { withinMs: DETACHED_MS, everyMs: { from: ENDING_POLL_MS, to: HELD_POLL_MS }, mayStop: false, tells: true },
     async () =>
       (await ask((call) => readAttachments(kube, call, node))) === 0
@@ -118,7 +118,7 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
  * Returns a function that receives the pods that are left on a node during its drain. The function tells whether the node's kubelet will never stop those pods,
  * and writes a note if so.
  */
-function kubeletWatch({ clock, kube, note }: World, node: string, ask: AnyServer) {
+function kubeletWatch({ clock, kube, note }: StepContext, node: string, ask: AnyServer) {
   let silentSince: number | null = null;
   return async (left: readonly PlacedPod[]): Promise<boolean> => {
     const areDeleted = left.every((pod) => pod.endsBy !== null);
@@ -135,7 +135,7 @@ function kubeletWatch({ clock, kube, note }: World, node: string, ask: AnyServer
 }
 
 async function evictOnce(
-  { kube }: World,
+  { kube }: StepContext,
   call: KubeCall,
   left: readonly PlacedPod[],
   hooks: readonly PodWebhook[],

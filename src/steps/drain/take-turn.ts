@@ -3,7 +3,7 @@ import { readBudgets, readNodePods } from '../../facts/upgrade/node-pods.ts';
 import type { PlacedPod } from '../../facts/upgrade/types.ts';
 import { selects } from '../../model/label-selector.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { mayBeBound, mustLeave } from '../../state/nodes/leaving-pods.ts';
 import { webhookTitle } from '../../state/nodes/pod-webhooks.ts';
 import { workersAtOnce } from '../../state/nodes/worker-budget.ts';
@@ -14,14 +14,14 @@ import { servedWebhooks } from './own-webhooks.ts';
  * Waits until a worker may be drained in parallel with the others. This is decided now and not in the plan, because pods move and
  * workers fail during a run.
  */
-export async function takeTurn(world: World, view: View, { node, ask }: Drain): Promise<void> {
+export async function takeTurn(ctx: StepContext, view: View, { node, ask }: Drain): Promise<void> {
   const atOnce = workersAtOnce(view);
   const shares = async (call: KubeCall): Promise<readonly string[]> => {
-    const pods = (await readNodePods(world.kube, call, node)).filter(mustLeave);
-    const hooks = [...(await servedWebhooks(world.kube, call, pods)).keys()];
-    return [...(await tightBudgets(world.kube, call, pods, atOnce)), ...hooks.map(webhookTitle)];
+    const pods = (await readNodePods(ctx.kube, call, node)).filter(mustLeave);
+    const hooks = [...(await servedWebhooks(ctx.kube, call, pods)).keys()];
+    return [...(await tightBudgets(ctx.kube, call, pods, atOnce)), ...hooks.map(webhookTitle)];
   };
-  await world.takeTurn(async () => ({ atOnce, shares: atOnce === 1 ? [] : await ask(shares) }));
+  await ctx.takeTurn(async () => ({ atOnce, shares: atOnce === 1 ? [] : await ask(shares) }));
 }
 
 /**

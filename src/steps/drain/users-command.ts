@@ -1,12 +1,12 @@
 import { KeelsonError } from '../../model/errors.ts';
 import type { CommandResult } from '../../ports/host.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 
 /** Writes the output of a command from cluster.yaml to the journal. Throws if the command has failed. */
-export function mustSucceed(world: World, title: string, { exitCode, stdout, stderr }: CommandResult): void {
+export function mustSucceed(ctx: StepContext, title: string, { exitCode, stdout, stderr }: CommandResult): void {
   const output = `${stdout}\n${stderr}`.trim();
   if (exitCode === 0) {
-    if (output !== '') world.output(output);
+    if (output !== '') ctx.output(output);
     return;
   }
   const last = output.split('\n').at(-1) ?? '';

@@ -7,10 +7,10 @@ import { removePaths } from '../../ports/commands/files/files.ts';
 import { encryptionText } from '../../ports/encryption.ts';
 import { factOf } from '../../state/fact.ts';
 import { encryptionFilesIn, hasEncryptionFile } from '../../state/keys/encrypting-servers.ts';
-import { attributeChanges, needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { attributeChanges, verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 
 /** Writes the EncryptionConfiguration for the keys in the vault to a control plane. Its API server keeps using the old file until it restarts. */
@@ -25,15 +25,15 @@ export const encryptionFilePlaced = defineStep({
   judge: (_params, view, on) => {
     const [path, files] = [encryptionFile(view.desired.encryption), factOf(view, on, 'files')];
     if (path === null) return { is: 'satisfied' };
-    if (hasEncryptionFile(view, files)) return needed(attributeChanges(files, path, KEY_MODE));
-    return needed([{ summary: `write an EncryptionConfiguration to ${paths.pkiDirectory} (${KEY_MODE})` }]);
+    if (hasEncryptionFile(view, files)) return verdictFor(attributeChanges(files, path, KEY_MODE));
+    return verdictFor([{ summary: `write an EncryptionConfiguration to ${paths.pkiDirectory} (${KEY_MODE})` }]);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const state = view.desired.encryption;
     const path = encryptionFile(state);
     if (state === undefined || path === null) return;
-    const content = encryptionText({ state, keys: await world.vault.encryptionKeys() });
-    await placeFiles(world, view, on, [{ path, content, mode: KEY_MODE }]);
+    const content = encryptionText({ state, keys: await ctx.vault.encryptionKeys() });
+    await placeFiles(ctx, view, on, [{ path, content, mode: KEY_MODE }]);
   },
 });
 
@@ -46,9 +46,9 @@ export const encryptionFilesRemoved = defineStep({
   parse: noParams,
   title: (_params, on) => `remove old encryption keys from ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
-  judge: (_params, view, on) => needed(formerFiles(view, on).map((path) => ({ summary: `remove ${path}` }))),
-  apply: async (_params, world, view, on) => {
-    await must(world, removePaths(formerFiles(view, on)));
+  judge: (_params, view, on) => verdictFor(formerFiles(view, on).map((path) => ({ summary: `remove ${path}` }))),
+  apply: async (_params, ctx, view, on) => {
+    await runOrThrow(ctx, removePaths(formerFiles(view, on)));
   },
 });
 

@@ -1,5 +1,5 @@
 import { noteDigest, noteIn, proofOf, withKeysOf } from '../../state/keys/encryption.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { keysFrom, readNote, writeNote } from './note.ts';
@@ -16,21 +16,21 @@ export const encryptionKept = defineStep({
   judge: (_params, view) => {
     const state = view.desired.encryption;
     const isKept = state === undefined || noteIn(view)?.digest === noteDigest(view, state);
-    return needed(
+    return verdictFor(
       isKept ? [] : [{ summary: 'store them in etcd, encrypted so that only the vault’s recipients can read them' }],
     );
   },
-  apply: async (_params, world, view) => {
+  apply: async (_params, ctx, view) => {
     const present = view.desired.encryption;
     if (present === undefined) throw new Error('the vault has no encryption');
-    const note = await readNote(world, view);
+    const note = await readNote(ctx, view);
     // Keys found in etcd are added to the vault: if this run has restored etcd from a backup, its plan could not know which keys the data needs.
     const state = withKeysOf(note, present);
-    if (state !== present) await world.vault.storeEncryption(state, await keysFrom(world, note, state));
+    if (state !== present) await ctx.vault.storeEncryption(state, await keysFrom(ctx, note, state));
     const keys: Record<string, string> = {};
-    for (const [name, key] of await world.vault.encryptionKeys())
-      if (state.reads.includes(name)) keys[name] = await world.vault.seal(key);
-    await writeNote(world, view, {
+    for (const [name, key] of await ctx.vault.encryptionKeys())
+      if (state.reads.includes(name)) keys[name] = await ctx.vault.seal(key);
+    await writeNote(ctx, view, {
       serial: state.serial,
       wanted: state.wanted,
       keys,

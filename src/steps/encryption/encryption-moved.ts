@@ -3,7 +3,7 @@ import type { FactRef, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import type { EncryptionState } from '../../ports/encryption.ts';
 import { serversBehind } from '../../state/keys/encrypting-servers.ts';
 import {
@@ -14,7 +14,7 @@ import {
   recordedEncryption,
   switchedOff,
 } from '../../state/keys/encryption.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { hostsParam, noParams, textParams, wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { keysFrom } from './note.ts';
@@ -55,25 +55,25 @@ export const encryptionMoved = defineStep<Params, Stored>({
   judge: ({ serial }, view) => {
     if ((recordedEncryption(view)?.serial ?? 0) >= serial) return { is: 'satisfied' };
     const summaries = differences(view);
-    return needed(
+    return verdictFor(
       (summaries.length > 0 ? summaries : ['record the pass in the vault']).map((summary) => ({ summary })),
     );
   },
-  apply: async ({ to, serial, rotation }, world, view) => {
+  apply: async ({ to, serial, rotation }, ctx, view) => {
     const begun = {
-      begunAt: world.clock.now().toISOString(),
+      begunAt: ctx.clock.now().toISOString(),
       ...(rotation === 'stolen' ? { stolen: true as const } : {}),
     };
-    const next = nextPass(view, rotation === 'none' ? undefined : begun, world.random.hex(4));
+    const next = nextPass(view, rotation === 'none' ? undefined : begun, ctx.random.hex(4));
     if (next?.pass !== to || next.state.serial !== serial)
       throw new KeelsonError(
         'plan.stale',
         'the control planes or etcd have changed since the plan was made, so the planned change to encryption at rest cannot begin',
       );
-    const added = await keysFrom(world, noteIn(view), next.state);
+    const added = await keysFrom(ctx, noteIn(view), next.state);
     if (next.creates !== undefined)
-      added.set(next.creates, new Secret(Buffer.from(world.random.hex(KEY_BYTES), 'hex').toString('base64')));
-    await world.vault.storeEncryption(next.state, added);
+      added.set(next.creates, new Secret(Buffer.from(ctx.random.hex(KEY_BYTES), 'hex').toString('base64')));
+    await ctx.vault.storeEncryption(next.state, added);
   },
 });
 
@@ -88,8 +88,8 @@ function differences(view: View): readonly string[] {
     ...only(to.reads, from?.reads).map((name) =>
       inEtcd.includes(name) ? `restore ${name}, which etcd’s data needs` : 'create a key, sealed in the vault',
     ),
-    ...(encrypted.length === 0 ? [] : [`encrypt ${list(encrypted)} with the newest key`]),
-    ...(clear.length === 0 ? [] : [`no longer encrypt ${list(clear)}: whoever reads etcd’s disk can read them`]),
+    ...(encrypted.length === 0 ? [] : [`encrypt ${joinWords(encrypted)} with the newest key`]),
+    ...(clear.length === 0 ? [] : [`no longer encrypt ${joinWords(clear)}: whoever reads etcd’s disk can read them`]),
     ...only(from?.reads, to.reads).map((name) => `retire ${name}; the vault keeps it for older backups`),
   ];
 }
@@ -107,7 +107,7 @@ export const encryptionInUse = defineStep<readonly HostId[], { hosts: string }>(
   parse: hostsParam,
   title: () => 'verify that all API servers have the same encryption keys',
   reads: (hosts) => ['vault', ...ofServers(hosts)],
-  judge: (_hosts, view) => needed(serversBehind(view).map((summary) => ({ summary }))),
+  judge: (_hosts, view) => verdictFor(serversBehind(view).map((summary) => ({ summary }))),
   apply: async () => {},
 });
 
@@ -120,7 +120,7 @@ export const encryptionRotated = defineStep({
   title: () => 'end the rotation of the encryption key',
   reads: () => ['vault'],
   judge: (_params, { desired }) =>
-    needed(desired.encryption?.rotation === undefined ? [] : [{ summary: 'record the end in the vault' }]),
+    verdictFor(desired.encryption?.rotation === undefined ? [] : [{ summary: 'record the end in the vault' }]),
   apply: async (_params, { vault }, { desired }) => {
     if (desired.encryption === undefined) return;
     const { rotation: _rotation, ...state }: EncryptionState = desired.encryption;
@@ -141,7 +141,7 @@ export const encryptionGivenUp = defineStep({
   title: () => 'encryption: return to your own keys',
   reads: () => ['vault'],
   judge: (_params, { desired }) =>
-    needed(
+    verdictFor(
       encryptionFile(desired.encryption) === null ? [] : [{ summary: 'the vault keeps its keys for later backups' }],
     ),
   apply: async (_params, { vault }, { desired }) => {

@@ -6,7 +6,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Secret } from '../../model/secret.ts';
 import type { EncryptionState } from '../../ports/encryption.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { replyOrThrow } from '../etcd/member-reply.ts';
 
 /** Returns an etcd member that was last seen to be part of a quorum, or else the first member. */
@@ -19,34 +19,34 @@ export function servingMember({ desired, facts: { etcd } }: View): Member {
   return member;
 }
 
-export async function readNote(world: World, view: View): Promise<EncryptionNote | null> {
+export async function readNote(ctx: StepContext, view: View): Promise<EncryptionNote | null> {
   const member = servingMember(view);
   const endpoint = clientEndpoint(view.desired, member);
-  const reply = await world.etcd.get(endpoint, ENCRYPTION_KEY, world.signal, { linearizable: true });
+  const reply = await ctx.etcd.get(endpoint, ENCRYPTION_KEY, ctx.signal, { linearizable: true });
   return parseNote(replyOrThrow(member, reply).value);
 }
 
 /** Writes the note, keelson's record in etcd of how objects are encrypted. Returns the revision of the write. */
-export async function writeNote(world: World, view: View, note: EncryptionNote): Promise<string> {
+export async function writeNote(ctx: StepContext, view: View, note: EncryptionNote): Promise<string> {
   const member = servingMember(view);
   const endpoint = clientEndpoint(view.desired, member);
-  return replyOrThrow(member, await world.etcd.put(endpoint, ENCRYPTION_KEY, JSON.stringify(note), world.signal));
+  return replyOrThrow(member, await ctx.etcd.put(endpoint, ENCRYPTION_KEY, JSON.stringify(note), ctx.signal));
 }
 
 /** Changes keelson's encryption note in etcd, which an earlier step has written. Returns the revision of the write. */
 export async function changeNote(
-  world: World,
+  ctx: StepContext,
   view: View,
   change: (note: EncryptionNote) => Partial<EncryptionNote>,
 ): Promise<string> {
-  const note = await readNote(world, view);
+  const note = await readNote(ctx, view);
   if (note === null)
     throw new KeelsonError(
       'plan.stale',
       `keelson cannot update its record of how objects are encrypted at rest: the entry ${ENCRYPTION_KEY} no longer exists in etcd`,
       { action: 'Run the command again, without a saved plan: keelson then plans from the current state of etcd.' },
     );
-  return writeNote(world, view, { ...note, ...change(note) });
+  return writeNote(ctx, view, { ...note, ...change(note) });
 }
 
 /**
@@ -54,7 +54,7 @@ export async function changeNote(
  * etcd (`note`), and this function decrypts those copies.
  */
 export async function keysFrom(
-  { vault }: World,
+  { vault }: StepContext,
   note: EncryptionNote | null | undefined,
   { reads }: EncryptionState,
 ): Promise<Map<string, Secret>> {

@@ -4,13 +4,13 @@ import { type Encryptable, encryptable } from '../../model/encryptable.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { type EncryptionState, envelopeOf } from '../../ports/encryption.ts';
-import type { World } from '../../ports/world.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { isProved, noteIn, proofOf } from '../../state/keys/encryption.ts';
-import { letAnotherLead } from '../etcd/leadership.ts';
+import { resignLeadership } from '../etcd/leadership.ts';
 import { replyOrThrow } from '../etcd/member-reply.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
-import { needed } from '../lib/compare.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams, wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { changeNote, servingMember } from './note.ts';
@@ -43,20 +43,20 @@ export const objectsRewritten = defineStep<Params, Params>({
   judge: (_params, view) => {
     const state = view.desired.encryption;
     const isDone = state === undefined || isProved(view, state);
-    return needed(isDone ? [] : [{ summary: 'their content does not change; afterwards each is checked in etcd' }]);
+    return verdictFor(isDone ? [] : [{ summary: 'their content does not change; afterwards each is checked in etcd' }]);
   },
-  apply: async ({ history }, world, view) => {
-    const [state, cluster] = [view.desired.encryption, clusterOf(view)];
+  apply: async ({ history }, ctx, view) => {
+    const [state, cluster] = [view.desired.encryption, liveCluster(view)];
     if (state === undefined) throw new Error('the vault has no encryption');
-    if (cluster === null) return noApiServer(world, view);
-    for (const resource of encryptable) await rewriteAll({ world, view, state, resource, through: cluster.through });
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    for (const resource of encryptable) await rewriteAll({ ctx, view, state, resource, through: cluster.through });
     const uncleared = history === 'clear' ? view.desired.members.map(({ host }) => host) : [];
-    await changeNote(world, view, () => ({ proved: proofOf(state), uncleared }));
+    await changeNote(ctx, view, () => ({ proved: proofOf(state), uncleared }));
   },
 });
 
 interface Work {
-  world: World;
+  ctx: StepContext;
   view: View;
   state: EncryptionState;
   resource: Encryptable;
@@ -64,11 +64,11 @@ interface Work {
 }
 
 async function rewriteAll(work: Work): Promise<void> {
-  const { world, state, resource } = work;
+  const { ctx, state, resource } = work;
   const form = envelopeOf(state, resource) === '' ? 'in clear' : `encrypted with ${state.writes}`;
   let [problem, written] = ['', 0];
   for (let round = 0; ; round += 1) {
-    if (problem !== '') await world.clock.sleep(PAUSE_MS, world.idle);
+    if (problem !== '') await ctx.clock.sleep(PAUSE_MS, ctx.idle);
     const left: string[] = [];
     let seen = 0;
     for await (const page of pagesOf(work)) {
@@ -77,15 +77,14 @@ async function rewriteAll(work: Work): Promise<void> {
       left.push(...stale);
       for (let from = 0; from < stale.length && round < ROUNDS; from += AT_ONCE) {
         // After the first Ctrl-C, `sleep` rejects at once, which ends the step. The next run finds the remaining objects in etcd.
-        if (world.idle.aborted) await world.clock.sleep(PAUSE_MS, world.idle);
+        if (ctx.idle.aborted) await ctx.clock.sleep(PAUSE_MS, ctx.idle);
         for (const refusal of await Promise.all(stale.slice(from, from + AT_ONCE).map((name) => rewrite(work, name)))) {
           if (refusal !== null) problem = refusal;
-          else if (++written % TELL_EVERY === 0) world.note(`${written} ${resource} are written again`);
+          else if (++written % TELL_EVERY === 0) ctx.note(`${written} ${resource} are written again`);
         }
       }
     }
-    if (left.length === 0)
-      return world.note(`etcd has ${seen} ${resource}, all ${form}; ${written} were written again`);
+    if (left.length === 0) return ctx.note(`etcd has ${seen} ${resource}, all ${form}; ${written} were written again`);
     if (round < ROUNDS) continue;
     const why = problem === '' ? `${left[0]} stays as it was` : problem;
     throw new KeelsonError('encryption.not-rewritten', `${left.length} of ${seen} ${resource} are not ${form}: ${why}`);
@@ -93,20 +92,12 @@ async function rewriteAll(work: Work): Promise<void> {
 }
 
 /** Reads from etcd how each object is stored. `name` is `namespace/name`. */
-async function* pagesOf({
-  world,
-  view,
-  resource,
-}: Work): AsyncGenerator<readonly { name: string; envelope: string }[]> {
+async function* pagesOf({ ctx, view, resource }: Work): AsyncGenerator<readonly { name: string; envelope: string }[]> {
   const member = servingMember(view);
   const prefix = `${prefixOf(view)}/${resource}/`;
   let [after, limit] = [prefix, PAGE];
   for (;;) {
-    const reply = await world.etcd.envelopes(
-      clientEndpoint(view.desired, member),
-      { prefix, after, limit },
-      world.signal,
-    );
+    const reply = await ctx.etcd.envelopes(clientEndpoint(view.desired, member), { prefix, after, limit }, ctx.signal);
     // Retry with fewer objects per request, because large objects can make the response too long or too slow.
     if (reply.is === 'failed' && limit > SMALLEST_PAGE) {
       limit = Math.max(SMALLEST_PAGE, Math.floor(limit / 4));
@@ -144,10 +135,10 @@ function nothingAt(prefix: string): KeelsonError {
  * Sends an empty patch, which cannot overwrite anybody's change. The API server then stores the object again, unless the object is already encrypted with the
  * current key. Returns why the patch failed, or null.
  */
-async function rewrite({ world, resource, through }: Work, path: string): Promise<string | null> {
+async function rewrite({ ctx, resource, through }: Work, path: string): Promise<string | null> {
   const [namespace = '', name = ''] = path.split('/');
   const ref = { apiVersion: 'v1', kind: KINDS[resource], namespace, name };
-  const answer = await world.kube.mergePatch({ on: through, signal: world.signal }, ref, {});
+  const answer = await ctx.kube.mergePatch({ on: through, signal: ctx.signal }, ref, {});
   if (answer.is === 'ok') return null;
   return `${ref.kind} ${path}: ${answer.is === 'absent' ? 'the API does not find it or its namespace' : answer.message}`;
 }
@@ -169,15 +160,15 @@ export const formerValuesCleared = defineStep({
     const changes = [{ summary: 'compact and defragment it' }];
     return { is: 'needed', changes, effect: 'this member serves no requests meanwhile' };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const member = view.desired.members.find(({ host }) => host === on);
     if (member === undefined) throw new Error(`${on} has no member of etcd`);
     const endpoint = clientEndpoint(view.desired, member);
     // This write creates a new etcd revision, so the compaction below has a revision that is not compacted yet.
-    const revision = await changeNote(world, view, () => ({}));
-    replyOrThrow(member, await world.etcd.compact(endpoint, revision, world.signal));
-    await letAnotherLead(world, view, on);
-    replyOrThrow(member, await world.etcd.defragment(endpoint, world.signal));
-    await changeNote(world, view, ({ uncleared }) => ({ uncleared: uncleared.filter((host) => host !== on) }));
+    const revision = await changeNote(ctx, view, () => ({}));
+    replyOrThrow(member, await ctx.etcd.compact(endpoint, revision, ctx.signal));
+    await resignLeadership(ctx, view, on);
+    replyOrThrow(member, await ctx.etcd.defragment(endpoint, ctx.signal));
+    await changeNote(ctx, view, ({ uncleared }) => ({ uncleared: uncleared.filter((host) => host !== on) }));
   },
 });

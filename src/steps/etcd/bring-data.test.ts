@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import type { World } from '../../ports/world.ts';
-import { bringData, bumpOf } from './bring-data.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { bringData, revisionBump } from './bring-data.ts';
 
 /** The revision after a restore of data with this one, some seconds after noon. */
 const restored = (revision: number, seconds: number): number =>
-  revision + bumpOf(revision, new Date(Date.UTC(2026, 0, 1, 12, 0, seconds)));
+  revision + revisionBump(revision, new Date(Date.UTC(2026, 0, 1, 12, 0, seconds)));
 
 it('each restore goes on above all revisions before it, also when its data is older than that of the last one', () => {
   const first = restored(1_000, 0);
@@ -25,7 +25,7 @@ it('an apply that goes on with a restore says where the backup has to be, on ano
       },
     }),
   });
-  const world = { note: () => {}, vault: { backupDatabase: missing } } as unknown as World;
+  const world = { note: () => {}, vault: { backupDatabase: missing } } as unknown as StepContext;
   const member = { host: 'etcd-0', name: 'etcd-0' } as View['desired']['members'][number];
   const data = {
     file: '/home/ann/lab.backup',

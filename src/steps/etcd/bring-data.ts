@@ -7,9 +7,9 @@ import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { restoreToolOf } from '../../model/restore-tool.ts';
 import { restoreMember } from '../../ports/commands/etcd/restore.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { manifestVersion } from '../../render/manifest.ts';
-import { must } from '../lib/must.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { fetchRestoreImage } from './restore-image.ts';
 
 /** Returns a finding when the member's etcd version cannot use the backup's data. */
@@ -41,26 +41,26 @@ interface BroughtData {
 
 /** Creates a member's data directory from a backup. The data describes a new etcd cluster that consists of `members`. */
 export async function bringData(
-  world: World,
+  ctx: StepContext,
   view: View,
   { member, members, image }: { member: Member; members: readonly Member[]; image: string },
   { file, sha256, sizeBytes, etcdVersion, ...ofCluster }: BroughtData,
 ): Promise<void> {
-  const content = (): AsyncIterable<Uint8Array> => world.vault.backupDatabase(file);
+  const content = (): AsyncIterable<Uint8Array> => ctx.vault.backupDatabase(file);
   await mustBeThere(file, content());
   const { desired } = view;
   const named = restoreToolOf(image, etcdVersion);
   const tool = { ...named, image: fullName(named.image) };
-  await fetchRestoreImage(world, view, member.host, tool.image);
-  world.note('copying the backup to the machine');
+  await fetchRestoreImage(ctx, view, member.host, tool.image);
+  ctx.note('copying the backup to the machine');
   const artefact = { source: file, content, path: paths.snapshot, mode: '600', sha256, sizeBytes };
-  const note = (text: string): void => world.note(`backup: ${text}`);
-  await world.host.putArtefact({ ...artefact, note, idle: world.idle }, world.signal);
+  const note = (text: string): void => ctx.note(`backup: ${text}`);
+  await ctx.host.putArtefact({ ...artefact, note, idle: ctx.idle }, ctx.signal);
   const { dataDir } = desired.config.spec.etcd;
   const place = { socket: socketPath(desired.criSocket), tool, dataDir, snapshot: paths.snapshot };
   const initialCluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
   const { name, peerUrl } = member;
-  await must(world, restoreMember(place, { name, peerUrl, initialCluster, ...ofCluster }));
+  await runOrThrow(ctx, restoreMember(place, { name, peerUrl, initialCluster, ...ofCluster }));
 }
 
 /**
@@ -81,7 +81,7 @@ async function mustBeThere(file: string, content: AsyncIterable<Uint8Array>): Pr
  * Returns the number by which the restore raises etcd's revision. Controllers and kubelets remember the revisions that they have seen, and would miss changes
  * with lower revisions. The new revision is the number of microseconds since 1970. No etcd has made that many writes, even across earlier restores.
  */
-export function bumpOf(revision: number, now: Date): number {
+export function revisionBump(revision: number, now: Date): number {
   const wanted = now.getTime() * 1000;
   // `revision` can exceed `wanted` only if the clock was set back after an earlier restore. The revision is then raised by a fixed amount instead.
   return wanted > revision ? wanted - revision : 1_000_000_000;

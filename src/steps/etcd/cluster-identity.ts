@@ -63,7 +63,7 @@ export const clusterIdentity = defineStep({
     }
     return changes.length === 0 ? { is: 'satisfied' } : { is: 'needed', changes };
   },
-  apply: async (_params, world, view) => {
+  apply: async (_params, ctx, view) => {
     const { desired, facts } = view;
     const { pki } = desired.config.spec;
     const before = facts.vault.is === 'known' ? facts.vault.value : ({ is: 'absent' } as const);
@@ -72,21 +72,21 @@ export const clusterIdentity = defineStep({
     const own =
       pki.ca === undefined || (before.is === 'open' && before.hasCaKey && !changed)
         ? null
-        : await world.pki.loadCa(pki.ca, leavesOfAll(desired.hosts));
+        : await ctx.pki.loadCa(pki.ca, leavesOfAll(desired.hosts));
     if (before.is === 'absent') {
-      await makeVault(world, desired.cluster.name);
-      await recordJoining(world.vault, view);
+      await makeVault(ctx, desired.cluster.name);
+      await recordJoining(ctx.vault, view);
     }
-    const state = await world.vault.read();
+    const state = await ctx.vault.read();
     if (state.is === 'open' && state.hasCaKey && !changed) return;
     const ca =
       own ??
-      (await world.pki.createCa({
+      (await ctx.pki.createCa({
         commonName: etcdCa.commonName,
         algorithm: pki.algorithm,
         validitySeconds: goDurationSeconds(pki.caValidity),
       }));
-    await world.vault.storeEtcdCa(ca);
+    await ctx.vault.storeEtcdCa(ca);
   },
 });
 
@@ -120,5 +120,5 @@ export const bootstrapBegins = defineStep({
     desired.cluster.phase === 'new'
       ? { is: 'needed', changes: [{ summary: 'bootstrap: not started -> in progress' }] }
       : { is: 'satisfied' },
-  apply: (_params, world) => world.vault.updateEtcd({ phase: 'founding' }),
+  apply: (_params, ctx) => ctx.vault.updateEtcd({ phase: 'founding' }),
 });

@@ -11,10 +11,10 @@ import { awaitsLastRestart, isCutOff } from '../../state/etcd/cut-off-member.ts'
 import { lossOf } from '../../state/etcd/lost-member.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { hostOf, knowsFormerCa, leafProblems, repairsOnly } from '../../state/keys/certificates.ts';
-import { attributeChanges, fileChanges, needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { attributeChanges, fileChanges, verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 
 const NO_QUORUM = 'etcd serves no client until most members have restarted with the new CA. Its data stays.';
@@ -46,7 +46,7 @@ export const etcdCertificates = defineStep({
       ];
     });
     changes.push(...caChanges(view, files, host.holdsCaKey));
-    const check = needed(changes);
+    const check = verdictFor(changes);
     if (check.is !== 'needed' || !isBootstrapped(view.desired.cluster.phase)) return check;
     // A member that has lost its data is replaced by another step. Until then, nothing on this machine uses the certificates.
     const isUsed = lossOf(view, on) !== 'data';
@@ -56,18 +56,19 @@ export const etcdCertificates = defineStep({
       effect: isCutOff(view, on) ? NO_QUORUM : 'nothing is restarted: etcd reads the files at its next handshake',
     };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const files = factOf(view, on, 'files');
     const host = hostOf(view, on);
-    const ca = await world.vault.etcdCa();
+    const ca = await ctx.vault.etcdCa();
     const { algorithm, leafValidity } = view.desired.config.spec.pki;
     // If etcd still runs with a previous CA, it is stopped before the files are replaced. Only the old files show keelson that etcd needs a restart. In the
     // opposite order, an interrupted run would leave etcd running with the old CA, unnoticed.
-    if (knowsFormerCa(view, on)) await must(world, endStaticPod(paths.manifest, view.desired.config.spec.etcd.dataDir));
+    if (knowsFormerCa(view, on))
+      await runOrThrow(ctx, endStaticPod(paths.manifest, view.desired.config.spec.etcd.dataDir));
     const manifest = files.text.get(paths.manifest);
     // A copy of the manifest is left as a marker. It tells every later run that the member has not restarted with the new CA yet.
     if (awaitsLastRestart(view, on) && manifest !== undefined)
-      await placeFiles(world, view, on, [{ path: paths.preparedManifest, content: manifest, mode: '600' }]);
+      await placeFiles(ctx, view, on, [{ path: paths.preparedManifest, content: manifest, mode: '600' }]);
     const put: FileSpec[] = [{ path: etcdCa.certPath, content: ca.certificate, mode: CERTIFICATE_MODE }];
     if (host.holdsCaKey) put.push({ path: etcdCa.keyPath, content: ca.key, mode: KEY_MODE });
     for (const spec of host.certificates) {
@@ -78,7 +79,7 @@ export const etcdCertificates = defineStep({
         continue;
       }
       const { commonName, ekus, dns, ips } = spec;
-      const leaf = await world.pki.issue(
+      const leaf = await ctx.pki.issue(
         { commonName, ekus, dns, ips, algorithm, validitySeconds: goDurationSeconds(leafValidity) },
         ca,
       );
@@ -87,8 +88,8 @@ export const etcdCertificates = defineStep({
         { path: spec.certPath, content: leaf.certificate, mode: CERTIFICATE_MODE },
       );
     }
-    await placeFiles(world, view, on, put);
-    if (!host.holdsCaKey && fileExists(files, etcdCa.keyPath)) await must(world, removePaths([etcdCa.keyPath]));
+    await placeFiles(ctx, view, on, put);
+    if (!host.holdsCaKey && fileExists(files, etcdCa.keyPath)) await runOrThrow(ctx, removePaths([etcdCa.keyPath]));
   },
 });
 

@@ -2,8 +2,8 @@ import type { Desired } from '../../desired/types.ts';
 import { clientEndpoint, readEtcd } from '../../facts/etcd.ts';
 import type { EtcdFacts, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import type { World } from '../../ports/world.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
@@ -26,9 +26,9 @@ export const etcdBootstrapped = defineStep({
     isBootstrapped(desired.cluster.phase)
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: 'bootstrap: in progress -> all members vote' }] },
-  apply: async (_params, world, { desired }) => {
-    const clusterId = await waitForMembers(world, desired);
-    await world.vault.updateEtcd({ phase: 'founded', clusterId, foundedAt: world.clock.now().toISOString() });
+  apply: async (_params, ctx, { desired }) => {
+    const clusterId = await waitForMembers(ctx, desired);
+    await ctx.vault.updateEtcd({ phase: 'founded', clusterId, foundedAt: ctx.clock.now().toISOString() });
   },
 });
 
@@ -49,15 +49,15 @@ export const etcdHandover = defineStep({
     desired.cluster.phase === 'handed-over'
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: 'bootstrap: all members vote -> complete' }] },
-  apply: async (_params, world, { desired, facts }) => {
+  apply: async (_params, ctx, { desired, facts }) => {
     if (facts.vault.is !== 'known' || facts.vault.value.is !== 'open') throw new Error('the vault is not open');
     const { clusterUid, etcd } = facts.vault.value.identity;
-    await waitForMembers(world, desired);
+    await waitForMembers(ctx, desired);
     for (const member of desired.members) {
       const endpoint = clientEndpoint(desired, member);
-      const put = await world.etcd.put(endpoint, MARKER_KEY, clusterUid, world.signal);
+      const put = await ctx.etcd.put(endpoint, MARKER_KEY, clusterUid, ctx.signal);
       const read =
-        put.is === 'failed' ? put : await world.etcd.get(endpoint, MARKER_KEY, world.signal, { linearizable: true });
+        put.is === 'failed' ? put : await ctx.etcd.get(endpoint, MARKER_KEY, ctx.signal, { linearizable: true });
       if (read.is === 'failed' || read.value.value !== clusterUid) {
         throw new KeelsonError(
           'etcd.verification',
@@ -68,16 +68,16 @@ export const etcdHandover = defineStep({
         );
       }
     }
-    await world.vault.updateEtcd({ ...etcd, phase: 'handed-over', handedOverAt: world.clock.now().toISOString() });
+    await ctx.vault.updateEtcd({ ...etcd, phase: 'handed-over', handedOverAt: ctx.clock.now().toISOString() });
   },
 });
 
-async function waitForMembers(world: World, desired: Desired): Promise<string> {
+async function waitForMembers(ctx: StepContext, desired: Desired): Promise<string> {
   const within = desired.config.spec.timeouts.memberHealthy;
   const wait = { within, everyMs: POLL_MS, mayStop: false, tells: true };
   let clusterId = '';
-  const late = await waitUntil(world, wait, async () => {
-    const state = verdict(desired, await readEtcd(desired, world.etcd, world.signal));
+  const late = await waitUntil(ctx, wait, async () => {
+    const state = verdict(desired, await readEtcd(desired, ctx.etcd, ctx.signal));
     if (state.is === 'wrong') throw new KeelsonError('etcd.verification', state.because);
     if (state.is === 'waiting') return state.because;
     clusterId = state.clusterId;

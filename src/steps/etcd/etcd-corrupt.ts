@@ -3,11 +3,11 @@ import { KeelsonError } from '../../model/errors.ts';
 import { finding } from '../../model/finding.ts';
 import { corruptMembers, isCorrupt } from '../../state/etcd/corrupt-members.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { whenConnected } from '../lib/when-connected.ts';
-import { letAnotherLead } from './leadership.ts';
+import { resignLeadership } from './leadership.ts';
 import { replyOrThrow } from './member-reply.ts';
 
 /**
@@ -31,14 +31,14 @@ export const etcdCorrupt = defineStep({
       const message = 'members of etcd have different data, and keelson cannot tell which data is right';
       return { is: 'blocked', finding: finding('etcd.corrupt', 'error', message) };
     }
-    return needed([
+    return verdictFor([
       ...corrupt.map((host) => ({
         summary: `remove the member of ${host}, whose data differs from that of the others`,
       })),
       { summary: 'disarm the alarm CORRUPT' },
     ]);
   },
-  apply: async (_params, world, view) => {
+  apply: async (_params, ctx, view) => {
     const { desired, facts } = view;
     const through = desired.members.find(({ host }) => memberHealth(view, host) === null);
     if (through === undefined)
@@ -54,15 +54,12 @@ export const etcdCorrupt = defineStep({
     for (const host of corruptMembers(view) ?? []) {
       const status = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(host)?.status : undefined;
       if (status?.is !== 'ok') continue;
-      await letAnotherLead(world, view, host);
+      await resignLeadership(ctx, view, host);
       const { memberId } = status.value;
-      replyOrThrow(
-        through,
-        await whenConnected(world, () => world.etcd.memberRemove(endpoint, memberId, world.signal)),
-      );
-      world.note(`${host} is out of etcd`, 'important');
+      replyOrThrow(through, await whenConnected(ctx, () => ctx.etcd.memberRemove(endpoint, memberId, ctx.signal)));
+      ctx.note(`${host} is out of etcd`, 'important');
     }
-    for (const alarm of replyOrThrow(through, await world.etcd.alarms(endpoint, world.signal)))
-      if (alarm.type === 'CORRUPT') replyOrThrow(through, await world.etcd.disarm(endpoint, alarm, world.signal));
+    for (const alarm of replyOrThrow(through, await ctx.etcd.alarms(endpoint, ctx.signal)))
+      if (alarm.type === 'CORRUPT') replyOrThrow(through, await ctx.etcd.disarm(endpoint, alarm, ctx.signal));
   },
 });

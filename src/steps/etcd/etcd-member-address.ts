@@ -8,7 +8,7 @@ import { memberHealth } from '../../state/etcd/member-health.ts';
 import { currentLists } from '../../state/etcd/member-lists.ts';
 import { formerPeerUrl } from '../../state/etcd/moved-member.ts';
 import { moveOf } from '../../state/network/relocation.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -29,9 +29,9 @@ export const etcdMemberAddress = defineStep({
     const unseen = formerPeerUrl(view, on) ?? moveOf(view, on)?.from[0] ?? null;
     const former = entry?.peerUrls.join(', ') ?? (currentLists(view).length === 0 ? unseen : null);
     if (former === null) return { is: 'satisfied' };
-    return needed([{ summary: `peer URL of ${on} ${former} -> ${member.peerUrl}` }]);
+    return verdictFor([{ summary: `peer URL of ${on} ${former} -> ${member.peerUrl}` }]);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const { member, entry } = movedIn(view, on);
     if (entry === undefined) return;
     const through = view.desired.members.find(({ host }) => memberHealth(view, host) === null);
@@ -45,7 +45,7 @@ export const etcdMemberAddress = defineStep({
         },
       );
     const endpoint = clientEndpoint(view.desired, through);
-    const told = await world.etcd.memberUpdate(endpoint, entry.id, member.peerUrl, world.signal);
+    const told = await ctx.etcd.memberUpdate(endpoint, entry.id, member.peerUrl, ctx.signal);
     if (told.is === 'failed')
       throw new KeelsonError(
         'etcd.not-healthy',

@@ -4,19 +4,19 @@ import type { FactRef, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { BEFORE_RESTORE, LET_GO } from '../../ports/commands/etcd/restore.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { lacksSpace } from '../../state/etcd/etcd-disk-space.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { damageOf, type Loss, lossOf } from '../../state/etcd/lost-member.ts';
 import { isLetGo, isToJoin } from '../../state/etcd/new-member.ts';
 import { formerCluster } from '../../state/etcd/set-aside-data.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
-import { type Change, type Check, defineStep } from '../lib/types.ts';
+import { type Change, defineStep, type StepVerdict } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { joinMember } from './join-member.ts';
-import { letAnotherLead } from './leadership.ts';
-import { othersAgree, startsAfterAll } from './unreadable-data.ts';
+import { resignLeadership } from './leadership.ts';
+import { othersHaveSameData, retryStart } from './unreadable-data.ts';
 
 const POLL_MS = 200;
 
@@ -103,9 +103,9 @@ export const etcdMemberReplace = defineStep({
  * Returns a check that lists `changes` as the step's work. If there are changes and the disk is full, blocks the step instead, because an etcd member cannot
  * start on a full disk. Moving the member's old data aside would free no space, because the data stays on the same disk.
  */
-function withDiskSpace(view: View, on: HostId, changes: readonly Change[]): Check {
+function withDiskSpace(view: View, on: HostId, changes: readonly Change[]): StepVerdict {
   const full = changes.length === 0 ? null : lacksSpace(view, on);
-  return full === null ? needed(changes) : { is: 'blocked', finding: full };
+  return full === null ? verdictFor(changes) : { is: 'blocked', finding: full };
 }
 
 /** Returns the lines of the plan about the data of a member that was removed from etcd's member list. */
@@ -118,24 +118,24 @@ function letGo(view: View, on: HostId): readonly string[] {
   return [`${data} to ${folder}`, 'add a new member, which copies the data of the others'];
 }
 
-async function beginAnew(_params: unknown, world: World, view: View, on: HostId): Promise<void> {
+async function beginAnew(_params: unknown, ctx: StepContext, view: View, on: HostId): Promise<void> {
   if (lossOf(view, on) === 'damaged') {
-    await othersAgree(world, view, on);
-    if (await startsAfterAll(world, view, on)) return;
+    await othersHaveSameData(ctx, view, on);
+    if (await retryStart(ctx, view, on)) return;
   }
-  await letAnotherLead(world, view, on);
-  await joinMember(world, view, on);
-  await answers(world, view, on);
+  await resignLeadership(ctx, view, on);
+  await joinMember(ctx, view, on);
+  await answers(ctx, view, on);
 }
 
 /** Waits until the new member answers a linearizable read. The next step relies on this. */
-async function answers(world: World, { desired }: View, on: HostId): Promise<void> {
+async function answers(ctx: StepContext, { desired }: View, on: HostId): Promise<void> {
   const member = desired.members.find(({ host }) => host === on);
   if (member === undefined) return;
   const within = desired.config.spec.timeouts.memberHealthy;
   const wait = { within, everyMs: POLL_MS, mayStop: true };
-  const late = await waitUntil(world, wait, async () => {
-    const read = await world.etcd.get(clientEndpoint(desired, member), 'keelson/probe', world.signal, {
+  const late = await waitUntil(ctx, wait, async () => {
+    const read = await ctx.etcd.get(clientEndpoint(desired, member), 'keelson/probe', ctx.signal, {
       linearizable: true,
     });
     return read.is === 'ok' ? null : read.message;

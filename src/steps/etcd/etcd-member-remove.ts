@@ -4,7 +4,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { isLeader } from '../../state/etcd/quorum.ts';
 import { leavingMachine, listedAs } from '../../state/nodes/leaving-machine.ts';
@@ -13,7 +13,7 @@ import { nodeParams } from '../kubernetes/node/node-params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { whenConnected } from '../lib/when-connected.ts';
-import { letLead } from './leadership.ts';
+import { transferLeadership } from './leadership.ts';
 
 /** How long to wait for the new leader. An election takes 1 to 2 s. */
 const LEADER_MS = 5_000;
@@ -51,7 +51,7 @@ export const etcdMemberRemove = defineStep<NodeParams, StoredNode>({
     const changes: Change[] = isLeader(view, host) ? [{ summary: 'transfer leadership to another member' }] : [];
     return { is: 'needed', changes: [...changes, { summary: `remove member ${entry.id} of ${host} from etcd` }] };
   },
-  apply: async ({ host }, world, view) => {
+  apply: async ({ host }, ctx, view) => {
     const { desired } = view;
     const leaving = leavingMachine(view, host);
     const { member } = leaving;
@@ -70,8 +70,8 @@ export const etcdMemberRemove = defineStep<NodeParams, StoredNode>({
           action: 'Run keelson status, and repair the other etcd members. Then run the same command again.',
         },
       );
-    if (isLeader(view, host)) await handOver(world, view, member, through);
-    await remove(world, desired, through, entry, host);
+    if (isLeader(view, host)) await handOver(ctx, view, member, through);
+    await remove(ctx, desired, through, entry, host);
   },
 });
 
@@ -79,24 +79,24 @@ export const etcdMemberRemove = defineStep<NodeParams, StoredNode>({
  * Transfers the leadership to the member `to`, and waits until `to` reports itself as the leader. The wait is needed because the removal request is sent to
  * `to`.
  */
-async function handOver(world: World, view: View, from: Member, to: Member): Promise<void> {
-  const next = await letLead(world, view, from, to);
+async function handOver(ctx: StepContext, view: View, from: Member, to: Member): Promise<void> {
+  const next = await transferLeadership(ctx, view, from, to);
   if (next === null) return;
-  await waitUntil(world, { withinMs: LEADER_MS, everyMs: POLL_MS, mayStop: false }, async () => {
-    const now = await world.etcd.status(clientEndpoint(view.desired, to), world.signal);
+  await waitUntil(ctx, { withinMs: LEADER_MS, everyMs: POLL_MS, mayStop: false }, async () => {
+    const now = await ctx.etcd.status(clientEndpoint(view.desired, to), ctx.signal);
     return now.is === 'ok' && now.value.leaderId === next ? null : 'another one leads';
   });
 }
 
 async function remove(
-  world: World,
+  ctx: StepContext,
   desired: Desired,
   through: Member,
   { id }: EtcdMember,
   host: HostId,
 ): Promise<void> {
-  const removed = await whenConnected(world, () =>
-    world.etcd.memberRemove(clientEndpoint(desired, through), id, world.signal),
+  const removed = await whenConnected(ctx, () =>
+    ctx.etcd.memberRemove(clientEndpoint(desired, through), id, ctx.signal),
   );
   if (removed.is === 'ok') return;
   const code = removed.reason === 'unhealthy-cluster' ? 'safety.quorum' : 'etcd.not-healthy';

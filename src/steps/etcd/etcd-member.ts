@@ -9,13 +9,13 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { foundMember } from '../../ports/commands/etcd/etcd.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { type HeldManifest, replaceEtcdPod } from '../../ports/commands/kubeadm/replace-static-pod.ts';
 import { systemctl } from '../../ports/commands/services.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { keptManifest, sameCommand, sameManifest } from '../../render/manifest-difference.ts';
 import { withOmissions, withoutOmitted } from '../../render/omitted-flags.ts';
@@ -32,16 +32,16 @@ import { damageElsewhere, knowsFormerCa } from '../../state/keys/certificates.ts
 import { memberLags } from '../../state/keys/rotation.ts';
 import { formerKubelet } from '../../state/nodes/former-kubelet.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
-import { apiServerBack } from '../kubernetes/control-plane/api-server.ts';
-import { balancerNotices } from '../kubernetes/control-plane/balancer-notices.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { awaitApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { awaitHealthCheck } from '../kubernetes/control-plane/await-health-check.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
-import { type Change, type Check, defineStep } from '../lib/types.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
+import { type Change, defineStep, type StepVerdict } from '../lib/types.ts';
 import { bringData, otherVersion } from './bring-data.ts';
 import { etcdStarts } from './etcd-starts.ts';
-import { letAnotherLead } from './leadership.ts';
+import { resignLeadership } from './leadership.ts';
 import { type RestartCause, renewalTitle, versionDifference } from './renewal.ts';
 import { tryMember } from './try-member.ts';
 
@@ -82,21 +82,21 @@ export const etcdMemberFound = defineStep({
     else if (wanted.is !== 'made' || !sameCommand(process.argv, manifestCommand(wanted.text)))
       changes.push({ summary: 'start etcd again, with the arguments of this bootstrap' });
     else if (knowsFormerCa(view, on)) changes.push({ summary: 'restart etcd: it still trusts the old CA' });
-    return needed(changes);
+    return verdictFor(changes);
   },
-  apply: async (_params, world, view, on) => {
-    const { config, text } = await makeManifest(world, view, on, 'founding');
+  apply: async (_params, ctx, view, on) => {
+    const { config, text } = await makeManifest(ctx, view, on, 'founding');
     const { dataDir } = view.desired.config.spec.etcd;
-    await must(world, makeDirectory(dataDir, '700'));
-    await placeFiles(world, view, on, [kubeadmFile(config)]);
+    await runOrThrow(ctx, makeDirectory(dataDir, '700'));
+    await placeFiles(ctx, view, on, [kubeadmFile(config)]);
     const { seed, token } = view.desired.cluster;
     const { members } = view.desired;
     const member = members.find(({ host }) => host === on);
     const image = manifestImage(text);
     if (seed !== null && token !== null && member !== undefined && image !== null)
       if (factOf(view, on, 'etcdData').is !== 'data')
-        await bringData(world, view, { member, members, image }, { ...seed, token, insteadOf: '', restore: '' });
-    await startApart(world, view, text, manifestCommand(text));
+        await bringData(ctx, view, { member, members, image }, { ...seed, token, insteadOf: '', restore: '' });
+    await startOutsideKubelet(ctx, view, text, manifestCommand(text));
   },
 });
 
@@ -172,21 +172,21 @@ export const etcdMemberRun = defineStep({
         : {}),
     };
   },
-  apply: async (_params, world, view, on) => {
-    await placeMember(world, view, on);
-    await memberBack(world, view, on);
+  apply: async (_params, ctx, view, on) => {
+    await placeMember(ctx, view, on);
+    await awaitMember(ctx, view, on);
   },
 });
 
 /** Waits until a restarted member answers, and the API server on the same machine does too. */
-export async function memberBack(world: World, view: View, on: HostId): Promise<void> {
+export async function awaitMember(ctx: StepContext, view: View, on: HostId): Promise<void> {
   // Does not wait if the running members are too few to form a quorum, because this member cannot answer without a quorum.
   if (waitsForPeers(view)) return;
-  await etcdStarts(world, view, on);
+  await etcdStarts(ctx, view, on);
   // With a stacked etcd, the machine's API server goes down together with the member, and may need minutes to return on a busy machine. It is not an error if
   // the API server does not return in time: the safety rules refuse to restart the next member while this API server is down.
   const served = apiServerOf(view, on) !== undefined && componentProblem(view, on, 'kube-apiserver') === null;
-  if (served && (await apiServerBack(world, view, undefined, [{ host: on }]))) await balancerNotices(world, view, on);
+  if (served && (await awaitApiServer(ctx, view, undefined, [{ host: on }]))) await awaitHealthCheck(ctx, view, on);
 }
 
 const RESTART_FOR_CA = 'restart etcd, which reads its trusted CAs only when it starts';
@@ -213,7 +213,7 @@ function waitsForPeers(view: View): boolean {
   return mayRun.filter(({ host }) => !isCutOff(view, host)).length < quorumOf(members.length);
 }
 
-type MemberCheck = Extract<Check, { is: 'blocked' }> | { is: 'judged'; changes: readonly Change[] };
+type MemberCheck = Extract<StepVerdict, { is: 'blocked' }> | { is: 'judged'; changes: readonly Change[] };
 
 /** Checks the data directory and kubeadm's configuration, which a member needs both during and after the bootstrap. */
 export function memberCheck(view: View, on: HostId, phase: Phase): MemberCheck {
@@ -303,11 +303,11 @@ function apiServerOf(view: View, on: HostId): HeldManifest | undefined {
 }
 
 /** Puts the API server's manifest back after an interrupted replacement of etcd. */
-export async function bringApiServerBack(world: World, view: View, on: HostId): Promise<void> {
+export async function bringApiServerBack(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const content = factOf(view, on, 'files').text.get(paths.heldApiServer);
   if (content === undefined) return;
-  await placeFiles(world, view, on, [{ path: paths.apiServerManifest, content, mode: '600' }]);
-  await must(world, removePaths([paths.heldApiServer]));
+  await placeFiles(ctx, view, on, [{ path: paths.apiServerManifest, content, mode: '600' }]);
+  await runOrThrow(ctx, removePaths([paths.heldApiServer]));
 }
 
 function kubeadmFile(content: string): FileSpec {
@@ -325,24 +325,29 @@ interface MadeMember {
 }
 
 /** Starts etcd with the manifest's image, in a container that the kubelet does not manage. `argv` replaces the manifest's arguments. */
-export async function startApart(world: World, view: View, manifest: string, argv: readonly string[]): Promise<void> {
+export async function startOutsideKubelet(
+  ctx: StepContext,
+  view: View,
+  manifest: string,
+  argv: readonly string[],
+): Promise<void> {
   const image = manifestImage(manifest);
   if (image === null) throw new KeelsonError('internal', 'kubeadm’s manifest names no image');
   const { dataDir } = view.desired.config.spec.etcd;
   const place = { socket: socketPath(view.desired.criSocket), image, dataDir, pkiDir: paths.etcdPkiDirectory };
-  await must(world, foundMember(place, argv));
+  await runOrThrow(ctx, foundMember(place, argv));
 }
 
 /**
  * Generates etcd's static pod manifest with the machine's kubeadm. The manifest that was generated during planning may be outdated: it may come from an older
  * kubeadm, or have an older cluster token.
  */
-export async function makeManifest(world: World, view: View, on: HostId, phase: Phase): Promise<MadeMember> {
+export async function makeManifest(ctx: StepContext, view: View, on: HostId, phase: Phase): Promise<MadeMember> {
   const host = view.desired.hosts.get(on);
   if (host === undefined) throw new Error(`${on} is not in the configuration`);
   const facts = view.facts.hosts.get(on);
   const known = facts === undefined ? [] : rememberedOf(facts).manifests;
-  const answer = await ask(world.host, askManifest(host, phase, known), world.signal);
+  const answer = await runRead(ctx.host, askManifest(host, phase, known), ctx.signal);
   const made = manifestOf(answer, host, phase, known);
   if (made.is !== 'made') {
     throw new KeelsonError(
@@ -354,7 +359,7 @@ export async function makeManifest(world: World, view: View, on: HostId, phase: 
   return { config: host.kubeadmConfig[phase], text: made.text };
 }
 
-export async function placeMember(world: World, view: View, on: HostId): Promise<void> {
+export async function placeMember(ctx: StepContext, view: View, on: HostId): Promise<void> {
   if (isEtcdSystemdUnit(view, on))
     throw new KeelsonError(
       'adopt.hold',
@@ -365,26 +370,26 @@ export async function placeMember(world: World, view: View, on: HostId): Promise
           'Run keelson apply, which converts the service to a static pod. During a rotation or a restore, run systemctl disable --now etcd.service on the machine instead.',
       },
     );
-  const made = await makeManifest(world, view, on, 'running');
-  await bringApiServerBack(world, view, on);
-  await must(world, makeDirectory(view.desired.config.spec.etcd.dataDir, '700'));
+  const made = await makeManifest(ctx, view, on, 'running');
+  await bringApiServerBack(ctx, view, on);
+  await runOrThrow(ctx, makeDirectory(view.desired.config.spec.etcd.dataDir, '700'));
   const old = factOf(view, on, 'files').text.get(paths.manifest);
   const [config, text] = [made.config, memberText(view, on, made.text)];
   const process = factOf(view, on, 'etcdProcess');
   const inPlace = !founds(process) && formerKubelet(view, on) === null && !memberLags(view, on);
   if (inPlace && (old === undefined || old === text || process.is === 'absent')) {
-    await placeFiles(world, view, on, [kubeadmFile(config), manifestFile(text)]);
-    if (leftover(view, on)) await must(world, removePaths([paths.preparedManifest]));
+    await placeFiles(ctx, view, on, [kubeadmFile(config), manifestFile(text)]);
+    if (leftover(view, on)) await runOrThrow(ctx, removePaths([paths.preparedManifest]));
     return;
   }
-  if (!founds(process)) await tryMember(world, view, on, text);
-  await letAnotherLead(world, view, on);
-  await exchangeMember(world, view, on, { config, text });
+  if (!founds(process)) await tryMember(ctx, view, on, text);
+  await resignLeadership(ctx, view, on);
+  await exchangeMember(ctx, view, on, { config, text });
 }
 
 /** A stacked etcd member's manifest is generated from the etcd part of kubeadm's configuration. Writes that part to a file on the machine. */
-export async function recordMemberConfig(world: World, view: View, on: HostId): Promise<void> {
-  await placeFiles(world, view, on, memberConfig(view, on));
+export async function recordMemberConfig(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  await placeFiles(ctx, view, on, memberConfig(view, on));
 }
 
 export function memberConfigChanges(view: View, on: HostId): Change[] {
@@ -400,32 +405,32 @@ function memberConfig({ desired }: View, on: HostId): FileSpec[] {
  * Restarts the kubelet and then the member, so that the member starts at once although earlier starts have failed. The kubelet's back-off grows after each
  * failure, and only a restart of the kubelet resets it. That restart does not affect running containers.
  */
-export async function exchangeAgain(world: World, view: View, on: HostId, made: MadeMember): Promise<void> {
-  await must(world, systemctl('restart', [KUBELET]));
-  await exchangeMember(world, view, on, made);
+export async function exchangeAgain(ctx: StepContext, view: View, on: HostId, made: MadeMember): Promise<void> {
+  await runOrThrow(ctx, systemctl('restart', [KUBELET]));
+  await exchangeMember(ctx, view, on, made);
 }
 
 /** Stops the running member, and lets the kubelet start it from this manifest. The member may have run as a static pod or in a standalone container. */
 export async function exchangeMember(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   { config, text }: MadeMember,
 ): Promise<void> {
-  await swapMember(world, view, on, text, [kubeadmFile(config)]);
+  await swapMember(ctx, view, on, text, [kubeadmFile(config)]);
 }
 
 /** Restarts the member with the manifest `text`. The files in `others` are written at the same time. */
 export async function swapMember(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   text: string,
   others: readonly FileSpec[] = [],
 ): Promise<void> {
-  await placeFiles(world, view, on, [...others, { path: paths.preparedManifest, content: text, mode: '600' }]);
+  await placeFiles(ctx, view, on, [...others, { path: paths.preparedManifest, content: text, mode: '600' }]);
   const socket = socketPath(view.desired.criSocket);
   const kubelet = formerKubelet(view, on) === null ? '' : KUBELET;
   const beside = apiServerOf(view, on);
-  await must(world, replaceEtcdPod(paths.preparedManifest, paths.manifest, socket, beside, undefined, kubelet));
+  await runOrThrow(ctx, replaceEtcdPod(paths.preparedManifest, paths.manifest, socket, beside, undefined, kubelet));
 }

@@ -5,14 +5,14 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { size } from '../../model/text.ts';
 import type { EtcdEndpoint } from '../../ports/etcd-admin.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { etcdQuota, isFull, spaceBounds, wastedSpace } from '../../state/etcd/etcd-space.ts';
 import { careOrder } from '../../state/etcd/quorum.ts';
 import { downMinority } from '../../state/minority.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
-import { letAnotherLead } from './leadership.ts';
+import { resignLeadership } from './leadership.ts';
 import { replyOrThrow } from './member-reply.ts';
 
 /** The key of a test write, which shows whether etcd accepts writes again. */
@@ -32,7 +32,7 @@ export const etcdSpace = defineStep({
   title: () => 'free space in etcd, and disarm its alarm',
   reads: () => ['etcd'],
   judge: (_params, view) =>
-    needed(
+    verdictFor(
       isFull(view)
         ? [
             { summary: 'compact the history: discard the earlier values of all keys' },
@@ -41,26 +41,26 @@ export const etcdSpace = defineStep({
           ]
         : [],
     ),
-  apply: async (_params, world, view) => {
+  apply: async (_params, ctx, view) => {
     const members = reachable(view);
     const [first] = members;
     if (first === undefined) throw new Error('etcd has no members');
     const through = clientEndpoint(view.desired, first);
     const { revision } = replyOrThrow(
       first,
-      await world.etcd.get(through, PROBE_KEY, world.signal, { linearizable: true }),
+      await ctx.etcd.get(through, PROBE_KEY, ctx.signal, { linearizable: true }),
     );
-    world.note(`compacting the history before revision ${revision}`);
+    ctx.note(`compacting the history before revision ${revision}`);
     // The result is ignored: compaction fails when an interrupted run has already compacted this revision.
-    await world.etcd.compact(through, revision, world.signal);
+    await ctx.etcd.compact(through, revision, ctx.signal);
     for (const member of members) {
-      await mustAllAnswer(world, view, member.host);
-      await defragment(world, view, member);
-      await mustHaveSpace(world, view, member);
+      await mustAllAnswer(ctx, view, member.host);
+      await defragment(ctx, view, member);
+      await mustHaveSpace(ctx, view, member);
     }
-    for (const alarm of replyOrThrow(first, await world.etcd.alarms(through, world.signal)))
-      if (alarm.type === 'NOSPACE') replyOrThrow(first, await world.etcd.disarm(through, alarm, world.signal));
-    replyOrThrow(first, await world.etcd.put(through, PROBE_KEY, '', world.signal));
+    for (const alarm of replyOrThrow(first, await ctx.etcd.alarms(through, ctx.signal)))
+      if (alarm.type === 'NOSPACE') replyOrThrow(first, await ctx.etcd.disarm(through, alarm, ctx.signal));
+    replyOrThrow(first, await ctx.etcd.put(through, PROBE_KEY, '', ctx.signal));
   },
 });
 
@@ -80,11 +80,11 @@ export const etcdDefragment = defineStep({
     const changes = [{ summary: `give back ${size(wasted.free)} of ${size(wasted.size)}` }];
     return { is: 'needed', changes, effect: 'this member serves no requests meanwhile' };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const member = view.desired.members.find(({ host }) => host === on);
     if (member === undefined) throw new Error(`${on} has no member of etcd`);
-    await letAnotherLead(world, view, on);
-    await defragment(world, view, member);
+    await resignLeadership(ctx, view, on);
+    await defragment(ctx, view, member);
   },
 });
 
@@ -93,26 +93,23 @@ function reachable(view: View): readonly Member[] {
   return careOrder(view).filter(({ host }) => !down.includes(host));
 }
 
-async function defragment(world: World, { desired }: View, member: Member): Promise<void> {
-  world.note(`defragmenting ${member.name}`);
-  replyOrThrow(member, await world.etcd.defragment(clientEndpoint(desired, member), world.signal));
+async function defragment(ctx: StepContext, { desired }: View, member: Member): Promise<void> {
+  ctx.note(`defragmenting ${member.name}`);
+  replyOrThrow(member, await ctx.etcd.defragment(clientEndpoint(desired, member), ctx.signal));
 }
 
 /** Rejects unless all other reachable members answer. A member does not vote during defragmentation, so the quorum depends on the others. */
-async function mustAllAnswer(world: World, view: View, but: HostId): Promise<void> {
+async function mustAllAnswer(ctx: StepContext, view: View, but: HostId): Promise<void> {
   const [{ desired }, down] = [view, downMinority(view)];
   for (const member of desired.members) {
     if (member.host === but || down.includes(member.host)) continue;
     const endpoint: EtcdEndpoint = clientEndpoint(desired, member);
-    replyOrThrow(member, await world.etcd.get(endpoint, PROBE_KEY, world.signal, { linearizable: true }));
+    replyOrThrow(member, await ctx.etcd.get(endpoint, PROBE_KEY, ctx.signal, { linearizable: true }));
   }
 }
 
-async function mustHaveSpace(world: World, view: View, member: Member): Promise<void> {
-  const { dbSizeBytes } = replyOrThrow(
-    member,
-    await world.etcd.status(clientEndpoint(view.desired, member), world.signal),
-  );
+async function mustHaveSpace(ctx: StepContext, view: View, member: Member): Promise<void> {
+  const { dbSizeBytes } = replyOrThrow(member, await ctx.etcd.status(clientEndpoint(view.desired, member), ctx.signal));
   const quota = etcdQuota(view, member.host);
   if (dbSizeBytes * 100 < spaceBounds.fullPercent * quota) return;
   throw new KeelsonError(

@@ -12,9 +12,9 @@ import { askFact } from '../../facts/probe.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { fullDisk } from '../../state/etcd/etcd-disk-space.ts';
-import { wordsOf } from '../kubernetes/kubeadm/kubeadm.ts';
+import { readNodeLogs } from '../kubernetes/kubeadm/run-kubeadm.ts';
 import { waitUntil } from '../lib/wait.ts';
 
 const POLL_MS = 200;
@@ -30,20 +30,20 @@ const STARTS_MS = 120_000;
  * Waits until the member answers with its new manifest. If etcd exits repeatedly, for example because of an unknown flag, rejects with an error that quotes
  * etcd's log. If the member is only slow, the wait ends without an error, and the step's own check decides.
  */
-export async function etcdStarts(world: World, { desired }: View, on: HostId): Promise<void> {
+export async function etcdStarts(ctx: StepContext, { desired }: View, on: HostId): Promise<void> {
   const member = desired.members.find(({ host }) => host === on);
   if (member === undefined) return;
-  const begun = world.clock.monotonicMs();
+  const begun = ctx.clock.monotonicMs();
   let looks = 1;
   let delayedMs = 0;
-  await waitUntil(world, { withinMs: LONGEST_BACK_OFF_MS + STARTS_MS, everyMs: POLL_MS, mayStop: false }, async () => {
-    const status = await world.etcd.status(clientEndpoint(desired, member), world.signal);
+  await waitUntil(ctx, { withinMs: LONGEST_BACK_OFF_MS + STARTS_MS, everyMs: POLL_MS, mayStop: false }, async () => {
+    const status = await ctx.etcd.status(clientEndpoint(desired, member), ctx.signal);
     if (status.is === 'ok') return null;
-    const waitedMs = world.clock.monotonicMs() - begun;
+    const waitedMs = ctx.clock.monotonicMs() - begun;
     if (waitedMs >= looks * LOOK_MS) {
       looks += 1;
-      await mustHaveSpace(world, desired, on);
-      const words = await wordsOf(world, (text) => text);
+      await mustHaveSpace(ctx, desired, on);
+      const words = await readNodeLogs(ctx, (text) => text);
       const cause = words !== null && failsToStart(words, 'etcd', waitedMs) ? causeIn(words, on, '', ['etcd']) : null;
       if (words !== null && cause !== null)
         throw new KeelsonError('etcd.ends', cause.message, {
@@ -52,11 +52,11 @@ export async function etcdStarts(world: World, { desired }: View, on: HostId): P
           output: nodeLogsText(words),
         });
       if (words !== null && isInBackOff(words, 'etcd')) {
-        if (delayedMs === 0) world.note(backOffNote('etcd'));
+        if (delayedMs === 0) ctx.note(backOffNote('etcd'));
         delayedMs = waitedMs;
       }
     }
-    return waitedMs < delayedMs + STARTS_MS * (world.patience ?? 1) ? status.message : null;
+    return waitedMs < delayedMs + STARTS_MS * (ctx.patience ?? 1) ? status.message : null;
   });
 }
 
@@ -64,8 +64,8 @@ export async function etcdStarts(world: World, { desired }: View, on: HostId): P
  * Rejects if the disk has filled up while keelson waits for etcd to start. This check runs before etcd's log is read, because etcd cannot log the cause if its
  * log is on the same full disk.
  */
-async function mustHaveSpace(world: World, desired: View['desired'], on: HostId): Promise<void> {
-  const data = await askFact(world.host, etcdDataProbe, desired, world.signal);
+async function mustHaveSpace(ctx: StepContext, desired: View['desired'], on: HostId): Promise<void> {
+  const data = await askFact(ctx.host, etcdDataProbe, desired, ctx.signal);
   const full = fullDisk(data, on);
   if (full !== null) throw new KeelsonError(full.code, full.message, { host: on, action: full.action });
 }

@@ -5,13 +5,13 @@ import { clientEndpoint } from '../../facts/etcd.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { readInitialCluster } from '../../ports/commands/etcd/etcd.ts';
 import { LET_GO, putAside } from '../../ports/commands/etcd/restore.ts';
 import { makeDirectory } from '../../ports/commands/files/files.ts';
 import { clearData, endStaticPod } from '../../ports/commands/reset/reset.ts';
 import type { EtcdEndpoint, EtcdMember, Reply } from '../../ports/etcd-admin.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { manifestCommand } from '../../render/manifest.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { countsInVain, lossOf } from '../../state/etcd/lost-member.ts';
@@ -19,11 +19,11 @@ import { hasManifest, memberHealth } from '../../state/etcd/member-health.ts';
 import { isMember } from '../../state/etcd/new-member.ts';
 import { factOf } from '../../state/fact.ts';
 import { kubeletUnit } from '../kubernetes/kubelet/restart-kubelet.ts';
-import { must } from '../lib/must.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { refuseEndedService } from '../lib/service.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { whenConnected } from '../lib/when-connected.ts';
-import { exchangeAgain, exchangeMember, makeManifest, placeMember, startApart } from './etcd-member.ts';
+import { exchangeAgain, exchangeMember, makeManifest, placeMember, startOutsideKubelet } from './etcd-member.ts';
 
 const POLL_MS = 100;
 /** How often to check whether a member that does not answer still runs. */
@@ -38,7 +38,7 @@ const LOOK_MS = 3_000;
  * A learner left by an earlier attempt never had a vote, so it is replaced. kubeadm's phase etcd-join is not used: with kubeadm's manifest, a member that has
  * lost its data would start again, and vote with an empty log.
  */
-export async function joinMember(world: World, view: View, on: HostId): Promise<void> {
+export async function joinMember(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const { desired } = view;
   const self = memberOf(view, on);
   // The join needs another healthy member to send its requests to. Members that a later step removes are considered too, because one of them may be the only
@@ -49,12 +49,12 @@ export async function joinMember(world: World, view: View, on: HostId): Promise<
     throw new KeelsonError('etcd.not-healthy', `no member of etcd is healthy, so ${on} cannot join`, {
       action: 'Run keelson status, and repair the existing etcd members. Then run the same command again.',
     });
-  const joining = { world, view, on, self, through: clientEndpoint(desired, other) };
+  const joining = { ctx, view, on, self, through: clientEndpoint(desired, other) };
   const listed = await membersOf(joining);
   const known = listed.find(({ peerUrls }) => peerUrls.includes(self.peerUrl));
   const isLost = countsInVain(view, on) || lossOf(view, on) === 'elsewhere';
   // The member is already a voter, so only a missing static pod is created here. Other steps correct everything else.
-  if (known?.isLearner === false && !isLost) return hasManifest(view, on) ? undefined : placeMember(world, view, on);
+  if (known?.isLearner === false && !isLost) return hasManifest(view, on) ? undefined : placeMember(ctx, view, on);
   if (known?.isLearner === true && (await follows(joining, known))) return promote(joining, known.id);
   const lost = desired.members.filter(({ host }) => (host === on ? isLost : countsInVain(view, host)));
   for (const one of listed) {
@@ -63,17 +63,17 @@ export async function joinMember(world: World, view: View, on: HostId): Promise<
     // left over from an interrupted join.
     if (!isLearner && !lost.some((member) => isMember(one, member))) continue;
     const why = isLearner ? 'which is left over from an interrupted join' : 'which rejoins';
-    world.note(`removes the member ${id} (${peerUrls.join(', ')}), ${why}`, 'important');
-    const remove = () => world.etcd.memberRemove(joining.through, id, world.signal);
-    told(on, 'does not remove a member', await whenConnected(world, remove));
+    ctx.note(`removes the member ${id} (${peerUrls.join(', ')}), ${why}`, 'important');
+    const remove = () => ctx.etcd.memberRemove(joining.through, id, ctx.signal);
+    told(on, 'does not remove a member', await whenConnected(ctx, remove));
   }
-  world.note('etcd: a learner, until it has the data');
+  ctx.note('etcd: a learner, until it has the data');
   await clear(joining);
   await promote(joining, await begin(joining));
 }
 
 interface Joining {
-  world: World;
+  ctx: StepContext;
   view: View;
   on: HostId;
   self: Member;
@@ -86,19 +86,19 @@ function memberOf({ desired }: View, on: HostId): Member {
   return member;
 }
 
-async function membersOf({ world, on, through }: Joining): Promise<readonly EtcdMember[]> {
+async function membersOf({ ctx, on, through }: Joining): Promise<readonly EtcdMember[]> {
   const { members } = told(
     on,
     'does not tell its members',
-    await world.etcd.members(through, world.signal, { linearizable: true }),
+    await ctx.etcd.members(through, ctx.signal, { linearizable: true }),
   );
   return members;
 }
 
 /** Whether the listed member already runs on this machine as a static pod, and lacks only the promotion to a voter. */
-async function follows({ world, view, on, self }: Joining, { id }: EtcdMember): Promise<boolean> {
+async function follows({ ctx, view, on, self }: Joining, { id }: EtcdMember): Promise<boolean> {
   if (!hasManifest(view, on)) return false;
-  const status = await world.etcd.status(clientEndpoint(view.desired, self), world.signal);
+  const status = await ctx.etcd.status(clientEndpoint(view.desired, self), ctx.signal);
   return status.is === 'ok' && status.value.memberId === id;
 }
 
@@ -108,50 +108,50 @@ async function follows({ world, view, on, self }: Joining, { id }: EtcdMember): 
  * If the old member is no longer in etcd's member list, its data is moved aside instead. That member may have been unreachable during a restore, and may have
  * the only copy of the writes since the backup. Unreadable data is moved aside too, because only a log line says that it is useless.
  */
-async function clear({ world, view, on }: Joining): Promise<void> {
+async function clear({ ctx, view, on }: Joining): Promise<void> {
   const { dataDir } = view.desired.config.spec.etcd;
   const data = factOf(view, on, 'etcdData');
   const former = formerDataDir(view, on);
   if (hasManifest(view, on) || factOf(view, on, 'etcdProcess').is === 'running')
-    await must(world, endStaticPod(paths.manifest, former ?? dataDir));
-  if (former !== null) await must(world, clearData(former, 'remove'));
+    await runOrThrow(ctx, endStaticPod(paths.manifest, former ?? dataDir));
+  if (former !== null) await runOrThrow(ctx, clearData(former, 'remove'));
   const loss = lossOf(view, on);
-  if (loss === 'removed' || loss === 'damaged') await must(world, putAside(dataDir, LET_GO));
-  if (data.is === 'data' || data.is === 'remains') await must(world, clearData(dataDir, 'keep'));
-  await must(world, makeDirectory(dataDir, '700'));
+  if (loss === 'removed' || loss === 'damaged') await runOrThrow(ctx, putAside(dataDir, LET_GO));
+  if (data.is === 'data' || data.is === 'remains') await runOrThrow(ctx, clearData(dataDir, 'keep'));
+  await runOrThrow(ctx, makeDirectory(dataDir, '700'));
 }
 
 /** Starts the new member, waits until the member runs as a static pod, and returns its id. */
 async function begin(joining: Joining): Promise<string> {
-  const { world, view, on, self, through } = joining;
-  const made = await makeManifest(world, view, on, 'running');
-  const added = await whenConnected(world, () => world.etcd.memberAdd(through, self.peerUrl, world.signal));
+  const { ctx, view, on, self, through } = joining;
+  const made = await makeManifest(ctx, view, on, 'running');
+  const added = await whenConnected(ctx, () => ctx.etcd.memberAdd(through, self.peerUrl, ctx.signal));
   const { id, members } = told(on, 'takes no further member', added);
   // `initial-cluster` must list all members, but only at the member's first start.
   const list = members.map((m) => `${m.id === id ? self.name : m.name}=${m.peerUrls[0]}`).join(',');
   const argv = manifestCommand(made.text).map((arg) =>
     arg.startsWith('--initial-cluster=') ? `--initial-cluster=${list}` : arg,
   );
-  await startApart(world, view, made.text, argv);
-  let nextLook = world.clock.monotonicMs() + LOOK_MS;
+  await startOutsideKubelet(ctx, view, made.text, argv);
+  let nextLook = ctx.clock.monotonicMs() + LOOK_MS;
   await until(joining, 'does not follow the others', async () => {
-    const status = await world.etcd.status(clientEndpoint(view.desired, self), world.signal);
-    if (status.is === 'failed' && world.clock.monotonicMs() > nextLook) {
+    const status = await ctx.etcd.status(clientEndpoint(view.desired, self), ctx.signal);
+    if (status.is === 'failed' && ctx.clock.monotonicMs() > nextLook) {
       await refuseEnded(joining);
-      nextLook = world.clock.monotonicMs() + LOOK_MS;
+      nextLook = ctx.clock.monotonicMs() + LOOK_MS;
     }
     if (status.is === 'failed') return status.message;
     const { leaderId, raftAppliedIndex } = status.value;
     return leaderId === null || raftAppliedIndex === '0' ? 'it has heard of no leader' : null;
   });
-  world.note('etcd: handing the member over to the kubelet');
-  await (lossOf(view, on) === null ? exchangeMember : exchangeAgain)(world, view, on, made);
+  ctx.note('etcd: handing the member over to the kubelet');
+  await (lossOf(view, on) === null ? exchangeMember : exchangeAgain)(ctx, view, on, made);
   return id;
 }
 
 /** Rejects when the member's container has exited. A member that cannot reach the other members exits after a while, and nothing restarts it. */
-async function refuseEnded({ world, on }: Joining): Promise<void> {
-  const { stdout } = await ask(world.host, readInitialCluster(), world.signal);
+async function refuseEnded({ ctx, on }: Joining): Promise<void> {
+  const { stdout } = await runRead(ctx.host, readInitialCluster(), ctx.signal);
   const said = exitReason(stdout.split('\n'));
   if (said === '') return;
   throw new KeelsonError(
@@ -166,16 +166,16 @@ async function refuseEnded({ world, on }: Joining): Promise<void> {
 }
 
 async function promote(joining: Joining, id: string): Promise<void> {
-  const { world, view, through } = joining;
+  const { ctx, view, through } = joining;
   const isPromoted = async (): Promise<string | null> => {
-    const promoted = await world.etcd.memberPromote(through, id, world.signal);
+    const promoted = await ctx.etcd.memberPromote(through, id, ctx.signal);
     if (promoted.is === 'ok') return null;
     // The member may have been promoted although the answer was lost, so etcd's member list decides.
     const now = (await membersOf(joining)).find((m) => m.id === id);
     return now?.isLearner === false ? null : promoted.message;
   };
   // If the promotion times out, the kubelet is checked too, because it now runs the learner. etcd's error would not reveal that the kubelet has exited.
-  await until(joining, 'gets no vote', isPromoted, () => refuseEndedService(world, view, kubeletUnit));
+  await until(joining, 'gets no vote', isPromoted, () => refuseEndedService(ctx, view, kubeletUnit));
 }
 
 /**
@@ -183,14 +183,14 @@ async function promote(joining: Joining, id: string): Promise<void> {
  * before that, it calls `explain`, which may reject with a more precise error.
  */
 async function until(
-  { world, view, on }: Joining,
+  { ctx, view, on }: Joining,
   fails: string,
   look: () => Promise<string | null>,
   explain?: () => Promise<void>,
 ): Promise<void> {
   const within = view.desired.config.spec.timeouts.memberHealthy;
   const wait = { within, everyMs: POLL_MS, mayStop: false };
-  const why = await waitUntil(world, wait, look);
+  const why = await waitUntil(ctx, wait, look);
   if (why === null) return;
   await explain?.();
   throw new KeelsonError('etcd.not-healthy', `the new member of etcd on ${on} ${fails} within ${within}: ${why}`, {

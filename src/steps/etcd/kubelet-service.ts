@@ -13,8 +13,8 @@ import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { makeDirectory } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import type { World } from '../../ports/world.ts';
 import { etcdKubeletConfig } from '../../render/kubelet-config.ts';
 import { kubeletDropIn } from '../../render/systemd.ts';
 import { isAdoptedMachine, unitOn } from '../../state/adoption/adopted.ts';
@@ -25,12 +25,12 @@ import { restartReplacesEtcd } from '../../state/nodes/pod-cgroup.ts';
 import { etcdReplaced } from '../kubernetes/kubelet/pods-replaced.ts';
 import { kubeletUnit } from '../kubernetes/kubelet/restart-kubelet.ts';
 import { fileChanges, folderChanges, restartRisk } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { previousFiles, restartService } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
-import { letAnotherLead } from './leadership.ts';
+import { resignLeadership } from './leadership.ts';
 
 /**
  * Runs the kubelet as the service manager for etcd's static pod. In a running cluster, kubelets restart on one machine at a time. etcd's container usually
@@ -74,18 +74,18 @@ export const kubeletService = defineStep({
     if (changes.length === 0) return { is: 'satisfied' };
     return { is: 'needed', changes, risk: restartRisk(view, on) };
   },
-  apply: async (_params, world, view, on) => {
-    await must(world, makeDirectory(paths.manifestDirectory, '700'));
-    await placeFiles(world, view, on, kubeletFiles(view, on));
-    if (factOf(view, on, 'units').get(KUBELET)?.enabled !== true) await must(world, systemctl('enable', [KUBELET]));
-    await must(world, systemctl('daemon-reload'));
-    await mustBeOurs(world, view, on);
+  apply: async (_params, ctx, view, on) => {
+    await runOrThrow(ctx, makeDirectory(paths.manifestDirectory, '700'));
+    await placeFiles(ctx, view, on, kubeletFiles(view, on));
+    if (factOf(view, on, 'units').get(KUBELET)?.enabled !== true) await runOrThrow(ctx, systemctl('enable', [KUBELET]));
+    await runOrThrow(ctx, systemctl('daemon-reload'));
+    await mustBeOurs(ctx, view, on);
     const endsEtcd = restartEndsEtcd(view, on);
-    if (endsEtcd) await letAnotherLead(world, view, on);
+    if (endsEtcd) await resignLeadership(ctx, view, on);
     const previous = previousFiles(view, on, kubeletFiles(view, on));
-    if (needsWait(view)) await restartService(world, view, kubeletUnit, { previous });
-    else await must(world, systemctl('restart', [KUBELET]));
-    if (endsEtcd) await etcdReplaced(world, view, on);
+    if (needsWait(view)) await restartService(ctx, view, kubeletUnit, { previous });
+    else await runOrThrow(ctx, systemctl('restart', [KUBELET]));
+    if (endsEtcd) await etcdReplaced(ctx, view, on);
   },
 });
 
@@ -114,8 +114,8 @@ export function restartEndsEtcd(view: View, on: HostId): boolean {
 }
 
 /** Checks the unit again before the kubelet is started, because another drop-in may have appeared since the facts were read. */
-async function mustBeOurs(world: World, view: View, on: HostId): Promise<void> {
-  const units = await askFact(world.host, unitsProbe, view.desired, world.signal);
+async function mustBeOurs(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  const units = await askFact(ctx.host, unitsProbe, view.desired, ctx.signal);
   const override = overriding(view, on, units.get(KUBELET), 'files placed');
   if (override === null) return;
   const { code, message, action } = overridden(on, override);

@@ -5,9 +5,9 @@ import { BEFORE_RESTORE, putBack, RESTORED } from '../../ports/commands/etcd/res
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { canPutBack, copiedTo, keptOn } from '../../state/etcd/set-aside-data.ts';
 import { factOf } from '../../state/fact.ts';
-import { needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { placeMember } from './etcd-member.ts';
 
@@ -24,8 +24,8 @@ export const oldDataRemoved = defineStep({
   stops: () => [],
   title: (_params, on) => `remove the old data that earlier restores kept on ${on}`,
   reads: (_params, on) => [{ on, fact: 'etcdData' }],
-  judge: (_params, view, on) => needed(oldFolders(view, on).map((path) => ({ summary: `remove ${path}` }))),
-  apply: (_params, world, view, on) => must(world, removePaths(oldFolders(view, on))),
+  judge: (_params, view, on) => verdictFor(oldFolders(view, on).map((path) => ({ summary: `remove ${path}` }))),
+  apply: (_params, ctx, view, on) => runOrThrow(ctx, removePaths(oldFolders(view, on))),
 });
 
 function oldFolders(view: View, on: HostId): readonly string[] {
@@ -51,11 +51,11 @@ export const oldDataBack = defineStep({
   reads: (_params, on) => [...(['files', 'etcdData', 'etcdProcess'] as const).map((fact) => ({ on, fact })), 'vault'],
   judge: (_params, view, on) => {
     if (!canPutBack(view).includes(on)) return { is: 'satisfied' };
-    return needed([{ summary: 'as it was when a restore put it aside: no other data has been used since' }]);
+    return verdictFor([{ summary: 'as it was when a restore put it aside: no other data has been used since' }]);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const { config, cluster, hosts } = view.desired;
-    await must(world, putBack(config.spec.etcd.dataDir, cluster.etcdClusterId ?? ''));
-    if (hosts.has(on)) await placeMember(world, view, on);
+    await runOrThrow(ctx, putBack(config.spec.etcd.dataDir, cluster.etcdClusterId ?? ''));
+    if (hosts.has(on)) await placeMember(ctx, view, on);
   },
 });

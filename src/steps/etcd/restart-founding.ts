@@ -9,9 +9,9 @@ import { isBootstrapped } from '../../ports/vault.ts';
 import { kubeadmConfigOn } from '../../state/etcd/kubeadm-config.ts';
 import { givenUpBy, tokenInstead } from '../../state/etcd/replaced-cluster-id.ts';
 import { factIfKnown, factOf, fileExists, textOn } from '../../state/fact.ts';
-import { needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { hostsParam, noParams } from '../lib/params.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 
 /** The traces that the current bootstrap attempt has left on a machine. */
@@ -54,9 +54,9 @@ export const bootstrapStop = defineStep({
     const changes: Change[] = [];
     if (trace?.manifest) changes.push({ summary: `remove ${paths.manifest}` });
     if (trace?.manifest || trace?.process) changes.push({ summary: 'end etcd' });
-    return needed(changes);
+    return verdictFor(changes);
   },
-  apply: (_params, world, view) => must(world, endStaticPod(paths.manifest, view.desired.config.spec.etcd.dataDir)),
+  apply: (_params, ctx, view) => runOrThrow(ctx, endStaticPod(paths.manifest, view.desired.config.spec.etcd.dataDir)),
 });
 
 /** Empties etcd's data directory on one machine before a failed bootstrap starts again. etcd was stopped on all machines before. */
@@ -74,15 +74,15 @@ export const bootstrapClear = defineStep({
     if (problem !== null) return { is: 'blocked', finding: problem };
     const trace = traceOf(view, on);
     const { dataDir } = view.desired.config.spec.etcd;
-    if (trace?.data) return needed([{ summary: `empty ${dataDir}` }]);
+    if (trace?.data) return verdictFor([{ summary: `empty ${dataDir}` }]);
     // Until etcd is stopped, it may still write to the data directory, even if that is empty now.
-    return needed(
+    return verdictFor(
       trace?.manifest || trace?.process
         ? [{ summary: `empty ${dataDir}, if etcd writes to it before it is stopped` }]
         : [],
     );
   },
-  apply: (_params, world, view) => must(world, clearData(view.desired.config.spec.etcd.dataDir, 'keep')),
+  apply: (_params, ctx, view) => runOrThrow(ctx, clearData(view.desired.config.spec.etcd.dataDir, 'keep')),
 });
 
 /**
@@ -106,10 +106,10 @@ export const bootstrapRestart = defineStep<{ hosts: readonly HostId[] }, { hosts
         is: 'blocked',
         finding: refused(`etcd on ${left.on} is not stopped and cleared`, 'Run the same command again.'),
       };
-    return needed(traces.length === 0 ? [] : [{ summary: 'etcd’s initial-cluster-token: another one' }]);
+    return verdictFor(traces.length === 0 ? [] : [{ summary: 'etcd’s initial-cluster-token: another one' }]);
   },
-  apply: (_params, world, { desired: { cluster } }) =>
-    world.vault.restartFounding(tokenInstead(`${cluster.name}-${world.random.hex(8)}`, givenUpBy(cluster.token))),
+  apply: (_params, ctx, { desired: { cluster } }) =>
+    ctx.vault.restartFounding(tokenInstead(`${cluster.name}-${ctx.random.hex(8)}`, givenUpBy(cluster.token))),
 });
 
 function traceReads(on: HostId) {

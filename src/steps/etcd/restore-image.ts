@@ -3,10 +3,10 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { furtherImage, memberImage } from '../../state/etcd/restore-image.ts';
 import { factOf } from '../../state/fact.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { keepImages } from '../lib/keep-images.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
@@ -25,22 +25,22 @@ export const restoreImage = defineStep({
   judge: (_params, view, on) => {
     const image = furtherImage(memberImage(view, on));
     const isThere = image === null || factOf(view, on, 'images')?.includes(image) === true;
-    return needed(isThere ? [] : [{ summary: `pull ${image}` }]);
+    return verdictFor(isThere ? [] : [{ summary: `pull ${image}` }]);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const image = furtherImage(memberImage(view, on));
     if (image === null) return;
-    await fetchRestoreImage(world, view, on, image);
-    await keepImages(world, view, [image]);
+    await fetchRestoreImage(ctx, view, on, image);
+    await keepImages(ctx, view, [image]);
   },
 });
 
 /** Gives the machine the image with which it restores, from the bundle or else from the registry. `ctr run` pulls nothing itself. */
-export async function fetchRestoreImage(world: World, view: View, on: HostId, image: string): Promise<void> {
+export async function fetchRestoreImage(ctx: StepContext, view: View, on: HostId, image: string): Promise<void> {
   const { software, criSocket } = view.desired;
   if (software.source === 'bundle' && missingImages(view, on, software.bundle).some(({ name }) => name === image))
-    return importImages(world, view, on, software.bundle);
-  const { exitCode, stderr } = await world.host.run(pullImages(socketPath(criSocket), [image]), world.signal);
+    return importImages(ctx, view, on, software.bundle);
+  const { exitCode, stderr } = await ctx.host.run(pullImages(socketPath(criSocket), [image]), ctx.signal);
   if (exitCode === 0) return;
   const add =
     software.source === 'bundle'

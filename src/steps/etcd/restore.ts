@@ -7,14 +7,14 @@ import { BEFORE_RESTORE, INSTEAD_OF, putAside, RESTORED } from '../../ports/comm
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { endComponent } from '../../ports/commands/kubeadm/replace-static-pod.ts';
 import { endStaticPod } from '../../ports/commands/reset/reset.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { hasManifest } from '../../state/etcd/member-health.ts';
 import { factOf } from '../../state/fact.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { keepImages } from '../lib/keep-images.ts';
-import { must } from '../lib/must.ts';
 import { textParams } from '../lib/params.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { recordRestored } from '../machine/host-record.ts';
@@ -53,18 +53,18 @@ export const restoreStop = defineStep<StopParams, StopParams>({
       changes.push({ summary: `move what is in ${dataDir} to ${dataDir}/${BEFORE_RESTORE}${from}` });
     for (const path of unusedBefore(view, on, restore))
       changes.push({ summary: `remove ${path}, which an earlier restore copied there and never used` });
-    return needed(changes);
+    return verdictFor(changes);
   },
-  apply: async ({ from, restore }, world, view, on) => {
+  apply: async ({ from, restore }, ctx, view, on) => {
     const { dataDir } = view.desired.config.spec.etcd;
     // A kubelet under disk pressure removes an image seconds after its pod ends, and the machine may reach no registry.
-    await keepImages(world, view, stoppedImages(view, on));
-    if (runsApiServer(view, on)) await must(world, endComponent('kube-apiserver', paths.apiServerManifest));
+    await keepImages(ctx, view, stoppedImages(view, on));
+    if (runsApiServer(view, on)) await runOrThrow(ctx, endComponent('kube-apiserver', paths.apiServerManifest));
     if (hasManifest(view, on) || factOf(view, on, 'etcdProcess').is === 'running')
-      await must(world, endStaticPod(paths.manifest, dataDir));
-    await must(world, putAside(dataDir, from));
+      await runOrThrow(ctx, endStaticPod(paths.manifest, dataDir));
+    await runOrThrow(ctx, putAside(dataDir, from));
     const unused = unusedBefore(view, on, restore);
-    if (unused.length > 0) await must(world, removePaths(unused));
+    if (unused.length > 0) await runOrThrow(ctx, removePaths(unused));
   },
 });
 
@@ -121,36 +121,36 @@ export const etcdRestored = defineStep<BackupParams, BackupParams>({
     if (view.desired.cluster.etcdClusterId !== from) return { is: 'satisfied' };
     const finding = otherVersion(factOf(view, on, 'manifests').running, on, etcdVersion);
     if (finding !== null) return { is: 'blocked', finding };
-    return needed([
+    return verdictFor([
       { summary: `the data of ${createdAt}, revision ${revision}` },
       { summary: 'etcd continues as a new cluster with this one member' },
     ]);
   },
-  apply: async ({ from, restore }, world, view, on) => {
+  apply: async ({ from, restore }, ctx, view, on) => {
     const { dataDir } = view.desired.config.spec.etcd;
     // An earlier attempt may have started the member already.
-    await must(world, endStaticPod(paths.manifest, dataDir));
+    await runOrThrow(ctx, endStaticPod(paths.manifest, dataDir));
     // Before the member starts, the vault records on which machine etcd is being restored. The new cluster id is not known yet, so this call passes the old one
     // (`from`). If the run is interrupted before the new id is recorded, the vault still shows which member may already serve clients.
-    await world.vault.etcdRestored(from, on);
-    await must(world, putAside(dataDir, from, restore));
-    await placeMember(world, view, on);
-    const clusterId = await leads(world, view, on);
-    await world.vault.etcdRestored(clusterId, on);
-    await recordRestored(world, view, on, clusterId);
-    await must(world, removePaths([`${dataDir}/member/${INSTEAD_OF}${from}`]));
+    await ctx.vault.etcdRestored(from, on);
+    await runOrThrow(ctx, putAside(dataDir, from, restore));
+    await placeMember(ctx, view, on);
+    const clusterId = await leads(ctx, view, on);
+    await ctx.vault.etcdRestored(clusterId, on);
+    await recordRestored(ctx, view, on, clusterId);
+    await runOrThrow(ctx, removePaths([`${dataDir}/member/${INSTEAD_OF}${from}`]));
   },
 });
 
 /** Waits until the member is the leader, and returns its cluster id. */
-async function leads(world: World, { desired }: View, on: HostId): Promise<string> {
+async function leads(ctx: StepContext, { desired }: View, on: HostId): Promise<string> {
   const member = desired.members.find(({ host }) => host === on);
   if (member === undefined) throw new Error(`${on} has no member of etcd`);
   const within = desired.config.spec.timeouts.memberHealthy;
   let clusterId = '';
   const wait = { within, everyMs: POLL_MS, mayStop: true };
-  const late = await waitUntil(world, wait, async () => {
-    const status = await world.etcd.status(clientEndpoint(desired, member), world.signal);
+  const late = await waitUntil(ctx, wait, async () => {
+    const status = await ctx.etcd.status(clientEndpoint(desired, member), ctx.signal);
     if (status.is === 'failed') return status.message;
     clusterId = status.value.clusterId;
     return status.value.leaderId === status.value.memberId ? null : 'it does not lead yet';

@@ -1,8 +1,8 @@
 import { manifestImage } from '../../render/manifest.ts';
 import { factOf } from '../../state/fact.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { defineStep } from '../lib/types.ts';
-import { bringData, bumpOf, otherVersion } from './bring-data.ts';
+import { bringData, otherVersion, revisionBump } from './bring-data.ts';
 import { makeManifest } from './etcd-member.ts';
 import { type BackupParams, backupParams } from './restore.ts';
 
@@ -28,18 +28,18 @@ export const etcdDataBrought = defineStep<BackupParams, BackupParams>({
     const finding = otherVersion(factOf(view, on, 'manifests').running, on, etcdVersion);
     if (finding !== null) return { is: 'blocked', finding };
     const { dataDir } = view.desired.config.spec.etcd;
-    return needed([
+    return verdictFor([
       { summary: `restore it to a directory of its own in ${dataDir}; nothing is stopped before that is done` },
     ]);
   },
-  apply: async ({ from, file, sha256, bytes, revision, etcdVersion, restore }, world, view, on) => {
+  apply: async ({ from, file, sha256, bytes, revision, etcdVersion, restore }, ctx, view, on) => {
     const { cluster, members } = view.desired;
     const member = members.find(({ host }) => host === on);
-    const image = manifestImage((await makeManifest(world, view, on, 'running')).text);
+    const image = manifestImage((await makeManifest(ctx, view, on, 'running')).text);
     if (member === undefined || image === null) throw new Error(`${on} can have no member of etcd`);
-    const token = `${cluster.name}-${world.random.hex(8)}`;
-    const bump = bumpOf(Number(revision), world.clock.now());
+    const token = `${cluster.name}-${ctx.random.hex(8)}`;
+    const bump = revisionBump(Number(revision), ctx.clock.now());
     const data = { file, sha256, sizeBytes: Number(bytes), etcdVersion, bump, token, insteadOf: from, restore };
-    await bringData(world, view, { member, members: [member], image }, data);
+    await bringData(ctx, view, { member, members: [member], image }, data);
   },
 });

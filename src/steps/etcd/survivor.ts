@@ -3,17 +3,17 @@ import { SURVIVOR_COPY, SURVIVOR_PORT } from '../../desired/survivor.ts';
 import { exitReason } from '../../diagnosis/exit-reason.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask, ifAnswered } from '../../ports/answer.ts';
+import { ifAnswered, runRead } from '../../ports/answer.ts';
 import { readInitialCluster, showsDamage } from '../../ports/commands/etcd/etcd.ts';
 import { endSurvivor, wakeSurvivor } from '../../ports/commands/etcd/survivor.ts';
 import type { EtcdEndpoint } from '../../ports/etcd-admin.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { isBetween } from '../../state/etcd/set-aside-data.ts';
 import { factOf } from '../../state/fact.ts';
-import { needed } from '../lib/compare.ts';
-import { must, mustTell } from '../lib/must.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { wordParam } from '../lib/params.ts';
+import { outputOrThrow, runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { makeManifest } from './etcd-member.ts';
@@ -46,7 +46,7 @@ export const etcdSurvivor = defineStep<Work, Work>({
     const data = factOf(view, on, 'etcdData');
     const hasData = data.is === 'data' || isBetween(view, on);
     if (work === 'begin' ? !hasData || data.survivor === true : data.survivor !== true) return { is: 'satisfied' };
-    return needed(
+    return verdictFor(
       work === 'begin'
         ? [
             {
@@ -56,24 +56,24 @@ export const etcdSurvivor = defineStep<Work, Work>({
         : [{ summary: 'stop the temporary etcd' }],
     );
   },
-  apply: async ({ work }, world, view, on) => {
+  apply: async ({ work }, ctx, view, on) => {
     const { dataDir } = view.desired.config.spec.etcd;
     const socket = socketPath(view.desired.criSocket);
-    if (work === 'end') return must(world, endSurvivor(socket, dataDir, SURVIVOR_COPY));
-    const image = manifestImage((await makeManifest(world, view, on, 'running')).text);
+    if (work === 'end') return runOrThrow(ctx, endSurvivor(socket, dataDir, SURVIVOR_COPY));
+    const image = manifestImage((await makeManifest(ctx, view, on, 'running')).text);
     if (image === null) throw new KeelsonError('internal', 'kubeadm’s manifest names no image');
     const clusterId = view.desired.cluster.etcdClusterId ?? '';
     const place = { copy: SURVIVOR_COPY, port: SURVIVOR_PORT, clusterId };
     const command = wakeSurvivor({ socket, image, dataDir, pkiDir: paths.etcdPkiDirectory }, place);
-    if ((await mustTell(world, command)).stdout.trim() === 'none') return;
-    const { why, log } = await startsOrExits(world, on);
+    if ((await outputOrThrow(ctx, command)).stdout.trim() === 'none') return;
+    const { why, log } = await startsOrExits(ctx, on);
     if (why === null) return;
     if (log.some(showsDamage)) {
-      world.note(`etcd cannot read the data of ${on}, so the restore does not use it: ${why}`, 'important');
+      ctx.note(`etcd cannot read the data of ${on}, so the restore does not use it: ${why}`, 'important');
       return;
     }
     // The next attempt would count as done if the copy stayed, and the restore would go on without this member's data.
-    await must(world, endSurvivor(socket, dataDir, SURVIVOR_COPY));
+    await runOrThrow(ctx, endSurvivor(socket, dataDir, SURVIVOR_COPY));
     throw new KeelsonError(
       'etcd.not-healthy',
       `a temporary etcd with a copy of the data of ${on} does not start: ${why}`,
@@ -87,15 +87,15 @@ export const etcdSurvivor = defineStep<Work, Work>({
 });
 
 /** Waits until the temporary etcd leads or has exited. `why` is null if it leads. `log` has its last lines if it has exited. */
-async function startsOrExits(world: World, on: HostId): Promise<{ why: string | null; log: readonly string[] }> {
-  let nextLook = world.clock.monotonicMs() + LOOK_MS;
+async function startsOrExits(ctx: StepContext, on: HostId): Promise<{ why: string | null; log: readonly string[] }> {
+  let nextLook = ctx.clock.monotonicMs() + LOOK_MS;
   let log: readonly string[] = [];
-  const late = await waitUntil(world, { withinMs: STARTS_MS, everyMs: POLL_MS, mayStop: true }, async () => {
-    const status = await world.etcd.status(survivorEndpoint(on), world.signal);
+  const late = await waitUntil(ctx, { withinMs: STARTS_MS, everyMs: POLL_MS, mayStop: true }, async () => {
+    const status = await ctx.etcd.status(survivorEndpoint(on), ctx.signal);
     if (status.is === 'ok') return status.value.leaderId === null ? 'it has not read its log yet' : null;
-    if (world.clock.monotonicMs() < nextLook) return status.message;
-    nextLook = world.clock.monotonicMs() + LOOK_MS;
-    const answer = await ifAnswered(ask(world.host, readInitialCluster(), world.signal));
+    if (ctx.clock.monotonicMs() < nextLook) return status.message;
+    nextLook = ctx.clock.monotonicMs() + LOOK_MS;
+    const answer = await ifAnswered(runRead(ctx.host, readInitialCluster(), ctx.signal));
     log = answer?.stdout.split('\n').filter((line) => line.trim() !== '') ?? [];
     return log.length === 0 ? status.message : null;
   });

@@ -3,15 +3,15 @@ import { clientEndpoint } from '../../facts/etcd.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { readInitialCluster } from '../../ports/commands/etcd/etcd.ts';
 import { endStaticPod } from '../../ports/commands/reset/reset.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { manifestCommand } from '../../render/manifest.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
-import { must } from '../lib/must.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { waitUntil } from '../lib/wait.ts';
-import { exchangeAgain, makeManifest, startApart } from './etcd-member.ts';
+import { exchangeAgain, makeManifest, startOutsideKubelet } from './etcd-member.ts';
 import { replyOrThrow } from './member-reply.ts';
 
 const POLL_MS = 200;
@@ -26,23 +26,23 @@ const COMPARISONS = 20;
  * Tries once more to start a member with unreadable data, before that data is removed. The disk fault may have been temporary. Returns whether the member runs
  * again as the kubelet's static pod.
  */
-export async function startsAfterAll(world: World, view: View, on: HostId): Promise<boolean> {
+export async function retryStart(ctx: StepContext, view: View, on: HostId): Promise<boolean> {
   const member = view.desired.members.find(({ host }) => host === on);
   if (member === undefined) return false;
-  const made = await makeManifest(world, view, on, 'running');
-  await must(world, endStaticPod(paths.manifest, view.desired.config.spec.etcd.dataDir));
-  await startApart(world, view, made.text, manifestCommand(made.text));
+  const made = await makeManifest(ctx, view, on, 'running');
+  await runOrThrow(ctx, endStaticPod(paths.manifest, view.desired.config.spec.etcd.dataDir));
+  await startOutsideKubelet(ctx, view, made.text, manifestCommand(made.text));
   let runs = false;
-  await waitUntil(world, { withinMs: STARTS_MS, everyMs: POLL_MS, mayStop: false }, async () => {
-    const status = await world.etcd.status(clientEndpoint(view.desired, member), world.signal);
+  await waitUntil(ctx, { withinMs: STARTS_MS, everyMs: POLL_MS, mayStop: false }, async () => {
+    const status = await ctx.etcd.status(clientEndpoint(view.desired, member), ctx.signal);
     runs = status.is === 'ok' && status.value.leaderId !== null;
     if (runs) return null;
-    const { stdout } = await ask(world.host, readInitialCluster(), world.signal);
+    const { stdout } = await runRead(ctx.host, readInitialCluster(), ctx.signal);
     return stdout === '' ? 'it says nothing yet' : null;
   });
   if (runs) {
-    world.note(`etcd on ${on} reads its data again, and keeps it`, 'important');
-    await exchangeAgain(world, view, on, made);
+    ctx.note(`etcd on ${on} reads its data again, and keeps it`, 'important');
+    await exchangeAgain(ctx, view, on, made);
   }
   return runs;
 }
@@ -51,7 +51,7 @@ export async function startsAfterAll(world: World, view: View, on: HostId): Prom
  * Checks that all other members have identical data, before this member copies it from them. This member may have exited because its data differed from another
  * member's, and the corrupt data may be on that other member.
  */
-export async function othersAgree(world: World, view: View, on: HostId): Promise<void> {
+export async function othersHaveSameData(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const others = view.desired.members.filter(({ host }) => host !== on && memberHealth(view, host) === null);
   const [first, ...rest] = others;
   if (first === undefined || rest.length === 0) return;
@@ -59,10 +59,10 @@ export async function othersAgree(world: World, view: View, on: HostId): Promise
     const endpoint = clientEndpoint(view.desired, first);
     const { revision } = replyOrThrow(
       first,
-      await world.etcd.get(endpoint, 'keelson/probe', world.signal, { linearizable: true }),
+      await ctx.etcd.get(endpoint, 'keelson/probe', ctx.signal, { linearizable: true }),
     );
     const hashes = await Promise.all(
-      others.map((member) => world.etcd.hashKv(clientEndpoint(view.desired, member), revision, world.signal)),
+      others.map((member) => ctx.etcd.hashKv(clientEndpoint(view.desired, member), revision, ctx.signal)),
     );
     const found = hashes.flatMap((reply) => (reply.is === 'ok' ? [reply.value] : []));
     // The comparison is retried when a member has not reached this revision yet, or when the members have compacted to different revisions.

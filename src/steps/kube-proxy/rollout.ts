@@ -2,8 +2,8 @@ import { type PodTrouble, podTroubles } from '../../diagnosis/pod-trouble.ts';
 import type { View } from '../../facts/types.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import type { ReadHost } from '../../ports/host.ts';
-import type { World } from '../../ports/world.ts';
-import { nodeOf } from '../../state/cluster-view.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { desiredNode } from '../../state/cluster-view.ts';
 import { anyServer } from '../drain/any-server.ts';
 import { unreachedServices } from '../kubernetes/node/node-network.ts';
 import { rolloutOf } from '../lib/rollout.ts';
@@ -27,19 +27,19 @@ const ALREADY_MS = 15_000;
  * How long a new kube-proxy has to run before the DaemonSet replaces the pod on the next node. kube-proxy has no readiness probe, so it would count as ready
  * even if its configuration made it exit at once.
  */
-export const STAYS_S = 5;
+export const MIN_READY_S = 5;
 
 /** A rollout works with these parts. `host` is the control plane from which the Services are tested. */
-export interface Site {
-  world: World;
+export interface RolloutContext {
+  ctx: StepContext;
   view: View;
   host: ReadHost;
   api: Api;
 }
 
-export function siteOf(world: World, view: View, host: ReadHost): Site {
+export function rolloutContext(ctx: StepContext, view: View, host: ReadHost): RolloutContext {
   // The other API servers are preferred. This machine's server reaches admission webhooks through the Services that are being tested.
-  return { world, view, host, api: { kube: world.kube, ask: anyServer(world, view, host.id) } };
+  return { ctx, view, host, api: { kube: ctx.kube, ask: anyServer(ctx, view, host.id) } };
 }
 
 /** An image of kube-proxy, or its settings. */
@@ -67,7 +67,7 @@ interface Rollout {
  * Rolls out a new image or new settings. A kube-proxy can stay up and write wrong rules, so the Services are tested during the rollout. If one stops working,
  * or a new pod cannot start, the DaemonSet is rolled back.
  */
-export async function rollOut(site: Site, rollout: Rollout): Promise<void> {
+export async function rollOut(site: RolloutContext, rollout: Rollout): Promise<void> {
   const { to, until } = rollout;
   await to.set();
   // The testing machine's pod is replaced first. A broken kube-proxy is then noticed before it runs on many nodes.
@@ -77,7 +77,7 @@ export async function rollOut(site: Site, rollout: Rollout): Promise<void> {
     own.filter((pod) => !to.isIn(pod)),
   );
   const runsNew = async () => (await ownPods(site)).some((pod) => pod.ready && to.isIn(pod));
-  site.world.note(
+  site.ctx.note(
     until === 'first' ? 'waiting for the first new kube-proxy' : 'waiting for the new kube-proxy on all nodes',
   );
   let running: number | null = 0;
@@ -90,11 +90,11 @@ export async function rollOut(site: Site, rollout: Rollout): Promise<void> {
   }
 }
 
-function ownPods({ api, view, host }: Site): Promise<readonly ProxyPod[]> {
-  return readProxyPods(api, nodeOf(view, host.id).name);
+function ownPods({ api, view, host }: RolloutContext): Promise<readonly ProxyPod[]> {
+  return readProxyPods(api, desiredNode(view, host.id).name);
 }
 
-async function rollBack(site: Site, { from }: Rollout): Promise<void> {
+async function rollBack(site: RolloutContext, { from }: Rollout): Promise<void> {
   await from.set();
   // The DaemonSet's controller takes the nodes in any order, and takes none while a node is down.
   await replacePods(
@@ -104,7 +104,7 @@ async function rollBack(site: Site, { from }: Rollout): Promise<void> {
 }
 
 /** Rolls kube-proxy back, unless the machine still runs its previous pod. Returns the error for the broken Services. */
-async function afterBrokenServices(site: Site, rollout: Rollout, what: string): Promise<KeelsonError> {
+async function afterBrokenServices(site: RolloutContext, rollout: Rollout, what: string): Promise<KeelsonError> {
   const { from, to, advice } = rollout;
   const { id } = site.host;
   try {
@@ -117,7 +117,7 @@ async function afterBrokenServices(site: Site, rollout: Rollout, what: string): 
       );
     await rollBack(site, rollout);
   } catch (error) {
-    site.world.signal.throwIfAborted();
+    site.ctx.signal.throwIfAborted();
     const { code, message } = asKeelsonError(error);
     if (!code.startsWith('kube.')) throw error;
     const action = `${advice.byHand}, and delete its pod on ${id}. If an admission webhook refuses that, suspend the webhook first.`;
@@ -130,7 +130,11 @@ async function afterBrokenServices(site: Site, rollout: Rollout, what: string): 
 }
 
 /** Rolls kube-proxy back if the failing pod is a new one, unless Services failed before: the rollout may be their repair. Returns the error for that pod. */
-async function afterCrash(site: Site, rollout: Rollout, { node, why, action }: PodTrouble): Promise<KeelsonError> {
+async function afterCrash(
+  site: RolloutContext,
+  rollout: Rollout,
+  { node, why, action }: PodTrouble,
+): Promise<KeelsonError> {
   const { from, to, advice } = rollout;
   const message = `the new kube-proxy does not come up on ${node}: ${why}`;
   if (rollout.failed > 0 || !(await readProxyPods(site.api, node)).some((pod) => to.isIn(pod) && !from.isIn(pod)))
@@ -140,15 +144,15 @@ async function afterCrash(site: Site, rollout: Rollout, { node, why, action }: P
 }
 
 /** Returns the number of Services that the machine does not reach before the rollout. */
-export async function alreadyFailing({ world, view, host }: Site): Promise<number> {
+export async function alreadyFailing({ ctx, view, host }: RolloutContext): Promise<number> {
   let failed = Number.MAX_SAFE_INTEGER;
-  world.note('testing Services before the rollout of kube-proxy');
-  await waitUntil(world, { withinMs: ALREADY_MS, everyMs: 1_000, mayStop: true }, async () => {
-    failed = Math.min(failed, (await unreachedServices({ host, signal: world.signal }, view))?.length ?? failed);
+  ctx.note('testing Services before the rollout of kube-proxy');
+  await waitUntil(ctx, { withinMs: ALREADY_MS, everyMs: 1_000, mayStop: true }, async () => {
+    failed = Math.min(failed, (await unreachedServices({ host, signal: ctx.signal }, view))?.length ?? failed);
     return failed === 0 ? null : 'Services fail before the rollout of kube-proxy';
   });
   if (failed === Number.MAX_SAFE_INTEGER)
-    world.note('the test of Services cannot run on this machine, so kube-proxy rolls out without it', 'important');
+    ctx.note('the test of Services cannot run on this machine, so kube-proxy rolls out without it', 'important');
   return failed;
 }
 
@@ -157,13 +161,13 @@ export async function alreadyFailing({ world, view, host }: Site): Promise<numbe
  * cannot run, the previous result still applies. `seen` is the result to assume before the first test.
  */
 export async function servicesRecover(
-  { world, view, host }: Site,
+  { ctx, view, host }: RolloutContext,
   failed: number,
   seen: string | null = null,
 ): Promise<string | null> {
   let problem = seen;
-  return waitUntil(world, { withinMs: SERVICES_MS, everyMs: 1_000, mayStop: false, tells: true }, async () => {
-    const found = await unreachedServices({ host, signal: world.signal }, view);
+  return waitUntil(ctx, { withinMs: SERVICES_MS, everyMs: 1_000, mayStop: false, tells: true }, async () => {
+    const found = await unreachedServices({ host, signal: ctx.signal }, view);
     if (found !== null) problem = found.length > failed ? found.join('; ') : null;
     return problem;
   });
@@ -173,12 +177,12 @@ export async function servicesRecover(
  * Waits until the number of updated, available kube-proxy pods exceeds `before`, and returns that number. Returns null if the rollout is complete, or if only
  * nodes that are not Ready hold it up.
  */
-async function morePodsStay(site: Site, rollout: Rollout, before: number): Promise<number | null> {
-  const { world, view, api } = site;
+async function morePodsStay(site: RolloutContext, rollout: Rollout, before: number): Promise<number | null> {
+  const { ctx, view, api } = site;
   let running: number | null = null;
-  const begun = world.clock.monotonicMs();
+  const begun = ctx.clock.monotonicMs();
   let looked = begun;
-  const late = await waitUntil(world, { withinMs: STARTS_MS, everyMs: 500, mayStop: true }, async () => {
+  const late = await waitUntil(ctx, { withinMs: STARTS_MS, everyMs: 500, mayStop: true }, async () => {
     const daemonSet = await readProxy(api);
     if (daemonSet === null) return 'its DaemonSet no longer exists';
     const progress = rolloutOf(daemonSet);
@@ -189,11 +193,11 @@ async function morePodsStay(site: Site, rollout: Rollout, before: number): Promi
       running = stayed;
       return null;
     }
-    const now = world.clock.monotonicMs();
+    const now = ctx.clock.monotonicMs();
     if (now >= looked + LOOK_MS) {
       looked = now;
       const away = await readUnready(api);
-      const troubles = await api.ask(({ on }) => podTroubles(world, view.desired, on, 'all'));
+      const troubles = await api.ask(({ on }) => podTroubles(ctx, view.desired, on, 'all'));
       const own = troubles.filter(({ pod, node }) => pod.startsWith('kube-system/kube-proxy-') && !away.includes(node));
       const trouble = own.find(({ lasting }) => lasting);
       if (trouble !== undefined) throw await afterCrash(site, rollout, trouble);
@@ -209,7 +213,7 @@ async function morePodsStay(site: Site, rollout: Rollout, before: number): Promi
 const LOOK_AT_PODS =
   'Find the cause with kubectl -n kube-system describe pods -l k8s-app=kube-proxy, then run the same command again.';
 
-export function servicesBroken({ host }: Site, what: string, action?: string): KeelsonError {
+export function servicesBroken({ host }: RolloutContext, what: string, action?: string): KeelsonError {
   const details = { host: host.id, ...(action === undefined ? {} : { action }) };
   return new KeelsonError('upgrade.services', `Services fail on ${host.id} ${what}`, details);
 }

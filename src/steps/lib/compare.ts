@@ -8,9 +8,9 @@ import { isBootstrapped } from '../../ports/vault.ts';
 import { lossOf } from '../../state/etcd/lost-member.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { diffLines } from './diff.ts';
-import type { Change, Check, Risk } from './types.ts';
+import type { Change, Risk, StepVerdict } from './types.ts';
 
-export function needed(changes: readonly Change[], risk?: Risk): Check {
+export function verdictFor(changes: readonly Change[], risk?: Risk): StepVerdict {
   if (changes.length === 0) return { is: 'satisfied' };
   return { is: 'needed', changes, ...(risk === undefined ? {} : { risk }) };
 }

@@ -1,8 +1,8 @@
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 
 /** Creates a cluster's vault, with a new random cluster token for the bootstrap. */
 export async function makeVault(
-  { vault, random, clock, note }: Pick<World, 'vault' | 'random' | 'clock' | 'note'>,
+  { vault, random, clock, note }: Pick<StepContext, 'vault' | 'random' | 'clock' | 'note'>,
   cluster: string,
 ): Promise<void> {
   const created = await vault.create({

@@ -2,15 +2,15 @@ import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ownByRoot } from '../../ports/commands/files/files.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { factOf } from '../../state/fact.ts';
-import { must } from './must.ts';
+import { runOrThrow } from './run-or-throw.ts';
 
 /**
  * Writes files to a machine. The host adapter refuses to replace a file that root does not own. If the facts show another owner, this function first changes
  * the owner to root, as the plan has announced.
  */
-export async function placeFiles(world: World, view: View, on: HostId, files: readonly FileSpec[]): Promise<void> {
+export async function placeFiles(ctx: StepContext, view: View, on: HostId, files: readonly FileSpec[]): Promise<void> {
   const { at } = factOf(view, on, 'files');
   const foreign = files
     .map((file) => file.path)
@@ -18,6 +18,6 @@ export async function placeFiles(world: World, view: View, on: HostId, files: re
       const fact = at.get(path);
       return fact?.is === 'file' && fact.owner !== 'root';
     });
-  if (foreign.length > 0) await must(world, ownByRoot(foreign));
-  await world.host.putFiles(files, world.signal);
+  if (foreign.length > 0) await runOrThrow(ctx, ownByRoot(foreign));
+  await ctx.host.putFiles(files, ctx.signal);
 }

@@ -1,24 +1,24 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { WorkloadShape } from '../../model/kube-shapes.ts';
 import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 
 /** How long a rollout may go without progress. The timer restarts whenever fewer pods remain to be rolled out. */
 export const ROLLED_MS = 300_000;
 const POLL_MS = 1_000;
 
 /** Waits until all pods of a workload are up to date and run. Returns false when the rollout no longer makes progress. */
-export async function rollsOut(world: World, call: KubeCall, ref: KubeRef): Promise<boolean> {
-  const { clock, patience = 1 } = world;
-  world.note(`waiting for the pods of ${ref.kind} ${ref.namespace}/${ref.name}`);
+export async function rollsOut(ctx: StepContext, call: KubeCall, ref: KubeRef): Promise<boolean> {
+  const { clock, patience = 1 } = ctx;
+  ctx.note(`waiting for the pods of ${ref.kind} ${ref.namespace}/${ref.name}`);
   let [end, least] = [clock.monotonicMs() + ROLLED_MS * patience, Number.POSITIVE_INFINITY];
   for (;;) {
-    const got = await world.kube.get(call, ref);
+    const got = await ctx.kube.get(call, ref);
     const pending = got.is === 'ok' ? pendingIn(got.object) : Number.POSITIVE_INFINITY;
     if (pending <= 0) return true;
     if (pending < least) [least, end] = [pending, clock.monotonicMs() + ROLLED_MS * patience];
     if (clock.monotonicMs() >= end) return false;
-    await clock.sleep(POLL_MS, world.idle);
+    await clock.sleep(POLL_MS, ctx.idle);
   }
 }
 

@@ -8,14 +8,14 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { plainText } from '../../model/text.ts';
-import { ask, ifAnswered } from '../../ports/answer.ts';
+import { ifAnswered, runRead } from '../../ports/answer.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { serviceLog, systemctl } from '../../ports/commands/services.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import type { World } from '../../ports/world.ts';
 import { factOf, fileExists, isUp } from '../../state/fact.ts';
-import { must } from './must.ts';
 import { placeFiles } from './place-files.ts';
+import { runOrThrow } from './run-or-throw.ts';
 import { waitUntil } from './wait.ts';
 
 /** A systemd unit that a step restarts. */
@@ -29,9 +29,9 @@ export interface Service {
   /** How long the service must run to count as started. */
   staysMs: (view: View) => number;
   /** Tests whether the service really works. Called once the service has stayed up for `staysMs`. */
-  serves?: (world: World, view: View) => Promise<boolean>;
+  serves?: (ctx: StepContext, view: View) => Promise<boolean>;
   /** Reads why the service has failed within the last `seconds`. */
-  log: (world: World, seconds: number) => Promise<{ reason: string; output?: string }>;
+  log: (ctx: StepContext, seconds: number) => Promise<{ reason: string; output?: string }>;
 }
 
 /**
@@ -44,8 +44,8 @@ export function serviceOf(unit: string): Service {
     name: unit.replace(/\.service$/, ''),
     code: 'service.ends',
     staysMs: ({ desired }) => (isBootstrapped(desired.cluster.phase) && unit.endsWith('.service') ? 2_000 : 0),
-    log: async (world, seconds) => {
-      const answer = await ifAnswered(ask(world.host, serviceLog(unit, seconds), world.signal));
+    log: async (ctx, seconds) => {
+      const answer = await ifAnswered(runRead(ctx.host, serviceLog(unit, seconds), ctx.signal));
       const output = plainText(answer?.stdout.trim() ?? '', 16_000);
       return { reason: serviceError(output.split('\n')), ...(output === '' ? {} : { output }) };
     },
@@ -79,31 +79,31 @@ interface Restart {
  * rejects with the service's last log lines.
  */
 export async function restartService(
-  world: World,
+  ctx: StepContext,
   view: View,
   service: Service,
   { previous = [], meanwhile }: Restart = {},
 ): Promise<void> {
-  const on = world.host.id;
-  const begun = world.clock.monotonicMs();
-  const before = await restart(world, view, service);
+  const on = ctx.host.id;
+  const begun = ctx.clock.monotonicMs();
+  const before = await restart(ctx, view, service);
   await meanwhile?.();
-  const problem = await problemOf(world, view, service, before);
+  const problem = await problemOf(ctx, view, service, before);
   if (problem === null) return;
-  const error = await failure(world, service, problem, begun);
+  const error = await failure(ctx, service, problem, begun);
   if (previous.length === 0 || !isUp(factOf(view, on, 'units').get(service.unit))) throw error;
-  await restore(world, view, previous);
-  const left = await problemOf(world, view, service, await restart(world, view, service));
+  await restore(ctx, view, previous);
+  const left = await problemOf(ctx, view, service, await restart(ctx, view, service));
   throw new KeelsonError(error.code, `${error.message}. ${AFTER_ROLLBACK[left ?? 'none']}`, error.details);
 }
 
 /** If the service is known to be down, waits for it to recover. Rejects if the service does not recover. */
-export async function refuseEndedService(world: World, view: View, service: Service): Promise<void> {
-  const begun = world.clock.monotonicMs();
-  const unit = await ifAnswered(unitOf(world, view, service));
+export async function refuseEndedService(ctx: StepContext, view: View, service: Service): Promise<void> {
+  const begun = ctx.clock.monotonicMs();
+  const unit = await ifAnswered(unitOf(ctx, view, service));
   if (unit === null || unit === undefined || isUp(unit)) return;
-  const problem = await problemOf(world, view, service, undefined);
-  if (problem !== null) throw await failure(world, service, problem, begun);
+  const problem = await problemOf(ctx, view, service, undefined);
+  if (problem !== null) throw await failure(ctx, service, problem, begun);
 }
 
 /** `unloaded` means that a reload has failed, and the old process still serves. `useless` means that the service runs without doing its work. */
@@ -121,36 +121,35 @@ const AFTER_ROLLBACK = {
   unloaded: 'Its previous configuration is restored, and the old process still runs',
 } as const;
 
-async function failure(world: World, service: Service, problem: Problem, begun: number): Promise<KeelsonError> {
-  const host = world.host.id;
-  const { reason, ...details } = await service.log(world, Math.ceil((world.clock.monotonicMs() - begun) / 1000) + 1);
+async function failure(ctx: StepContext, service: Service, problem: Problem, begun: number): Promise<KeelsonError> {
+  const host = ctx.host.id;
+  const { reason, ...details } = await service.log(ctx, Math.ceil((ctx.clock.monotonicMs() - begun) / 1000) + 1);
   const message = `${service.name} on ${host} ${PROBLEMS[problem]}`;
   return new KeelsonError(service.code, reason === '' ? message : `${message}: ${reason}`, { host, ...details });
 }
 
-async function restore(world: World, view: View, previous: readonly PreviousFile[]): Promise<void> {
+async function restore(ctx: StepContext, view: View, previous: readonly PreviousFile[]): Promise<void> {
   const added = previous.filter((file) => typeof file === 'string');
   const changed = previous.filter((file) => typeof file !== 'string');
-  world.note(`rolling back ${[...changed.map(({ path }) => path), ...added].join(', ')}`, 'important');
-  if (changed.length > 0) await placeFiles(world, view, world.host.id, changed);
-  if (added.length > 0) await must(world, removePaths(added));
-  await must(world, systemctl('daemon-reload'));
+  ctx.note(`rolling back ${[...changed.map(({ path }) => path), ...added].join(', ')}`, 'important');
+  if (changed.length > 0) await placeFiles(ctx, view, ctx.host.id, changed);
+  if (added.length > 0) await runOrThrow(ctx, removePaths(added));
+  await runOrThrow(ctx, systemctl('daemon-reload'));
 }
 
-async function unitOf(world: World, view: View, { unit }: Service): Promise<UnitFacts | undefined> {
-  return (await askFact(world.host, unitsProbe, view.desired, world.signal)).get(unit);
+async function unitOf(ctx: StepContext, view: View, { unit }: Service): Promise<UnitFacts | undefined> {
+  return (await askFact(ctx.host, unitsProbe, view.desired, ctx.signal)).get(unit);
 }
 
 /**
  * Restarts the service, and returns its unit's state from just before the restart. That state is read from the machine again, because `view` may be outdated:
  * the step may have installed a package, and the package starts its service.
  */
-async function restart(world: World, view: View, service: Service): Promise<UnitFacts | undefined> {
-  const before =
-    (await ifAnswered(unitOf(world, view, service))) ?? factOf(view, world.host.id, 'units').get(service.unit);
+async function restart(ctx: StepContext, view: View, service: Service): Promise<UnitFacts | undefined> {
+  const before = (await ifAnswered(unitOf(ctx, view, service))) ?? factOf(view, ctx.host.id, 'units').get(service.unit);
   // systemd refuses to start a unit that has reached its start limit.
-  if (before?.active === 'failed') await must(world, systemctl('reset-failed', [service.unit]));
-  await must(world, systemctl(service.reloads ? 'reload-or-restart' : 'restart', [service.unit]));
+  if (before?.active === 'failed') await runOrThrow(ctx, systemctl('reset-failed', [service.unit]));
+  await runOrThrow(ctx, systemctl(service.reloads ? 'reload-or-restart' : 'restart', [service.unit]));
   return before;
 }
 
@@ -169,7 +168,7 @@ const EXITS = 3;
  * each start, and a service stays active after a failed reload.
  */
 async function problemOf(
-  world: World,
+  ctx: StepContext,
   view: View,
   service: Service,
   before: UnitFacts | undefined,
@@ -182,12 +181,12 @@ async function problemOf(
   let runs = { instance: old, since: 0 };
   let exits = { count: 0, isDown: false };
   let stays = false;
-  world.note(`waiting for ${service.name}`);
+  ctx.note(`waiting for ${service.name}`);
   const wait = { withinMs: isReload ? RELOADS_MS : STARTS_MS, everyMs: { from: 100, to: POLL_MS }, mayStop: false };
-  await waitUntil(world, wait, async () => {
-    const unit = await ifAnswered(unitOf(world, view, service));
+  await waitUntil(ctx, wait, async () => {
+    const unit = await ifAnswered(unitOf(ctx, view, service));
     if (unit === null) return 'its state is unknown';
-    const [instance, now] = [instanceOf(unit), world.clock.monotonicMs()];
+    const [instance, now] = [instanceOf(unit), ctx.clock.monotonicMs()];
     const isDown = unit?.sub === 'auto-restart';
     exits = { count: exits.count + Number(isDown && !exits.isDown), isDown };
     if (instance !== runs.instance) runs = { instance, since: now };
@@ -195,9 +194,9 @@ async function problemOf(
     stays = instance !== null && instance !== old && unit?.generation !== 0 && now - runs.since >= staysMs;
     return stays || exits.count >= EXITS || hasEnded(unit) ? null : 'it does not stay up';
   });
-  if (stays) return (await service.serves?.(world, view)) === false ? 'useless' : null;
+  if (stays) return (await service.serves?.(ctx, view)) === false ? 'useless' : null;
   // This read rejects if the unit's state is still unknown, so that files are never rolled back on a guess.
-  const last = await unitOf(world, view, service);
+  const last = await unitOf(ctx, view, service);
   return isReload && last?.active === 'active' && last.mainPid === before?.mainPid ? 'unloaded' : 'exits';
 }
 

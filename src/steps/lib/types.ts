@@ -2,7 +2,7 @@ import type { Component } from '../../desired/components.ts';
 import type { FactRef, View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 
 export type Risk = 'safe' | 'disruptive' | 'destructive';
 
@@ -16,7 +16,7 @@ export interface Change {
   rights?: true;
 }
 
-export type Check =
+export type StepVerdict =
   | { is: 'satisfied' }
   /**
    * Optional fields:
@@ -30,7 +30,7 @@ export type Check =
   | { is: 'blocked'; finding: Finding; waits?: 'alone' | 'with-dependants' };
 
 /** Work that cannot be planned yet. `apply` makes another plan for it. */
-export interface Later {
+export interface FollowUp {
   /** The condition for the next plan, as a phrase that follows the word "when". For example: `an API server is ready`. */
   when: string;
   /** The machines whose work is already known to be left for the next plan. */
@@ -103,8 +103,8 @@ export interface StepKind<P, V = View> extends Omit<StepLimits, 'settleMs'> {
   reads: (params: P, on: HostId) => readonly FactRef[];
   /** Returns the services that the step stops on its machine. The safety rules allow this only while other machines provide them. */
   stops?: (params: P, view: V, on: HostId) => readonly Service[];
-  judge: (params: P, view: V, on: HostId) => Check;
-  apply: (params: P, world: World, view: V, on: HostId) => Promise<void>;
+  judge: (params: P, view: V, on: HostId) => StepVerdict;
+  apply: (params: P, ctx: StepContext, view: V, on: HostId) => Promise<void>;
 }
 
 export interface BoundStep<V = View> extends StepLimits {
@@ -114,8 +114,8 @@ export interface BoundStep<V = View> extends StepLimits {
   stops: (view: V) => readonly Service[];
   /** Whether the timeout `settleMs` comes from cluster.yaml. If so, it is not multiplied by `patience`, the factor for slow machines. */
   isSettleSet?: boolean;
-  judge: (view: V) => Check;
-  apply: (world: World, view: V) => Promise<void>;
+  judge: (view: V) => StepVerdict;
+  apply: (ctx: StepContext, view: V) => Promise<void>;
 }
 
 /**
@@ -155,7 +155,7 @@ export function defineStep<P, S extends StoredParams = Readonly<Record<string, n
         reads: kind.reads(params, on),
         stops: (view) => kind.stops?.(params, view, on) ?? [],
         judge: (view) => kind.judge(params, view, on),
-        apply: (world, view) => kind.apply(params, world, view, on),
+        apply: (ctx, view) => kind.apply(params, ctx, view, on),
       };
     },
   };

@@ -1,7 +1,7 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { waitFor } from '../../ports/wait.ts';
-import type { World } from '../../ports/world.ts';
 
 /**
  * A timeout, in one of two forms. `withinMs` is a value from keelson's code, and is multiplied by the factor `World.patience` to allow for slow machines.
@@ -23,7 +23,7 @@ export type Wait = Limit & {
  * timeout. `look` is always called once more at the deadline.
  */
 export async function waitUntil(
-  { clock, signal, idle, note, patience = 1 }: Pick<World, 'clock' | 'signal' | 'idle' | 'note' | 'patience'>,
+  { clock, signal, idle, note, patience = 1 }: Pick<StepContext, 'clock' | 'signal' | 'idle' | 'note' | 'patience'>,
   { everyMs, mayStop, tells = false, ...limit }: Wait,
   look: () => Promise<string | null>,
 ): Promise<string | null> {

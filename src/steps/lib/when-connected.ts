@@ -1,5 +1,5 @@
 import type { Reply } from '../../ports/etcd-admin.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { waitUntil } from './wait.ts';
 
 const CONNECTED_MS = 30_000;
@@ -9,9 +9,9 @@ const POLL_MS = 500;
  * Retries a membership change while etcd refuses it with `unhealthy-cluster`. etcd allows such changes only after its members have been connected for five
  * seconds, so it refuses them just after a member has joined.
  */
-export async function whenConnected<T>(world: World, ask: () => Promise<Reply<T>>): Promise<Reply<T>> {
+export async function whenConnected<T>(ctx: StepContext, ask: () => Promise<Reply<T>>): Promise<Reply<T>> {
   let reply = await ask();
-  await waitUntil(world, { withinMs: CONNECTED_MS, everyMs: POLL_MS, mayStop: true }, async () => {
+  await waitUntil(ctx, { withinMs: CONNECTED_MS, everyMs: POLL_MS, mayStop: true }, async () => {
     if (reply.is === 'ok' || reply.reason !== 'unhealthy-cluster') return null;
     reply = await ask();
     return reply.is === 'ok' ? null : reply.message;

@@ -8,26 +8,26 @@ import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { exchangeComponent } from '../../ports/commands/kubeadm/replace-static-pod.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { kubeVipPod } from '../../render/kube-vip.ts';
 import { isAdopted } from '../../state/adoption/adopted.ts';
 import { wasEverComplete } from '../../state/cluster-complete.ts';
-import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
+import { desiredNode, liveCluster } from '../../state/cluster-view.ts';
 import { hasOutlivedEtcd } from '../../state/control-plane/control-plane.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { endpointChange } from '../../state/network/endpoint-change.ts';
 import { carriedAddresses } from '../../state/network/former-endpoint.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { type FormerParams, formerParams, wordParam } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { addressesOf } from './balancer-files.ts';
 import { lackingImages } from './balancer-images.ts';
 import { type Nic, nicOf } from './balancer-nic.ts';
 import { foreignPods } from './balancer-owner.ts';
-import { mustBeUnused } from './virtual-ip.ts';
+import { refuseUsedIp } from './virtual-ip.ts';
 
 type Kubeconfig = 'admin' | 'super-admin';
 type Params = { config: Kubeconfig } & FormerParams;
@@ -56,7 +56,7 @@ export const kubeVip = defineStep<Params, Params>({
     // kube-vip needs `super-admin.conf` only in a new cluster, until the first `kubeadm init` has given `admin.conf` its permissions. A cluster is no longer
     // new once it has been fully created. This holds even if one of kubeadm's objects is missing now, or no API server answers.
     const isNew = !wasEverComplete(view) && !hasOutlivedEtcd(view, on);
-    const begins = config === 'super-admin' && isNew && clusterOf(view)?.lacking.length !== 0;
+    const begins = config === 'super-admin' && isNew && liveCluster(view)?.lacking.length !== 0;
     if (config === 'super-admin' && !begins) return { is: 'satisfied' };
     const lacking = foreignPods(view, on, [paths.kubeVipManifest]) ?? lackingImages(view, on);
     if (lacking !== null) return { is: 'blocked', finding: lacking };
@@ -64,33 +64,33 @@ export const kubeVip = defineStep<Params, Params>({
     if ('code' in nic) return { is: 'blocked', finding: nic };
     const files = factOf(view, on, 'files');
     const left = fileExists(files, NEXT) ? [{ summary: 'finish the restart that an interrupted run has begun' }] : [];
-    return needed([...fileChanges(files, kubeVipFile(view, on, nic, config, former)), ...left]);
+    return verdictFor([...fileChanges(files, kubeVipFile(view, on, nic, config, former)), ...left]);
   },
-  apply: async ({ config, former }, world, view, on) => {
+  apply: async ({ config, former }, ctx, view, on) => {
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) throw new KeelsonError(nic.code, nic.message, { host: on });
-    await mustBeUnused(world, view, balancerOf(view).virtualIp);
-    await must(world, makeDirectory(paths.manifestDirectory, '700'));
+    await refuseUsedIp(ctx, view, balancerOf(view).virtualIp);
+    await runOrThrow(ctx, makeDirectory(paths.manifestDirectory, '700'));
     const file = kubeVipFile(view, on, nic, config, former);
     const files = factOf(view, on, 'files');
-    const runs = clusterOf(view)?.nodes.has(nodeOf(view, on).name) === true && fileExists(files, file.path);
+    const runs = liveCluster(view)?.nodes.has(desiredNode(view, on).name) === true && fileExists(files, file.path);
     const old = files.text.get(file.path);
     if (runs && old !== undefined && (old !== file.content || fileExists(files, NEXT))) {
-      const before = (await podOf(world, view, on))?.uid;
-      await placeFiles(world, view, on, [{ ...file, path: NEXT }]);
-      await must(world, exchangeComponent('kube-vip', NEXT, file.path));
+      const before = (await podOf(ctx, view, on))?.uid;
+      await placeFiles(ctx, view, on, [{ ...file, path: NEXT }]);
+      await runOrThrow(ctx, exchangeComponent('kube-vip', NEXT, file.path));
       // If the old virtual IP is in another network, the kubelet may be unable to report its pod, and the old manifest is of no use.
       const isCutOff = endpointChange(view) !== null && carriedAddresses(view, on).length === 0;
-      if (isCutOff || (await staysUp(world, view, on, before))) return;
+      if (isCutOff || (await staysUp(ctx, view, on, before))) return;
       // The old manifest is restored for two reasons: the next plan finds the difference again, and the old pod may be able to carry the virtual IP.
-      await placeFiles(world, view, on, [{ ...file, content: old }]);
+      await placeFiles(ctx, view, on, [{ ...file, content: old }]);
       throw new KeelsonError('kube.component-down', `kube-vip on ${on} does not come up with its new manifest`, {
         host: on,
         action: `To see why, read /var/log/pods/kube-system_kube-vip-* on ${on}, and the log of the kubelet there. kube-vip has its old manifest again.`,
       });
     }
-    await placeFiles(world, view, on, [file]);
-    if (fileExists(files, NEXT)) await must(world, removePaths([NEXT]));
+    await placeFiles(ctx, view, on, [file]);
+    if (fileExists(files, NEXT)) await runOrThrow(ctx, removePaths([NEXT]));
   },
 });
 
@@ -121,15 +121,15 @@ export function isRestartLeft(view: View, on: HostId): boolean {
  * that copy tells the next run that the restart is still due.
  */
 export async function withKubeVipRestart(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   replace: () => Promise<void>,
 ): Promise<void> {
   const content = factOf(view, on, 'files').text.get(paths.kubeVipManifest) ?? '';
-  await placeFiles(world, view, on, [{ path: NEXT, mode: '600', content }]);
+  await placeFiles(ctx, view, on, [{ path: NEXT, mode: '600', content }]);
   await replace();
-  await must(world, exchangeComponent('kube-vip', NEXT, paths.kubeVipManifest));
+  await runOrThrow(ctx, exchangeComponent('kube-vip', NEXT, paths.kubeVipManifest));
 }
 
 /** How long to wait for the new pod, whose image may have to be pulled. */
@@ -142,12 +142,12 @@ const PAUSE_MS = 1_000;
  * Whether the pod from the new manifest runs on this machine, and keeps running. The virtual IP does not show this, because another machine may carry the
  * virtual IP in the meantime.
  */
-async function staysUp(world: World, view: View, on: HostId, before: string | undefined): Promise<boolean> {
+async function staysUp(ctx: StepContext, view: View, on: HostId, before: string | undefined): Promise<boolean> {
   let since: number | null = null;
-  world.note('waiting for kube-vip');
-  const late = await waitUntil(world, { withinMs: STARTS_MS, everyMs: PAUSE_MS, mayStop: false }, async () => {
-    const pod = await podOf(world, view, on);
-    const now = world.clock.monotonicMs();
+  ctx.note('waiting for kube-vip');
+  const late = await waitUntil(ctx, { withinMs: STARTS_MS, everyMs: PAUSE_MS, mayStop: false }, async () => {
+    const pod = await podOf(ctx, view, on);
+    const now = ctx.clock.monotonicMs();
     since = pod?.ready === true && pod.uid !== before ? (since ?? now) : null;
     return since !== null && now - since >= STAYS_MS ? null : 'its pod does not stay ready';
   });
@@ -155,12 +155,12 @@ async function staysUp(world: World, view: View, on: HostId, before: string | un
 }
 
 /** Returns the machine's kube-vip pod as the API server reports it; null when the pod cannot be read. */
-async function podOf(world: World, view: View, on: HostId): Promise<{ uid: string; ready: boolean } | null> {
-  const call = { on: clusterOf(view)?.through ?? on, signal: world.signal };
-  const name = `kube-vip-${nodeOf(view, on).name}`;
+async function podOf(ctx: StepContext, view: View, on: HostId): Promise<{ uid: string; ready: boolean } | null> {
+  const call = { on: liveCluster(view)?.through ?? on, signal: ctx.signal };
+  const name = `kube-vip-${desiredNode(view, on).name}`;
   const ref = { apiVersion: 'v1', kind: 'Pod', namespace: 'kube-system', name };
-  const got = await world.kube.get(call, ref).catch(() => null);
-  world.signal.throwIfAborted();
+  const got = await ctx.kube.get(call, ref).catch(() => null);
+  ctx.signal.throwIfAborted();
   if (got?.is !== 'ok') return null;
   return { uid: got.object.metadata.uid ?? '', ready: staticPodsIn([got.object]).get(name)?.ready === true };
 }

@@ -7,11 +7,11 @@ import { removePaths } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { factOf } from '../../state/fact.ts';
 import { isMarked } from '../../state/owner.ts';
-import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { servesOthers } from './balancer-owner.ts';
-import { addressIsGone } from './virtual-ip.ts';
+import { awaitIpReleased } from './virtual-ip.ts';
 
 interface Service {
   program: Program;
@@ -59,20 +59,20 @@ export const loadBalancerLeave = defineStep({
       effect: `connections to the API servers through ${on} are closed, and clients reconnect`,
     };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     for (const { path } of podsOf(view, on)) {
-      await must(world, removePaths([path]));
-      await addressIsGone(world, view);
+      await runOrThrow(ctx, removePaths([path]));
+      await awaitIpReleased(ctx, view);
     }
     for (const { unit, stop, disable } of servicesOf(view, on)) {
-      if (stop) await must(world, systemctl('stop', [unit]));
-      if (disable) await must(world, systemctl('disable', [unit]));
+      if (stop) await runOrThrow(ctx, systemctl('stop', [unit]));
+      if (disable) await runOrThrow(ctx, systemctl('disable', [unit]));
     }
   },
 });
 
 /** Whether keelson's keepalived and haproxy services both run on the machine. */
-export function balances({ facts }: View, on: HostId): boolean {
+export function runsBalancer({ facts }: View, on: HostId): boolean {
   const { files, units } = facts.hosts.get(on) ?? {};
   if (files?.is !== 'known' || units?.is !== 'known') return false;
   return [

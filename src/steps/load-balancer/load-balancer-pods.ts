@@ -6,28 +6,28 @@ import { digestOf } from '../../model/canonical-json.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask, ifAnswered } from '../../ports/answer.ts';
+import { ifAnswered, runRead } from '../../ports/answer.ts';
 import { makeDirectory } from '../../ports/commands/files/files.ts';
 import { probeEndpoint } from '../../ports/commands/load-balancer/load-balancer.ts';
 import { systemctl } from '../../ports/commands/services.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { haproxyPod } from '../../render/haproxy.ts';
 import { keepalivedPod } from '../../render/keepalived.ts';
 import { isInUse } from '../../state/cluster-complete.ts';
-import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
+import { desiredNode, liveCluster } from '../../state/cluster-view.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { type FormerParams, formerParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { balancerFiles, balancerOf } from './balancer-files.ts';
 import { lackingImages, mustHaveImages } from './balancer-images.ts';
 import { type Nic, nicOf } from './balancer-nic.ts';
 import { foreignBalancerUse, foreignPods, servesOthers } from './balancer-owner.ts';
-import { mustBeAlone } from './foreign-routers.ts';
-import { holdsAddress, mustBeUnused } from './virtual-ip.ts';
+import { refuseSharedRouterId } from './foreign-routers.ts';
+import { holdsAddress, refuseUsedIp } from './virtual-ip.ts';
 
 /** How long to wait until the old pod has stopped. The kubelet stops the old pod before it starts the new one. */
 const OLD_POD_MS = 3_000;
@@ -71,7 +71,7 @@ export const loadBalancerPods = defineStep<FormerParams, FormerParams>({
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) return { is: 'blocked', finding: nic };
     const files = factOf(view, on, 'files');
-    return needed([
+    return verdictFor([
       ...services(view, on).flatMap(({ name, stop, disable }) => [
         ...(stop ? [{ summary: `stop ${name}` }] : []),
         ...(disable ? [{ summary: `disable ${name}` }] : []),
@@ -81,22 +81,22 @@ export const loadBalancerPods = defineStep<FormerParams, FormerParams>({
       ),
     ]);
   },
-  apply: async ({ former }, world, view, on) => {
+  apply: async ({ former }, ctx, view, on) => {
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) throw new KeelsonError(nic.code, nic.message, { host: on });
     if (isInUse(view) && fileExists(factOf(view, on, 'files'), paths.haproxyManifest)) mustHaveImages(view, on);
-    await mustBeUnused(world, view, balancerOf(view).virtualIp);
-    await mustBeAlone(world, view, on, balancerOf(view));
+    await refuseUsedIp(ctx, view, balancerOf(view).virtualIp);
+    await refuseSharedRouterId(ctx, view, on, balancerOf(view));
     for (const { name, stop, disable } of services(view, on)) {
-      if (stop) await must(world, systemctl('stop', [name]));
-      if (disable) await must(world, systemctl('disable', [name]));
+      if (stop) await runOrThrow(ctx, systemctl('stop', [name]));
+      if (disable) await runOrThrow(ctx, systemctl('disable', [name]));
     }
-    await must(world, makeDirectory(paths.manifestDirectory, '700'));
+    await runOrThrow(ctx, makeDirectory(paths.manifestDirectory, '700'));
     for (const program of PROGRAMS) {
       // The pod's manifest is written last, because the kubelet may start the pod at once.
-      for (const file of podFiles(view, on, program, nic, former)) await placeFiles(world, view, on, [file]);
+      for (const file of podFiles(view, on, program, nic, former)) await placeFiles(ctx, view, on, [file]);
     }
-    if (clusterOf(view)?.nodes.has(nodeOf(view, on).name) === true) await seeThrough(world, view, on);
+    if (liveCluster(view)?.nodes.has(desiredNode(view, on).name) === true) await seeThrough(ctx, view, on);
   },
 });
 
@@ -138,17 +138,17 @@ export function podFiles(view: View, on: HostId, program: Program, nic: Nic, for
  * keepalived restarted on two machines at once, the virtual IP might be on no machine. The machine with the highest priority takes the virtual IP back as soon
  * as it can.
  */
-async function seeThrough(world: World, view: View, on: HostId): Promise<void> {
+async function seeThrough(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const { port, hosts, virtualIp } = balancerOf(view);
-  const { address } = nodeOf(view, on);
-  await world.clock.sleep(OLD_POD_MS, world.signal);
+  const { address } = desiredNode(view, on);
+  await ctx.clock.sleep(OLD_POD_MS, ctx.signal);
   const leads = async (host: string): Promise<boolean> => {
-    const answer = await ifAnswered(ask(world.host, probeEndpoint(host, port, CA_FILE), world.signal));
+    const answer = await ifAnswered(runRead(ctx.host, probeEndpoint(host, port, CA_FILE), ctx.signal));
     return answer !== null && endpointAnswer(answer.stdout).is === 'answers';
   };
   const atRest = (): Promise<boolean> =>
-    hosts[0]?.host === on ? holdsAddress(world, virtualIp).then((holds) => holds === true) : leads(virtualIp);
-  const late = await waitUntil(world, { withinMs: NEW_POD_MS, everyMs: PAUSE_MS, mayStop: false }, async () =>
+    hosts[0]?.host === on ? holdsAddress(ctx, virtualIp).then((holds) => holds === true) : leads(virtualIp);
+  const late = await waitUntil(ctx, { withinMs: NEW_POD_MS, everyMs: PAUSE_MS, mayStop: false }, async () =>
     (await leads(address)) && (await atRest()) ? null : 'they do not forward to an API server',
   );
   if (late !== null)

@@ -8,11 +8,11 @@ import type { FileSpec } from '../../model/file.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { plainText } from '../../model/text.ts';
-import { ask, ifAnswered } from '../../ports/answer.ts';
+import { ifAnswered, runRead } from '../../ports/answer.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { checkLoadBalancer, disableServers, probeEndpoint } from '../../ports/commands/load-balancer/load-balancer.ts';
 import { systemctl } from '../../ports/commands/services.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { HAPROXY_BACKEND, haproxyServers } from '../../render/haproxy.ts';
 import { keepalivedPeers } from '../../render/keepalived.ts';
 import { factOf, newerThan } from '../../state/fact.ts';
@@ -20,18 +20,18 @@ import { hasAddress } from '../../state/network/virtual-ip.ts';
 import { isMarked } from '../../state/owner.ts';
 import { lackingPrograms, toInstallByHand } from '../../state/software/lacking-programs.ts';
 import { fileChanges } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
 import { type FormerParams, formerParams, optionalHosts } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { previousFiles, restartService, serviceOf } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { balancerFiles, balancerOf, groupOf, socketOf } from './balancer-files.ts';
 import { nicOf } from './balancer-nic.ts';
 import { foreignBalancerUse } from './balancer-owner.ts';
-import { mustBeAlone } from './foreign-routers.ts';
+import { refuseSharedRouterId } from './foreign-routers.ts';
 import { mustStayDown } from './stays-down.ts';
-import { addressIsBack, mustBeUnused } from './virtual-ip.ts';
+import { awaitVirtualIp, refuseUsedIp } from './virtual-ip.ts';
 
 const UNIT = { haproxy: HAPROXY, keepalived: KEEPALIVED } as const;
 
@@ -102,40 +102,40 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
     if (beginsAnew(view, on, group)) effects.push(AWAY);
     return { is: 'needed', changes, ...(effects.length === 0 ? {} : { effect: effects.join('; ') }) };
   },
-  apply: async ({ among, dead, former }, world, view, on) => {
+  apply: async ({ among, dead, former }, ctx, view, on) => {
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) throw new KeelsonError(nic.code, nic.message, { host: on });
     // An upgrade's plan has no step `packages` on control planes.
     const lacking = uninstalled(view, on);
     if (lacking !== null) throw new KeelsonError(lacking.code, lacking.message, { host: on, action: lacking.action });
-    await mustStayDown(world, view, dead ?? []);
-    await mustBeUnused(world, view, balancerOf(view).virtualIp);
-    await endPods(world, view, on);
+    await mustStayDown(ctx, view, dead ?? []);
+    await refuseUsedIp(ctx, view, balancerOf(view).virtualIp);
+    await endPods(ctx, view, on);
     const group = groupOf(view, among);
     const gone = goneServers(view, on);
     for (const program of PROGRAMS) {
       const [config, ...others] = balancerFiles(view, on, program, nic, group, former);
       if (config === undefined) continue;
       // The other files are written before the configuration, because keepalived rejects a configuration that names a missing script.
-      await placeFiles(world, view, on, others);
-      await mustAccept(world, program, config);
-      await placeFiles(world, view, on, [config]);
+      await placeFiles(ctx, view, on, others);
+      await mustAccept(ctx, program, config);
+      await placeFiles(ctx, view, on, [config]);
       const unit = factOf(view, on, 'units').get(UNIT[program]);
       // The new configuration is written before the removed servers are disabled. The order matters after an interruption: the next run reloads haproxy, and a
       // reload enables all servers in the configuration file again.
       if (program === 'haproxy' && gone.length > 0)
-        await must(world, disableServers(socketOf(view, on), HAPROXY_BACKEND, gone));
-      if (unit?.enabled !== true) await must(world, systemctl('enable', [UNIT[program]]));
+        await runOrThrow(ctx, disableServers(socketOf(view, on), HAPROXY_BACKEND, gone));
+      if (unit?.enabled !== true) await runOrThrow(ctx, systemctl('enable', [UNIT[program]]));
       const asItIs = fileChanges(factOf(view, on, 'files'), config).length === 0;
       if (unit?.active === 'active' && asItIs && !stale(view, on, program, unit)) continue;
       const listens = program === 'keepalived' && unit?.active !== 'active';
       const service = { ...serviceOf(UNIT[program]), reloads: true } as const;
-      await restartService(world, view, service, {
+      await restartService(ctx, view, service, {
         previous: previousFiles(view, on, [config, ...others]),
-        ...(listens ? { meanwhile: () => listenWhileItDoes(world, view, on) } : {}),
+        ...(listens ? { meanwhile: () => listenWhileItDoes(ctx, view, on) } : {}),
       });
     }
-    if (beginsAnew(view, on, group)) await addressIsBack(world, balancerOf(view));
+    if (beginsAnew(view, on, group)) await awaitVirtualIp(ctx, balancerOf(view));
   },
 });
 
@@ -169,13 +169,13 @@ function goneServers(view: View, on: HostId): readonly string[] {
  * Listens for other VRRP groups while keepalived starts. This costs no time, because keepalived itself listens for 3 s before it takes the virtual IP. If
  * another group uses the same router id, keepalived is stopped before it takes the virtual IP.
  */
-async function listenWhileItDoes(world: World, view: View, on: HostId): Promise<void> {
+async function listenWhileItDoes(ctx: StepContext, view: View, on: HostId): Promise<void> {
   try {
-    await mustBeAlone(world, view, on, balancerOf(view));
+    await refuseSharedRouterId(ctx, view, on, balancerOf(view));
   } catch (error) {
     if (error instanceof KeelsonError && error.code === 'load-balancer.router-id') {
-      await must(world, systemctl('stop', [KEEPALIVED]));
-      await must(world, systemctl('disable', [KEEPALIVED]));
+      await runOrThrow(ctx, systemctl('stop', [KEEPALIVED]));
+      await runOrThrow(ctx, systemctl('disable', [KEEPALIVED]));
     }
     throw error;
   }
@@ -193,27 +193,27 @@ function pods(view: View, on: HostId): string[] {
 const PODS_END_MS = 60_000;
 const PAUSE_MS = 250;
 
-async function endPods(world: World, view: View, on: HostId): Promise<void> {
+async function endPods(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const there = pods(view, on);
   const { port, hosts } = balancerOf(view);
   const address = hosts.find(({ host }) => host === on)?.address ?? '';
   if (there.length === 0) return;
-  await must(world, removePaths(there));
-  await waitUntil(world, { withinMs: PODS_END_MS, everyMs: PAUSE_MS, mayStop: false }, async () => {
-    const answer = await ifAnswered(ask(world.host, probeEndpoint(address, port, CA_FILE), world.signal));
+  await runOrThrow(ctx, removePaths(there));
+  await waitUntil(ctx, { withinMs: PODS_END_MS, everyMs: PAUSE_MS, mayStop: false }, async () => {
+    const answer = await ifAnswered(runRead(ctx.host, probeEndpoint(address, port, CA_FILE), ctx.signal));
     return answer !== null && endpointAnswer(answer.stdout).is === 'refused' ? null : 'the port is still taken';
   });
 }
 
-async function mustAccept(world: World, program: Program, { path, content }: FileSpec): Promise<void> {
+async function mustAccept(ctx: StepContext, program: Program, { path, content }: FileSpec): Promise<void> {
   if (typeof content !== 'string') throw new Error('a load balancer’s configuration is no secret');
-  const result = await world.host.run(checkLoadBalancer(program, content), world.signal);
+  const result = await ctx.host.run(checkLoadBalancer(program, content), ctx.signal);
   if (result.exitCode === 0) return;
   const output = plainText(`${result.stdout}\n${result.stderr}`.trim(), 8_000);
   throw new KeelsonError(
     'load-balancer.refused',
-    `${program} on ${world.host.id} does not accept the new ${path}, and the old one stays: ${firstLine(output)}`,
-    { host: world.host.id, output },
+    `${program} on ${ctx.host.id} does not accept the new ${path}, and the old one stays: ${firstLine(output)}`,
+    { host: ctx.host.id, output },
   );
 }
 

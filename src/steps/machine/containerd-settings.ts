@@ -8,10 +8,10 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { MARK } from '../../model/mark.ts';
 import { withoutSecretFields } from '../../model/redact.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { criPlugins } from '../../ports/commands/machine.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import {
   parsedToml,
   pathIn,
@@ -26,10 +26,10 @@ import { factIfKnown, factOf, fileExists, newerThan } from '../../state/fact.ts'
 import { isKnownMachine } from '../../state/nodes/known-machine.ts';
 import { isContainerdDown } from '../../state/software/bundle-runtime.ts';
 import { replacedSettings } from '../../state/software/containerd-additions.ts';
-import { needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { containerdService, previousFiles, restartService, type Service } from '../lib/service.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -68,9 +68,9 @@ export const containerdSettings = defineStep({
     else if (files.text.get(paths.containerdReplaced) !== recordOf(merged.replaced)?.content)
       lines.push(`update ${paths.containerdReplaced}`);
     const changes = lines.map((summary) => ({ summary }));
-    return needed(changes, restarts && isKnownMachine(view, on) ? 'disruptive' : 'safe');
+    return verdictFor(changes, restarts && isKnownMachine(view, on) ? 'disruptive' : 'safe');
   },
-  apply: (_params, world, view, on) => mergeSettings(world, view, on, dropInSettings(view.desired, on)),
+  apply: (_params, ctx, view, on) => mergeSettings(ctx, view, on, dropInSettings(view.desired, on)),
 });
 
 /** Whether cluster.yaml has containerd drop-in files for this node, or the node's containerd configuration still has settings from removed drop-ins. */
@@ -100,7 +100,7 @@ export function dropInSettings({ config, files }: Desired, on: HostId): readonly
  * Merges `settings` into containerd's configuration. The settings that keelson merged earlier from drop-in files are first reset to their previous values.
  * Restarts containerd if its configuration changes.
  */
-export async function mergeSettings(world: World, view: View, on: HostId, settings: readonly TomlSetting[]) {
+export async function mergeSettings(ctx: StepContext, view: View, on: HostId, settings: readonly TomlSetting[]) {
   const merged = mergedOn(view, on, settings);
   if (merged === null) return;
   const { lines, file, replaced } = merged;
@@ -108,13 +108,13 @@ export async function mergeSettings(world: World, view: View, on: HostId, settin
     // `paths.containerdReplaced` records the original values of the settings that drop-ins override. Until containerd runs with the new configuration file,
     // this record covers both the former and the new drop-ins.
     const both = recordOf([...replacedSettings(view, on), ...replaced]);
-    await placeFiles(world, view, on, [...(both === undefined ? [] : [both]), file]);
+    await placeFiles(ctx, view, on, [...(both === undefined ? [] : [both]), file]);
   }
   if (lines.length > 0 || isUnread(view, on))
-    await restartService(world, view, withCri, { previous: lines.length > 0 ? previousFiles(view, on, [file]) : [] });
+    await restartService(ctx, view, withCri, { previous: lines.length > 0 ? previousFiles(view, on, [file]) : [] });
   const record = recordOf(replaced);
-  if (record === undefined) await must(world, removePaths([paths.containerdReplaced]));
-  else await placeFiles(world, view, on, [record]);
+  if (record === undefined) await runOrThrow(ctx, removePaths([paths.containerdReplaced]));
+  else await placeFiles(ctx, view, on, [record]);
 }
 
 /**
@@ -123,8 +123,8 @@ export async function mergeSettings(world: World, view: View, on: HostId, settin
  */
 const withCri: Service = {
   ...containerdService,
-  serves: async (world, view) => {
-    const { stdout } = await ask(world.host, criPlugins(socketPath(view.desired.criSocket)), world.signal);
+  serves: async (ctx, view) => {
+    const { stdout } = await runRead(ctx.host, criPlugins(socketPath(view.desired.criSocket)), ctx.signal);
     return !/^failed\|/m.test(stdout);
   },
 };

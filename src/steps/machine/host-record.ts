@@ -3,13 +3,13 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type HostRecord, hostRecordText } from '../../model/host-record.ts';
 import type { HostId } from '../../model/ids.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { holdsData } from '../../state/etcd/new-member.ts';
 import { factOf } from '../../state/fact.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { wordParam } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
-import { type Check, defineStep } from '../lib/types.ts';
+import { defineStep, type StepVerdict } from '../lib/types.ts';
 
 type Params = { state: 'claim' | 'founded' };
 
@@ -32,7 +32,7 @@ export const hostRecord = defineStep<Params, Params>({
     // The vault is read because host.json contains the cluster's uid. Until the vault exists, a placeholder stands in for the uid.
     'vault',
   ],
-  judge: ({ state }, view, on): Check => {
+  judge: ({ state }, view, on): StepVerdict => {
     const fact = factOf(view, on, 'record');
     const wanted = recordFor(view, on, state);
     if (fact.is === 'record' && fact.record.clusterUid !== wanted.clusterUid && view.desired.cluster.uid !== null) {
@@ -51,32 +51,32 @@ export const hostRecord = defineStep<Params, Params>({
     if (state === 'founded' && view.desired.cluster.etcdClusterId === null) {
       return { is: 'needed', changes: [{ summary: `add etcd’s cluster id to ${paths.record}` }] };
     }
-    return needed(
+    return verdictFor(
       fileChanges(factOf(view, on, 'files'), { path: paths.record, content: hostRecordText(wanted), mode: '644' }),
     );
   },
-  apply: async ({ state }, world, view, on) => {
+  apply: async ({ state }, ctx, view, on) => {
     if (view.desired.cluster.uid === null)
       throw new KeelsonError('vault.absent', `keelson cannot record which cluster ${on} belongs to without the vault`);
-    await placeFiles(world, view, on, [
+    await placeFiles(ctx, view, on, [
       { path: paths.record, content: hostRecordText(recordFor(view, on, state)), mode: '644' },
     ]);
   },
 });
 
 /** Records the id of the etcd cluster that a restore has created. A copy of the vault from before the restore can then be recognised as outdated. */
-export async function recordRestored(world: World, view: View, on: HostId, etcdClusterId: string): Promise<void> {
+export async function recordRestored(ctx: StepContext, view: View, on: HostId, etcdClusterId: string): Promise<void> {
   const content = hostRecordText({ ...recordFor(view, on, 'founded'), etcdClusterId });
-  await placeFiles(world, view, on, [{ path: paths.record, content, mode: '644' }]);
+  await placeFiles(ctx, view, on, [{ path: paths.record, content, mode: '644' }]);
 }
 
 /** Recreates a machine's deleted host.json before a reset, so that an interrupted reset can continue. cluster.yaml need not list the machine. */
-export async function recordAgain(world: World, view: View, on: HostId): Promise<void> {
+export async function recordAgain(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const { uid, name: clusterName, etcdClusterId } = view.desired.cluster;
   const { machineId } = factOf(view, on, 'machine');
   const ofEtcd = etcdClusterId !== null && holdsData(view, on) ? { etcdClusterId } : {};
   const content = hostRecordText({ clusterUid: uid ?? '', clusterName, host: on, machineId, ...ofEtcd });
-  await placeFiles(world, view, on, [{ path: paths.record, content, mode: '644' }]);
+  await placeFiles(ctx, view, on, [{ path: paths.record, content, mode: '644' }]);
 }
 
 /**

@@ -11,12 +11,12 @@ import { registryHosts } from '../../render/registry-hosts.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { registryFiles, registryFolders } from '../../state/software/registry-files.ts';
 import { unheardRegistries } from '../../state/software/unheard-registries.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
-import { markOf, withoutPassword } from './passwords.ts';
+import { passwordFingerprint, withoutPassword } from './passwords.ts';
 
 /**
  * Configures registry mirrors, accounts and CAs for containerd. containerd reads these files at each pull, so nothing is restarted. keelson never reads the
@@ -37,7 +37,7 @@ export const imageRegistries = defineStep({
     const files = factOf(view, on, 'files');
     const obsolete = obsoleteFiles(view, on).map((path) => ({ summary: `remove ${path}` }));
     const registries = registriesOf(view.desired);
-    if (registries.length === 0) return needed(obsolete);
+    if (registries.length === 0) return verdictFor(obsolete);
     const record = recordOf(view, registries);
     const changes = [
       ...registries.flatMap((registry) => pathsOf(registry).flatMap((path) => opaqueChanges(view, on, path))),
@@ -47,11 +47,11 @@ export const imageRegistries = defineStep({
     // containerd may be configured to ignore the registry files. That blocks this step only when the files must change, so that a renewal or a restore with
     // unchanged files can still run.
     const unheard = changes.length === 0 ? null : unheardRegistries(view, on, 'error');
-    return unheard === null ? needed(changes) : { is: 'blocked', finding: unheard };
+    return unheard === null ? verdictFor(changes) : { is: 'blocked', finding: unheard };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const registries = registriesOf(view.desired);
-    const passwords = await world.vault.backupAccess();
+    const passwords = await ctx.vault.backupAccess();
     const files = registries.flatMap((registry): FileSpec[] => {
       const parts = registryHosts(registry.servers, ({ host, user }) => {
         const password = passwords.get(passwordName(host));
@@ -64,10 +64,10 @@ export const imageRegistries = defineStep({
     });
     const obsolete = obsoleteFiles(view, on);
     // The record is written last, because it states that all the other files exist.
-    if (registries.length > 0) await placeFiles(world, view, on, [...files, recordOf(view, registries)]);
+    if (registries.length > 0) await placeFiles(ctx, view, on, [...files, recordOf(view, registries)]);
     if (obsolete.length === 0) return;
-    await must(world, removePaths(obsolete));
-    await must(world, sweepFolders([], registryFolders(obsolete)));
+    await runOrThrow(ctx, removePaths(obsolete));
+    await runOrThrow(ctx, sweepFolders([], registryFolders(obsolete)));
   },
 });
 
@@ -81,7 +81,10 @@ function pathsOf({ folder, ca }: Registry): readonly string[] {
  */
 function recordOf(view: View, registries: readonly Registry[]): FileSpec {
   const texts = registries.flatMap((registry) => {
-    const hosts = registryHosts(registry.servers, ({ host, user }) => `Basic of ${user}, ${markOf(view, host)}`);
+    const hosts = registryHosts(
+      registry.servers,
+      ({ host, user }) => `Basic of ${user}, ${passwordFingerprint(view, host)}`,
+    );
     return [
       ...(registry.ca === null ? [] : [`## ${registry.folder}/${CA}\n${registry.ca.trimEnd()}\n`]),
       `## ${registry.folder}/${HOSTS}\n${hosts.slice(1).join('').trim()}\n`,

@@ -8,13 +8,13 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { MARK } from '../../model/mark.ts';
 import { applySysctls } from '../../ports/commands/kubeadm/kubeadm.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { isAdoptedMachine } from '../../state/adoption/adopted.ts';
 import { factIfKnown, factOf, textOn } from '../../state/fact.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 
 /** Configures the kernel for a node, now and after each boot. kubeadm refuses a machine that does not forward packets. */
@@ -38,18 +38,18 @@ export const nodeSystem = defineStep({
     const differing = nodeSysctls(view.desired, on).filter(
       ([name, value]) => words(now.get(name) ?? value) !== words(value),
     );
-    return needed([
+    return verdictFor([
       ...systemFiles(view, on).flatMap((spec) => fileChanges(files, spec)),
       ...modulesThatAre('available', view, on).map((name) => ({ summary: `load the module ${name}` })),
       ...[...differing, ...removedSysctls(view, on)].map(([name, value]) => ({ summary: `set ${name} = ${value}` })),
     ]);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     // Sysctls that cluster.yaml no longer sets get their previous values back. This comes first, because `placeFiles` overwrites the only file that records
     // those values.
-    await restoreSysctls(world, removedSysctls(view, on));
-    await placeFiles(world, view, on, systemFiles(view, on));
-    await must(world, applySysctls(nodeModules(view.desired, on), nodeSysctls(view.desired, on)));
+    await restoreSysctls(ctx, removedSysctls(view, on));
+    await placeFiles(ctx, view, on, systemFiles(view, on));
+    await runOrThrow(ctx, applySysctls(nodeModules(view.desired, on), nodeSysctls(view.desired, on)));
   },
 });
 
@@ -70,11 +70,11 @@ function isOwners(view: View, on: HostId): boolean {
  * Sets sysctls back to their previous values. The kernel may refuse a value: for example, neither `vm.dirty_bytes` nor `kernel.kexec_load_disabled` can be set
  * back to 0. Such a sysctl stays as it is until the next boot.
  */
-export async function restoreSysctls(world: World, sysctls: readonly Sysctl[]): Promise<void> {
+export async function restoreSysctls(ctx: StepContext, sysctls: readonly Sysctl[]): Promise<void> {
   for (const [name, value] of sysctls) {
-    const { exitCode } = await world.host.run(applySysctls([], [[name, value]]), world.signal);
+    const { exitCode } = await ctx.host.run(applySysctls([], [[name, value]]), ctx.signal);
     if (exitCode !== 0)
-      world.note(`left until the next boot: ${name}, for which the kernel refuses ${value}`, 'important');
+      ctx.note(`left until the next boot: ${name}, for which the kernel refuses ${value}`, 'important');
   }
 }
 

@@ -1,7 +1,7 @@
 import { paths, socketPath } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { otherContainers } from '../../ports/commands/reset/reset.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import { remainsOf } from '../../state/nodes/reset-inventory.ts';
@@ -15,7 +15,7 @@ export async function othersContainers(host: ReadHost, view: View, signal: Abort
   if (containerd === null) return null;
   const socket = socketPath(view.desired.criSocket);
   const pods = node === null ? 'etcd' : 'all';
-  const { exitCode, stdout } = await ask(
+  const { exitCode, stdout } = await runRead(
     host,
     otherContainers(socket, pods, paths.containerdState, paths.containerdSeen),
     signal,

@@ -1,7 +1,7 @@
-import type { BrokenRepository } from '../../diagnosis/apt-words.ts';
+import type { BrokenRepository } from '../../diagnosis/apt-output.ts';
 import { whyBroken } from '../../diagnosis/package-failure.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import type { PackageManager } from '../../state/software/lacking-programs.ts';
 
 /** How long to wait while another program holds the lock of apt or dnf. A new machine often installs updates just after its first boot. */
@@ -9,8 +9,14 @@ export const LOCK_MS = 300_000;
 export const LOOK_MS = 2_000;
 
 /** Returns the error for a lock that is not released. `pid` is empty when the process that holds the lock is unknown. */
-export function keptAway(world: World, manager: PackageManager, who: string, pid: string, said: string): KeelsonError {
-  const host = world.host.id;
+export function packageLockError(
+  ctx: StepContext,
+  manager: PackageManager,
+  who: string,
+  pid: string,
+  said: string,
+): KeelsonError {
+  const host = ctx.host.id;
   return new KeelsonError('software.locked', `${who} on ${host} has kept ${manager} locked for five minutes`, {
     host,
     output: said,
@@ -22,7 +28,6 @@ export function keptAway(world: World, manager: PackageManager, who: string, pid
   });
 }
 
-export function noteSkipped(world: World, manager: PackageManager, broken: readonly BrokenRepository[]): void {
-  for (const one of broken)
-    world.note(`${manager} skips ${whyBroken(world.host.id, manager, one).message}`, 'important');
+export function noteSkipped(ctx: StepContext, manager: PackageManager, broken: readonly BrokenRepository[]): void {
+  for (const one of broken) ctx.note(`${manager} skips ${whyBroken(ctx.host.id, manager, one).message}`, 'important');
 }

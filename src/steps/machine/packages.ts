@@ -6,7 +6,7 @@ import { CONTAINERD } from '../../desired/units.ts';
 import { isKubernetes } from '../../diagnosis/package-failure.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import type { PackageTrial } from '../../ports/commands/software/package-trial.ts';
 import { proxyVariables } from '../../render/proxy.ts';
@@ -14,10 +14,10 @@ import { factOf } from '../../state/fact.ts';
 import { isSomebodysConfig } from '../../state/software/containerd-owner.ts';
 import { lackingPrograms, packageManagerOf } from '../../state/software/lacking-programs.ts';
 import { ownDnfSource, sourceFiles } from '../../state/software/package-source.ts';
-import { fileChanges, needed, restartRisk } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { fileChanges, restartRisk, verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { installPackages, markPackages, refreshLists } from './apt.ts';
 import { installWithDnf } from './dnf.ts';
@@ -53,7 +53,7 @@ export const packages = defineStep<Params, { for?: 'backups' }>({
     const files = factOf(view, on, 'files');
     const lacking = missingPackages(params, view, on);
     const installs = lacking.map((name) => ({ summary: `install ${name}` }));
-    if (params.isForBackups) return needed(installs);
+    if (params.isForBackups) return verdictFor(installs);
     const changes = [
       ...sourceFiles(view, on).flatMap((spec) => fileChanges(files, spec)),
       ...installs,
@@ -62,33 +62,34 @@ export const packages = defineStep<Params, { for?: 'backups' }>({
     ];
     // Installing a package restarts its service.
     const restarts = lacking.some((name) => isKubernetes(name) || name === 'containerd');
-    const check = needed(changes, restarts ? restartRisk(view, on) : 'safe');
+    const check = verdictFor(changes, restarts ? restartRisk(view, on) : 'safe');
     if (check.is !== 'needed') return check;
-    if (!restarts && lacking.length === changes.length) return { ...check, title: `install ${list(lacking)} on ${on}` };
+    if (!restarts && lacking.length === changes.length)
+      return { ...check, title: `install ${joinWords(lacking)} on ${on}` };
     return check.risk === 'disruptive'
       ? { ...check, effect: 'the packages restart their own services; etcd’s container keeps running' }
       : check;
   },
-  apply: async (params, world, view, on) => {
+  apply: async (params, ctx, view, on) => {
     const names = missingPackages(params, view, on);
     const files = factOf(view, on, 'files');
     const source = params.isForBackups ? [] : sourceFiles(view, on);
     const { os } = factOf(view, on, 'machine');
     const isStale = source.some((spec) => fileChanges(files, spec).length > 0);
-    if (source.length > 0 && (names.length > 0 || isStale)) await placeFiles(world, view, on, source);
+    if (source.length > 0 && (names.length > 0 || isStale)) await placeFiles(ctx, view, on, source);
     if (packageManagerOf(view, on) === 'dnf') {
-      if (names.length > 0) await installWithDnf(world, names, ownDnfSource(view), { os });
+      if (names.length > 0) await installWithDnf(ctx, names, ownDnfSource(view), { os });
     } else if (names.length > 0 || isStale) {
-      const broken = await refreshLists(world);
-      if (names.length > 0) await installPackages(world, names, broken, os);
+      const broken = await refreshLists(ctx);
+      if (names.length > 0) await installPackages(ctx, names, broken, os);
     }
     if (params.isForBackups) return;
     const loose = unheld(view, on);
-    if (loose.length > 0) await markPackages(world, 'hold', loose);
+    if (loose.length > 0) await markPackages(ctx, 'hold', loose);
     // In container images, and in some machine templates, installing a package does not start its service.
     if (!names.includes('containerd') && runs(view, on)) return;
-    await must(world, systemctl('enable', [CONTAINERD]));
-    await must(world, systemctl('start', [CONTAINERD]));
+    await runOrThrow(ctx, systemctl('enable', [CONTAINERD]));
+    await runOrThrow(ctx, systemctl('start', [CONTAINERD]));
   },
 });
 

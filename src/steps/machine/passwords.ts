@@ -14,7 +14,7 @@ function passwordDigests({ facts }: View): ReadonlyMap<string, string> {
  * when the password changes. Such a file must be readable only by root: the fingerprint is part of an HMAC whose key is not secret, so even these few digits
  * would let an attacker rule out most guesses.
  */
-export function markOf(view: View, host: string): string {
+export function passwordFingerprint(view: View, host: string): string {
   return `password no. ${passwordDigests(view).get(passwordName(host))?.slice(-4) ?? ''}`;
 }
 

@@ -4,7 +4,7 @@ import type { HostId } from '../../model/ids.ts';
 import { flannelCniConfig } from '../../render/flannel.ts';
 import { factOf } from '../../state/fact.ts';
 import { CNI_FOLDER, foreignNetwork } from '../../state/network/foreign-networks.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
@@ -33,10 +33,10 @@ export const podNetworkFile = defineStep({
     if (finding !== null && isInstalled) return { is: 'blocked', finding };
     const [first] = others;
     if (first === undefined || !isFlannel || others.has(FLANNEL_FILE)) return { is: 'satisfied' };
-    return needed([{ summary: `create ${CNI_FOLDER}/${FLANNEL_FILE}, which takes precedence over ${first}` }]);
+    return verdictFor([{ summary: `create ${CNI_FOLDER}/${FLANNEL_FILE}, which takes precedence over ${first}` }]);
   },
-  apply: (_params, world, view, on) =>
-    placeFiles(world, view, on, [{ path: `${CNI_FOLDER}/${FLANNEL_FILE}`, mode: '644', content: flannelCniConfig }]),
+  apply: (_params, ctx, view, on) =>
+    placeFiles(ctx, view, on, [{ path: `${CNI_FOLDER}/${FLANNEL_FILE}`, mode: '644', content: flannelCniConfig }]),
 });
 
 /** Returns the CNI files of a machine that is not a node yet. For an existing node the result is empty, because its CNI files are not checked. */

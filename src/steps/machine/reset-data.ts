@@ -2,21 +2,21 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { BEFORE_RESTORE, LET_GO, putAside } from '../../ports/commands/etcd/restore.ts';
 import { clearData } from '../../ports/commands/reset/reset.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { holdsData } from '../../state/etcd/new-member.ts';
 import { formerCluster, keptOn } from '../../state/etcd/set-aside-data.ts';
-import { must } from '../lib/must.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import type { ResetScope } from './reset-problem.ts';
 
 // After a restore, a leaving machine may have the only copy of what was written since the backup. That data stays on its disk, and is removed only with the
 // whole cluster.
 
 /** Removes the member's data, but keeps data from before a restore, unless the whole cluster is reset. */
-export async function endData(world: World, view: View, on: HostId, scope: ResetScope): Promise<void> {
+export async function removeMemberData(ctx: StepContext, view: View, on: HostId, scope: ResetScope): Promise<void> {
   const { dataDir } = view.desired.config.spec.etcd;
   const moves = isNewer(view, on, scope);
-  if (moves) await must(world, putAside(dataDir, LET_GO));
-  await must(world, clearData(dataDir, moves || keeps(view, on, scope) ? 'keep' : 'remove'));
+  if (moves) await runOrThrow(ctx, putAside(dataDir, LET_GO));
+  await runOrThrow(ctx, clearData(dataDir, moves || keeps(view, on, scope) ? 'keep' : 'remove'));
 }
 
 /** Returns the lines of the plan that say what a reset does with the etcd member's data. */

@@ -17,7 +17,7 @@ import {
 import { endPods, removeKubeletTraces, removePodNetwork } from '../../ports/commands/reset/reset-node.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import type { CommandResult } from '../../ports/host.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { hasLostRecord } from '../../state/nodes/known-machine.ts';
 import type { NodeRemains } from '../../state/nodes/node-remains.ts';
 import { type Remains, remainsOf } from '../../state/nodes/reset-inventory.ts';
@@ -25,8 +25,8 @@ import { ownerOf } from '../../state/owner.ts';
 import { replacedSettings } from '../../state/software/containerd-additions.ts';
 import { registryFolders } from '../../state/software/registry-files.ts';
 import { endTimers } from '../lib/end-timers.ts';
-import { must, mustTell } from '../lib/must.ts';
 import { wordParam } from '../lib/params.ts';
+import { outputOrThrow, runOrThrow } from '../lib/run-or-throw.ts';
 import { containerdService, restartService } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { servesOthers } from '../load-balancer/balancer-owner.ts';
@@ -36,7 +36,7 @@ import { mergeSettings } from './containerd-settings.ts';
 import { recordAgain } from './host-record.ts';
 import { previousSysctls, restoreSysctls } from './node-system.ts';
 import { othersContainers } from './other-containers.ts';
-import { dataLines, endData } from './reset-data.ts';
+import { dataLines, removeMemberData } from './reset-data.ts';
 import { isLeftAlone, type ResetScope, resetProblem } from './reset-problem.ts';
 
 type Params = { scope: ResetScope };
@@ -80,23 +80,23 @@ export const resetHost = defineStep<Params, Params>({
     const isAdopted = ownerOf(view, on, paths.nodeSysctls, paths.kubeletDropIn) === 'adopted';
     return { is: 'needed', changes, ...(isAdopted && { title: `remove the cluster’s data and keys from ${on}` }) };
   },
-  apply: async ({ scope }, world, view, on) => {
+  apply: async ({ scope }, ctx, view, on) => {
     const remains = remainsOf(view, on);
-    const clear = () => endData(world, view, on, scope);
-    if (hasLostRecord(view, on)) await recordAgain(world, view, on);
-    await endTimers(world, remains.timers);
-    await closeSockets(world, remains.sockets);
-    await endBalancer(world, remains);
+    const clear = () => removeMemberData(ctx, view, on, scope);
+    if (hasLostRecord(view, on)) await recordAgain(ctx, view, on);
+    await endTimers(ctx, remains.timers);
+    await closeSockets(ctx, remains.sockets);
+    await endBalancer(ctx, remains);
     await (remains.node === null
-      ? endMember(world, view, remains, clear)
-      : endNode(world, view, remains, remains.node, clear));
-    await restoreSysctls(world, previousSysctls(view, on));
-    if (keepsDropIns(view, on, remains)) await mergeSettings(world, view, on, []);
-    await removeSoftware(world, view, remains, socketPath(view.desired.criSocket));
-    await must(world, sweepFolders(sweptFolders, ownFolders(remains)));
-    await must(world, forgetMachine(paths.record, paths.stateDirectory, ['/var/lib', '/usr', remains.dataDir]));
+      ? endMember(ctx, view, remains, clear)
+      : endNode(ctx, view, remains, remains.node, clear));
+    await restoreSysctls(ctx, previousSysctls(view, on));
+    if (keepsDropIns(view, on, remains)) await mergeSettings(ctx, view, on, []);
+    await removeSoftware(ctx, view, remains, socketPath(view.desired.criSocket));
+    await runOrThrow(ctx, sweepFolders(sweptFolders, ownFolders(remains)));
+    await runOrThrow(ctx, forgetMachine(paths.record, paths.stateDirectory, ['/var/lib', '/usr', remains.dataDir]));
     if (remains.foreign.length > 0)
-      world.note(`left in place, not keelson’s: ${remains.foreign.join(', ')}`, 'important');
+      ctx.note(`left in place, not keelson’s: ${remains.foreign.join(', ')}`, 'important');
   },
 });
 
@@ -178,7 +178,7 @@ function stateFolders({ containerd, kubelet, node }: Remains): string[] {
  * the API, because the API server may not exist any more.
  */
 async function endNode(
-  world: World,
+  ctx: StepContext,
   view: View,
   remains: Remains,
   node: NodeRemains,
@@ -186,14 +186,14 @@ async function endNode(
 ): Promise<void> {
   const { member, kubelet, containerd } = remains;
   const socket = socketPath(view.desired.criSocket);
-  await refuseOthersContainers(world, view);
-  world.note('ending all pods');
-  if (node.manifests.length > 0) await must(world, removePaths(node.manifests));
-  await endService(world, KUBELET, kubelet);
-  await must(world, endPods(socket));
+  await refuseOthersContainers(ctx, view);
+  ctx.note('ending all pods');
+  if (node.manifests.length > 0) await runOrThrow(ctx, removePaths(node.manifests));
+  await endService(ctx, KUBELET, kubelet);
+  await runOrThrow(ctx, endPods(socket));
   // `containerd` is null if the reset leaves containerd in place, so the pods must be removed from it here. Otherwise they are deleted later, along with
   // containerd's state.
-  if (containerd === null) await must(world, removePod(socket, 'all'));
+  if (containerd === null) await runOrThrow(ctx, removePod(socket, 'all'));
   if (member?.data) await clear();
   const flannel = view.desired.podNetwork.isFlannel;
   const { source } = view.desired.software;
@@ -204,12 +204,12 @@ async function endNode(
     onlyCni: containerd !== null,
     virtualIp: carriedByPod(view),
   };
-  await removeFromKernel(world, removePodNetwork(network));
+  await removeFromKernel(ctx, removePodNetwork(network));
 }
 
-export async function removeFromKernel(world: World, command: WriteCommand): Promise<void> {
-  for (const what of told(await mustTell(world, command), 'left'))
-    world.note(`left until the next boot: ${what}`, 'important');
+export async function removeFromKernel(ctx: StepContext, command: WriteCommand): Promise<void> {
+  for (const what of told(await outputOrThrow(ctx, command), 'left'))
+    ctx.note(`left until the next boot: ${what}`, 'important');
 }
 
 /** Returns the virtual IP if the load balancer runs in pods; otherwise null. The reset has to remove this address, because a killed pod does not release it. */
@@ -226,64 +226,64 @@ function mayBeCilium({ desired: { podNetwork } }: View): boolean {
  * Stops the services of the load balancer. Each configuration is removed only after its service has stopped, because an interrupted reset continues only with
  * services whose configuration still exists.
  */
-async function endBalancer(world: World, { balancer }: Remains): Promise<void> {
+async function endBalancer(ctx: StepContext, { balancer }: Remains): Promise<void> {
   for (const { unit, files, ...service } of balancer) {
-    await endService(world, unit, service);
-    await must(world, removePaths(service.program === 'haproxy' ? [paths.haproxySocket, ...files] : files));
+    await endService(ctx, unit, service);
+    await runOrThrow(ctx, removePaths(service.program === 'haproxy' ? [paths.haproxySocket, ...files] : files));
   }
 }
 
 /** Stops the etcd member on a machine that is no node. The manifest is removed first, because a running kubelet then stops etcd. */
 async function endMember(
-  world: World,
+  ctx: StepContext,
   view: View,
   { member, kubelet, dataDir }: Remains,
   clear: () => Promise<void>,
 ): Promise<void> {
   const socket = socketPath(view.desired.criSocket);
-  await refuseOthersContainers(world, view);
+  await refuseOthersContainers(ctx, view);
   if (member !== null) {
-    world.note('ending etcd');
-    await must(world, endStaticPod(paths.manifest, dataDir));
+    ctx.note('ending etcd');
+    await runOrThrow(ctx, endStaticPod(paths.manifest, dataDir));
   }
-  await endService(world, KUBELET, kubelet);
-  if (member !== null) await must(world, removePod(socket, 'etcd'));
+  await endService(ctx, KUBELET, kubelet);
+  if (member !== null) await runOrThrow(ctx, removePod(socket, 'etcd'));
   if (member?.data) await clear();
-  if (kubelet.ran) await removeFromKernel(world, removeKubeletTraces());
+  if (kubelet.ran) await removeFromKernel(ctx, removeKubeletTraces());
 }
 
 /**
  * Removes the software that keelson has installed. The systemd unit files are deleted only after the services are stopped and their state is deleted. If the
  * reset is interrupted, the next run needs the unit files to recognise the programs as keelson's.
  */
-async function removeSoftware(world: World, view: View, remains: Remains, socket: string): Promise<void> {
+async function removeSoftware(ctx: StepContext, view: View, remains: Remains, socket: string): Promise<void> {
   const { containerd, files, packages, pki } = remains;
   if (containerd !== null) {
     // This directory records that the reset has already checked for other users' containers. An interrupted reset needs this record, because the check is
     // impossible once containerd has stopped.
-    await must(world, makeDirectory(paths.containerdSeen, '700'));
-    await endService(world, CONTAINERD, containerd);
+    await runOrThrow(ctx, makeDirectory(paths.containerdSeen, '700'));
+    await endService(ctx, CONTAINERD, containerd);
   }
   const state = stateFolders(remains);
   if (state.length > 0) {
-    world.note(`removing ${state.join(', ')}`);
-    const removed = await mustTell(world, removeState(state, containerd === null ? undefined : socket));
+    ctx.note(`removing ${state.join(', ')}`);
+    const removed = await outputOrThrow(ctx, removeState(state, containerd === null ? undefined : socket));
     for (const path of told(removed, 'kept'))
-      world.note(`left in place, neither the kubelet’s nor containerd’s: ${path}`, 'important');
+      ctx.note(`left in place, neither the kubelet’s nor containerd’s: ${path}`, 'important');
   }
-  if (packages) await markPackages(world, 'unhold', heldPackages);
-  if (pki.length + files.length > 0) await must(world, removePaths([...pki, ...files]));
-  await must(world, systemctl('daemon-reload'));
-  const placed = await world.host.run(removeArtefacts(paths.artefactStamps), world.signal);
+  if (packages) await markPackages(ctx, 'unhold', heldPackages);
+  if (pki.length + files.length > 0) await runOrThrow(ctx, removePaths([...pki, ...files]));
+  await runOrThrow(ctx, systemctl('daemon-reload'));
+  const placed = await ctx.host.run(removeArtefacts(paths.artefactStamps), ctx.signal);
   if (placed.exitCode !== 0)
     throw new KeelsonError('host.command-failed', 'the bundle’s binaries could not be removed', {
-      host: world.host.id,
+      host: ctx.host.id,
       output: placed.stderr,
     });
   for (const path of told(placed, 'kept'))
-    world.note(`left in place, changed since keelson placed it: ${path}`, 'important');
+    ctx.note(`left in place, changed since keelson placed it: ${path}`, 'important');
   // The bundle's containerd was removed, so the service is restarted with the distribution's containerd.
-  if (containerd === null && files.includes(paths.runtimeDropIn)) await restartService(world, view, containerdService);
+  if (containerd === null && files.includes(paths.runtimeDropIn)) await restartService(ctx, view, containerdService);
 }
 
 /** Returns the values of all output lines in the form `WORD|value`. */
@@ -291,14 +291,14 @@ function told({ stdout }: CommandResult, word: string): string[] {
   return stdout.split('\n').flatMap((line) => (line.startsWith(`${word}|`) ? [line.slice(word.length + 1)] : []));
 }
 
-async function endService(world: World, name: string, what: { stop: boolean; disable: boolean }): Promise<void> {
+async function endService(ctx: StepContext, name: string, what: { stop: boolean; disable: boolean }): Promise<void> {
   // An enabled service may be about to start, for example during boot. Stopping it cancels that start.
-  if (what.stop || what.disable) await must(world, systemctl('stop', [name]));
-  if (what.disable) await must(world, systemctl('disable', [name]));
+  if (what.stop || what.disable) await runOrThrow(ctx, systemctl('stop', [name]));
+  if (what.disable) await runOrThrow(ctx, systemctl('disable', [name]));
 }
 
-async function refuseOthersContainers(world: World, view: View): Promise<void> {
-  const found = await othersContainers(world.host, view, world.signal);
+async function refuseOthersContainers(ctx: StepContext, view: View): Promise<void> {
+  const found = await othersContainers(ctx.host, view, ctx.signal);
   if (found !== null) throw found;
 }
 

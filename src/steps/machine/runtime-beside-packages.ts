@@ -8,20 +8,20 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { FileSpec } from '../../model/file.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { criPlugins, runtime } from '../../ports/commands/machine.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
 import { withProgramsOf } from '../../ports/commands/upgrade/other-version.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { containerdDropIn } from '../../render/systemd.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { isKnownMachine } from '../../state/nodes/known-machine.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { containerdService, restartService } from '../lib/service.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
@@ -60,23 +60,23 @@ export const runtimeBesidePackages = defineStep({
       changes.push({ summary: `restart ${CONTAINERD} (containers keep running)` });
     const finding = changes.length === 0 ? null : foreignFile(view, on);
     if (finding !== null) return { is: 'blocked', finding };
-    return needed(changes, isKnownMachine(view, on) ? 'disruptive' : 'safe');
+    return verdictFor(changes, isKnownMachine(view, on) ? 'disruptive' : 'safe');
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const files = missing(view, on);
-    await must(world, makeDirectory(paths.runtimeTrial, '700'));
+    await runOrThrow(ctx, makeDirectory(paths.runtimeTrial, '700'));
     const next = files.find(({ name }) => name === 'containerd');
-    if (next !== undefined && isKnownMachine(view, on)) await tryContainerd(world, view, on, next);
-    for (const file of files) await sendBundleFile(world, view, artefactOf(bundleOf(view), file), file.name);
-    await placeFiles(world, view, on, [dropIn(view)]);
-    await must(world, systemctl('daemon-reload'));
+    if (next !== undefined && isKnownMachine(view, on)) await tryContainerd(ctx, view, on, next);
+    for (const file of files) await sendBundleFile(ctx, view, artefactOf(bundleOf(view), file), file.name);
+    await placeFiles(ctx, view, on, [dropIn(view)]);
+    await runOrThrow(ctx, systemctl('daemon-reload'));
     // A rollback to the distribution's containerd also removes the bundle's binaries. Otherwise the old containerd would run the bundle's newer shim, which
     // comes first in PATH.
     const isFirst = !fileExists(factOf(view, on, 'files'), paths.runtimeDropIn);
     const previous = isFirst ? [paths.runtimeDropIn, ...files.map(({ install }) => install)] : [];
-    await restartService(world, view, containerdService, { previous });
-    await mustServe(world, view, on);
-    await must(world, removePaths([paths.runtimeTrial]));
+    await restartService(ctx, view, containerdService, { previous });
+    await mustServe(ctx, view, on);
+    await runOrThrow(ctx, removePaths([paths.runtimeTrial]));
   },
 });
 
@@ -120,10 +120,10 @@ function foreignFile(view: View, on: HostId): Finding | null {
 }
 
 /** Tests the new containerd with the current configuration, and pulls its sandbox image. Nothing that is running is changed yet. */
-async function tryContainerd(world: World, view: View, on: HostId, file: BundleFile): Promise<void> {
+async function tryContainerd(ctx: StepContext, view: View, on: HostId, file: BundleFile): Promise<void> {
   const trial = { ...artefactOf(bundleOf(view), file), path: `${paths.runtimeTrial}/containerd` };
-  await sendBundleFile(world, view, trial, file.name);
-  const { stdout, stderr } = await ask(world.host, withProgramsOf(paths.runtimeTrial, runtime()), world.signal).catch(
+  await sendBundleFile(ctx, view, trial, file.name);
+  const { stdout, stderr } = await runRead(ctx.host, withProgramsOf(paths.runtimeTrial, runtime()), ctx.signal).catch(
     (error: unknown) => {
       if (!(error instanceof KeelsonError) || error.code !== 'host.command-failed') throw error;
       const { output = '' } = error.details;
@@ -140,7 +140,7 @@ async function tryContainerd(world: World, view: View, on: HostId, file: BundleF
   }
   const image = readContainerdConfig(stdout)?.sandboxImage ?? '';
   if (image === '' || factOf(view, on, 'units').get(CONTAINERD)?.active !== 'active') return;
-  const pulled = await world.host.run(pullImages(socketPath(view.desired.criSocket), [image]), world.signal);
+  const pulled = await ctx.host.run(pullImages(socketPath(view.desired.criSocket), [image]), ctx.signal);
   if (pulled.exitCode === 0) return;
   throw new KeelsonError(
     'check.images',
@@ -154,10 +154,10 @@ async function tryContainerd(world: World, view: View, on: HostId, file: BundleF
 }
 
 /** Waits until the new containerd answers, with all plug-ins that the kubelet needs. */
-async function mustServe(world: World, view: View, on: HostId): Promise<void> {
+async function mustServe(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const wanted = `version|${programOf(bundleOf(view).manifest, 'containerd')?.version.replace(/^v/, '')}`;
-  const problem = await waitUntil(world, { withinMs: STARTS_MS, everyMs: 500, mayStop: false }, async () => {
-    const { stdout } = await ask(world.host, criPlugins(socketPath(view.desired.criSocket)), world.signal);
+  const problem = await waitUntil(ctx, { withinMs: STARTS_MS, everyMs: 500, mayStop: false }, async () => {
+    const { stdout } = await runRead(ctx.host, criPlugins(socketPath(view.desired.criSocket)), ctx.signal);
     if (!stdout.split('\n').includes(wanted)) return 'it does not answer';
     const failed = /^failed\|(.+)/m.exec(stdout)?.[1];
     return failed === undefined ? null : `its plug-in ${failed} has failed`;

@@ -5,13 +5,13 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { images } from '../../ports/commands/machine.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { importImage, pinImages } from '../../ports/commands/software/software.ts';
 import type { Artefact } from '../../ports/host.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { containerdConfig } from '../../render/containerd-config.ts';
 import { containerdUnit, kubeletUnit } from '../../render/systemd.ts';
 import { programsFor } from '../../state/adoption/adopted-software.ts';
@@ -20,10 +20,10 @@ import { imagesOf } from '../../state/software/bundle-images.ts';
 import { bundledContainerd, runsOtherContainerd } from '../../state/software/bundle-runtime.ts';
 import { withAdditions } from '../../state/software/containerd-additions.ts';
 import { changeOn } from '../../state/software/workers-behind.ts';
-import { fileChanges, needed, restartRisk } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { fileChanges, restartRisk, verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { containerdService, previousFiles, restartService } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { foreignSoftware } from './foreign-software.ts';
@@ -49,13 +49,18 @@ export function artefactOf({ directory }: Bundle, file: Bundle['manifest']['file
 }
 
 /** Sends a file of a bundle, and notes the progress under `label`. Bundles hold nothing secret, so machines may pass their files on to each other. */
-export async function sendBundleFile(world: World, { desired }: View, file: Artefact, label: string): Promise<void> {
+export async function sendBundleFile(
+  ctx: StepContext,
+  { desired }: View,
+  file: Artefact,
+  label: string,
+): Promise<void> {
   const { machines, config } = desired;
   const isShared = machines.length > 1 && config.spec.software.peerTransfer !== false;
-  const peerAddress = isShared ? machines.find(({ id }) => id === world.host.id)?.address : undefined;
-  world.note(label);
-  const note: World['note'] = (text, level) => world.note(`${label}: ${text}`, level);
-  await world.host.putArtefact({ ...file, peerAddress, note, idle: world.idle }, world.signal);
+  const peerAddress = isShared ? machines.find(({ id }) => id === ctx.host.id)?.address : undefined;
+  ctx.note(label);
+  const note: StepContext['note'] = (text, level) => ctx.note(`${label}: ${text}`, level);
+  await ctx.host.putArtefact({ ...file, peerAddress, note, idle: ctx.idle }, ctx.signal);
 }
 
 /** Returns the end of a transfer's label: which of several files this is, and how much follows it. */
@@ -89,7 +94,7 @@ function placesPrograms(kind: string, what: string, takes: (program: string) => 
       const missing = programsFor(view, on).filter((f) => takes(f.name) && placed.get(f.install) !== f.sha256);
       const finding = missing.length === 0 ? null : foreignSoftware(view, on, bundleOf(view).manifest);
       if (finding !== null) return { is: 'blocked', finding };
-      const check = needed(
+      const check = verdictFor(
         missing.map((f) => ({
           summary: `place ${f.install} (${f.name} ${f.version}, ${Math.ceil(f.sizeBytes / 1e6)} MB)`,
         })),
@@ -102,12 +107,12 @@ function placesPrograms(kind: string, what: string, takes: (program: string) => 
           }
         : check;
     },
-    apply: async (_params, world, view, on) => {
+    apply: async (_params, ctx, view, on) => {
       const placed = factOf(view, on, 'artefacts');
       const missing = programsFor(view, on).filter((f) => takes(f.name) && placed.get(f.install) !== f.sha256);
       for (const [n, file] of missing.entries()) {
         const label = `${file.name} ${file.version}${positionIn(missing, n)}`;
-        await sendBundleFile(world, view, artefactOf(bundleOf(view), file), label);
+        await sendBundleFile(ctx, view, artefactOf(bundleOf(view), file), label);
       }
     },
   });
@@ -145,15 +150,15 @@ export const containerRuntime = defineStep({
     }
     const finding = changes.length === 0 ? null : foreignSoftware(view, on, bundleOf(view).manifest);
     if (finding !== null) return { is: 'blocked', finding };
-    return needed(changes, restartRisk(view, on));
+    return verdictFor(changes, restartRisk(view, on));
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const files = runtimeFiles(view, on);
-    await placeFiles(world, view, on, files);
+    await placeFiles(ctx, view, on, files);
     if (factOf(view, on, 'units').get(CONTAINERD)?.enabled !== true)
-      await must(world, systemctl('enable', [CONTAINERD]));
-    await must(world, systemctl('daemon-reload'));
-    await restartService(world, view, containerdService, { previous: previousFiles(view, on, files) });
+      await runOrThrow(ctx, systemctl('enable', [CONTAINERD]));
+    await runOrThrow(ctx, systemctl('daemon-reload'));
+    await restartService(ctx, view, containerdService, { previous: previousFiles(view, on, files) });
   },
 });
 
@@ -208,7 +213,7 @@ export const bundleImages = defineStep({
     const unit = present === null ? factOf(view, on, 'units').get(CONTAINERD) : undefined;
     const unseen = unit?.loaded === true && unit.active !== 'active';
     const missing = missingImages(view, on, bundleOf(view));
-    return needed([
+    return verdictFor([
       ...(unseen
         ? [{ summary: `import what is missing: ${CONTAINERD} cannot tell before it runs` }]
         : missing.map((image) => ({ summary: `import ${image.name} (${Math.ceil(image.sizeBytes / 1e6)} MB)` }))),
@@ -220,8 +225,8 @@ export const bundleImages = defineStep({
       })),
     ]);
   },
-  apply: async (_params, world, view, on) => {
-    await importImages(world, view, on, bundleOf(view));
+  apply: async (_params, ctx, view, on) => {
+    await importImages(ctx, view, on, bundleOf(view));
   },
 });
 
@@ -231,9 +236,9 @@ export function missingImages(view: View, on: HostId, bundle: Bundle): Bundle['m
   return imagesOf(view, on, bundle).filter((image) => !present?.includes(image.name));
 }
 
-export async function importImages(world: World, view: View, on: HostId, bundle: Bundle): Promise<void> {
+export async function importImages(ctx: StepContext, view: View, on: HostId, bundle: Bundle): Promise<void> {
   const socket = socketPath(view.desired.criSocket);
-  await must(world, makeDirectory(paths.imageDirectory, '700'));
+  await runOrThrow(ctx, makeDirectory(paths.imageDirectory, '700'));
   // Each archive is transferred while containerd imports the one before it.
   let imports = async (): Promise<unknown> => undefined;
   const missing = missingImages(view, on, bundle);
@@ -241,15 +246,15 @@ export async function importImages(world: World, view: View, on: HostId, bundle:
     const path = `${paths.imageDirectory}/${sha256}.tar`;
     const artefact = { source: `${bundle.directory}/${file}`, path, mode: '600', sha256, sizeBytes };
     const label = `importing ${name}${positionIn(missing, n)}`;
-    const both = await Promise.allSettled([imports(), sendBundleFile(world, view, artefact, label)]);
+    const both = await Promise.allSettled([imports(), sendBundleFile(ctx, view, artefact, label)]);
     for (const ended of both) if (ended.status === 'rejected') throw ended.reason;
-    imports = () => must(world, importImage(socket, name, path));
+    imports = () => runOrThrow(ctx, importImage(socket, name, path));
   }
   await imports();
   // Pins the images, so that the kubelet does not garbage-collect them. During an upgrade, the old version's images stay pinned too (`also`).
-  await must(world, pinImages(socket, changeOn(view, on) === null ? 'only' : 'also', bundledImages(view)));
-  await must(world, removePaths([...new Set([paths.imageDirectory, ...leftovers(view, on)])]));
-  await mustHaveStayed(world, view, on, bundle);
+  await runOrThrow(ctx, pinImages(socket, changeOn(view, on) === null ? 'only' : 'also', bundledImages(view)));
+  await runOrThrow(ctx, removePaths([...new Set([paths.imageDirectory, ...leftovers(view, on)])]));
+  await mustHaveStayed(ctx, view, on, bundle);
 }
 
 /** Returns the names of all images in the bundle, including those of intermediate versions. */
@@ -259,8 +264,8 @@ export function bundledImages({ desired: { software } }: View): readonly string[
 }
 
 /** Rejects when the kubelet has already removed some of the bundle's images. On a nearly full disk, it removes those that are neither used nor pinned. */
-async function mustHaveStayed(world: World, view: View, on: HostId, bundle: Bundle): Promise<void> {
-  const listed = await ask(world.host, images(socketPath(view.desired.criSocket)), world.signal);
+async function mustHaveStayed(ctx: StepContext, view: View, on: HostId, bundle: Bundle): Promise<void> {
+  const listed = await runRead(ctx.host, images(socketPath(view.desired.criSocket)), ctx.signal);
   const there = listed.stdout.split('\n');
   const gone = imagesOf(view, on, bundle).filter(({ name }) => !there.includes(name));
   if (listed.exitCode !== 0 || gone.length === 0) return;

@@ -7,13 +7,13 @@ import type { HostId } from '../../model/ids.ts';
 import { urlHost } from '../../model/ip.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { answerService, forwardService, metricsScript, metricsSocket } from '../../render/monitoring/units.ts';
 import { factIfKnown, factOf, fileExists } from '../../state/fact.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { previousFiles, restartService, serviceOf } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 
@@ -33,33 +33,34 @@ export const metricsPorts = defineStep({
   judge: (_params, view, on) => {
     const wanted = metricsOn(view.desired, on);
     const closes = endedSockets(view, on).map(({ socket }) => ({ summary: `stop and remove ${socket}` }));
-    if (wanted.length === 0) return { ...needed(closes), title: `no longer serve metrics at the address of ${on}` };
-    return needed([...closes, ...wanted.flatMap((port) => changesOf(view, on, port))]);
+    if (wanted.length === 0) return { ...verdictFor(closes), title: `no longer serve metrics at the address of ${on}` };
+    return verdictFor([...closes, ...wanted.flatMap((port) => changesOf(view, on, port))]);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const ended = endedSockets(view, on);
-    await closeSockets(world, ended);
+    await closeSockets(ctx, ended);
     // The socket's unit file is removed last, because it shows the next run that the removal is unfinished.
     const gone = ended.flatMap(({ source, servicePath, socketPath }) => [
       ...(source === 'keelson' ? [paths.metricsFolder] : []),
       servicePath,
       socketPath,
     ]);
-    if (gone.length > 0) await must(world, removePaths(gone));
+    if (gone.length > 0) await runOrThrow(ctx, removePaths(gone));
 
     const wrong = metricsOn(view.desired, on).filter((port) => changesOf(view, on, port).length > 0);
     const sockets = wrong.map(({ socket }) => socket);
     // A socket is stopped before its unit file changes, so that no socket keeps running with outdated settings.
     const present = wrong.filter(({ socketPath }) => fileExists(factOf(view, on, 'files'), socketPath));
-    await closeSockets(world, present);
-    if (wrong.some(({ source }) => source === 'keelson')) await must(world, makeDirectory(paths.metricsFolder, '755'));
+    await closeSockets(ctx, present);
+    if (wrong.some(({ source }) => source === 'keelson'))
+      await runOrThrow(ctx, makeDirectory(paths.metricsFolder, '755'));
     if (wrong.length > 0) {
-      await placeFiles(world, view, on, wrong.flatMap(filesOf));
-      await must(world, systemctl('enable', sockets));
+      await placeFiles(ctx, view, on, wrong.flatMap(filesOf));
+      await runOrThrow(ctx, systemctl('enable', sockets));
     }
-    await must(world, systemctl('daemon-reload'));
+    await runOrThrow(ctx, systemctl('daemon-reload'));
     for (const port of wrong)
-      await restartService(world, view, serviceOf(port.socket), { previous: previousFiles(view, on, filesOf(port)) });
+      await restartService(ctx, view, serviceOf(port.socket), { previous: previousFiles(view, on, filesOf(port)) });
   },
 });
 
@@ -73,11 +74,11 @@ export function endedSockets(view: View, on: HostId): readonly MetricsUnits[] {
 }
 
 /** Stops and disables sockets. Their services stop with them. */
-export async function closeSockets(world: World, units: readonly MetricsUnits[]): Promise<void> {
+export async function closeSockets(ctx: StepContext, units: readonly MetricsUnits[]): Promise<void> {
   if (units.length === 0) return;
   const sockets = units.map(({ socket }) => socket);
-  await must(world, systemctl('stop', sockets));
-  await must(world, systemctl('disable', sockets));
+  await runOrThrow(ctx, systemctl('stop', sockets));
+  await runOrThrow(ctx, systemctl('disable', sockets));
 }
 
 export function metricsFiles(desired: Desired, on: HostId): readonly FileSpec[] {

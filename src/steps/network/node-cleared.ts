@@ -3,11 +3,11 @@ import { nodeFact } from '../../facts/kube.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { leavePodNetwork } from '../../ports/commands/node/leave-pod-network.ts';
-import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
+import { desiredNode, liveCluster } from '../../state/cluster-view.ts';
 import { CLEARED_FOR, hasOldNetwork, networkChange, wantsCilium } from '../../state/network/network-change.ts';
 import { NETWORK_SEEN } from '../../state/network/network-seen.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
-import { needed } from '../lib/compare.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
@@ -39,7 +39,7 @@ export const nodeCleared = defineStep({
   judge: (_params, view, on) => {
     if (!hasOldNetwork(view, on)) return { is: 'satisfied' };
     const traces = tracesOf(view);
-    return needed(
+    return verdictFor(
       [
         'stop all pods on the pod network, with 30 s to shut down; they start again with new addresses, and keep their volumes and emptyDirs',
         'pods with restartPolicy Never fail, and a Job counts that against its backoffLimit',
@@ -47,20 +47,20 @@ export const nodeCleared = defineStep({
       ].map((summary) => ({ summary })),
     );
   },
-  apply: async (_params, world, view, on) => {
-    const [cluster, traces, { criSocket, software }] = [clusterOf(view), tracesOf(view), view.desired];
-    if (cluster === null) return noApiServer(world, view);
-    await removeFromKernel(world, leavePodNetwork(socketPath(criSocket), traces, software.source !== 'bundle'));
-    const call = { on: cluster.through, signal: world.signal };
-    const ref = { apiVersion: 'v1', kind: 'Node', name: nodeOf(view, on).name };
+  apply: async (_params, ctx, view, on) => {
+    const [cluster, traces, { criSocket, software }] = [liveCluster(view), tracesOf(view), view.desired];
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    await removeFromKernel(ctx, leavePodNetwork(socketPath(criSocket), traces, software.source !== 'bundle'));
+    const call = { on: cluster.through, signal: ctx.signal };
+    const ref = { apiVersion: 'v1', kind: 'Node', name: desiredNode(view, on).name };
     const wait = { withinMs: REPORT_MS, everyMs: 1000, mayStop: false };
     // A node may stay Ready: after a reverted edit it can still have the wanted network.
-    await waitUntil(world, wait, async () => {
-      const got = await world.kube.get(call, ref);
+    await waitUntil(ctx, wait, async () => {
+      const got = await ctx.kube.get(call, ref);
       return got.is === 'ok' && nodeFact(got.object).ready ? 'the node is still Ready' : null;
     });
-    const failure = await waitUntil(world, wait, async () => {
-      const got = await world.kube.get(call, ref);
+    const failure = await waitUntil(ctx, wait, async () => {
+      const got = await ctx.kube.get(call, ref);
       if (got.is !== 'ok') return got.is === 'absent' ? 'it does not exist' : got.message;
       const { annotations = {}, resourceVersion } = got.object.metadata;
       const dropped = [NETWORK_SEEN, ...Object.keys(annotations).filter((key) => OF_NETWORKS[traces].test(key))];
@@ -69,7 +69,7 @@ export const nodeCleared = defineStep({
         [CLEARED_FOR]: networkChange(view)?.to,
       };
       const taints: readonly { key: string }[] = Object(got.object.spec).taints ?? [];
-      const patched = await world.kube.mergePatch(call, ref, {
+      const patched = await ctx.kube.mergePatch(call, ref, {
         metadata: { resourceVersion, annotations: marks },
         spec: { taints: taints.filter(({ key }) => !OF_NETWORKS[traces].test(key)) },
       });

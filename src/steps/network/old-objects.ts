@@ -8,11 +8,11 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { flannelParts } from '../../render/flannel.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { hasOldNetwork, type NetworkChange, networkChange, presentNodes } from '../../state/network/network-change.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { nameParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
@@ -42,12 +42,12 @@ export const oldNetworkRemoved = defineStep<{ name: string }, { name: string }>(
     const effect = `The pod network is down on all nodes until the new one runs, usually for some minutes: its pods, their Services and DNS do not answer. etcd, the API servers and pods on the host network keep running. Confirm with --remove ${name}.`;
     return { is: 'needed', changes: summaries(view, change).map((summary) => ({ summary })), effect };
   },
-  apply: async (_params, world, view) => {
-    const [change, cluster] = [networkChange(view), clusterOf(view)];
-    if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
-    if (change?.from === 'flannel') await removeObjects(world, call, view, flannelParts());
-    else if (change?.release) await uninstall(world, call, view, change.release);
+  apply: async (_params, ctx, view) => {
+    const [change, cluster] = [networkChange(view), liveCluster(view)];
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
+    if (change?.from === 'flannel') await removeObjects(ctx, call, view, flannelParts());
+    else if (change?.release) await uninstall(ctx, call, view, change.release);
   },
 });
 
@@ -65,12 +65,12 @@ function removable(objects: readonly KubeObject[]): readonly KubeObject[] {
   return objects.filter((object) => !isKept(object, []));
 }
 
-async function uninstall(world: World, call: KubeCall, view: View, entry: ReleaseName): Promise<void> {
-  const records = (await readRevisions({ entry }, world.kube, call)).map(({ record }) => record);
+async function uninstall(ctx: StepContext, call: KubeCall, view: View, entry: ReleaseName): Promise<void> {
+  const records = (await readRevisions({ entry }, ctx.kube, call)).map(({ record }) => record);
   const objects = new Map<string, KubeObject>();
   for (const record of records) {
     // The changed digest makes helm create the deleted objects again if cluster.yaml is reverted.
-    const got = await world.kube.mergePatch(call, refOf(record), { metadata: { labels: { [DIGEST]: 'removing' } } });
+    const got = await ctx.kube.mergePatch(call, refOf(record), { metadata: { labels: { [DIGEST]: 'removing' } } });
     if (got.is === 'absent') continue;
     if (got.is !== 'ok')
       throw new KeelsonError('kube.refused', `${titleOf(record)} is not changed: ${got.message}`, { host: call.on });
@@ -78,14 +78,14 @@ async function uninstall(world: World, call: KubeCall, view: View, entry: Releas
     if (got.object.metadata.labels?.status === 'superseded') continue;
     for (const { object } of deployedIn(got.object, entry.namespace).manifests) objects.set(identityOf(object), object);
   }
-  await removeObjects(world, call, view, [...objects.values()]);
-  await mustRemove(world, call, records);
+  await removeObjects(ctx, call, view, [...objects.values()]);
+  await mustRemove(ctx, call, records);
 }
 
-async function removeObjects(world: World, call: KubeCall, view: View, all: readonly KubeObject[]): Promise<void> {
+async function removeObjects(ctx: StepContext, call: KubeCall, view: View, all: readonly KubeObject[]): Promise<void> {
   // Webhooks go before their pods, and operators before their agents: this is the reverse of helm's order.
   const objects = removable(all).toReversed();
-  await mustRemove(world, call, objects);
+  await mustRemove(ctx, call, objects);
   const nodes = presentNodes(view).map(({ name }) => name);
   for (const workload of objects.filter(isWorkload)) {
     const { selector, template } = Object(workload.spec);
@@ -94,8 +94,8 @@ async function removeObjects(world: World, call: KubeCall, view: View, all: read
       ([key, value]) => `${key}=${value}`,
     );
     const selection = { namespace: workload.metadata.namespace ?? 'default', labels: labels.join(',') };
-    const late = await waitUntil(world, { withinMs: END_MS, everyMs: 1000, mayStop: true, tells: true }, async () => {
-      const pods = await listAll(world.kube, call, { apiVersion: 'v1', kind: 'Pod' }, selection);
+    const late = await waitUntil(ctx, { withinMs: END_MS, everyMs: 1000, mayStop: true, tells: true }, async () => {
+      const pods = await listAll(ctx.kube, call, { apiVersion: 'v1', kind: 'Pod' }, selection);
       if (pods.is !== 'ok') return pods.message;
       const left = pods.objects.find((pod) => nodes.includes(Object(pod.spec).nodeName));
       return left === undefined ? null : `${titleOf(left)} has not ended`;

@@ -1,18 +1,18 @@
 import { imagesIn } from '../../desired/images.ts';
 import { networkManifests } from '../../desired/network.ts';
 import { socketPath } from '../../desired/paths.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { flannelParts } from '../../render/flannel.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { factOf } from '../../state/fact.ts';
 import { networkChange, REPLACED_BY } from '../../state/network/network-change.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
-import { needed } from '../lib/compare.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { bundledImages } from '../machine/software.ts';
@@ -28,10 +28,10 @@ export const networkImages = defineStep({
   parse: noParams,
   title: (_params, on) => `pull the images of the new pod network on ${on}`,
   reads: (_params, on) => [{ on, fact: 'images' }],
-  judge: (_params, view, on) => needed(missingImages(view, on).map((image) => ({ summary: `pull ${image}` }))),
-  apply: async (_params, world, view, on) => {
+  judge: (_params, view, on) => verdictFor(missingImages(view, on).map((image) => ({ summary: `pull ${image}` }))),
+  apply: async (_params, ctx, view, on) => {
     const pull = pullImages(socketPath(view.desired.criSocket), missingImages(view, on));
-    const { exitCode, stderr } = await world.host.run(pull, world.signal);
+    const { exitCode, stderr } = await ctx.host.run(pull, ctx.signal);
     if (exitCode === 0) return;
     throw new KeelsonError(
       'host.command-failed',
@@ -60,11 +60,11 @@ export const networkChangeBegun = defineStep({
   reads: () => ['vault'],
   judge: (_params, view) => {
     const change = networkChange(view);
-    return needed(change?.begun.length === 0 ? [{ summary: `from ${change.from} to ${change.to}` }] : []);
+    return verdictFor(change?.begun.length === 0 ? [{ summary: `from ${change.from} to ${change.to}` }] : []);
   },
-  apply: async (_params, world, view) => {
+  apply: async (_params, ctx, view) => {
     const change = networkChange(view);
-    if (change !== null) await record(world, view, change.from + REPLACED_BY + change.to);
+    if (change !== null) await record(ctx, view, change.from + REPLACED_BY + change.to);
   },
 });
 
@@ -81,14 +81,14 @@ export const networkChangeEnded = defineStep({
     const change = networkChange(view);
     if (change === null) return { is: 'satisfied' };
     const deleted = namespaces(view).map((object) => `delete ${titleOf(object)}, with all that is left in it`);
-    return needed([...deleted, `record ${change.to} in the vault`].map((summary) => ({ summary })));
+    return verdictFor([...deleted, `record ${change.to} in the vault`].map((summary) => ({ summary })));
   },
-  apply: async (_params, world, view) => {
-    const [change, cluster] = [networkChange(view), clusterOf(view)];
+  apply: async (_params, ctx, view) => {
+    const [change, cluster] = [networkChange(view), liveCluster(view)];
     if (change === null) return;
-    if (cluster === null) return noApiServer(world, view);
-    await mustRemove(world, { on: cluster.through, signal: world.signal }, namespaces(view));
-    await record(world, view, change.to);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    await mustRemove(ctx, { on: cluster.through, signal: ctx.signal }, namespaces(view));
+    await record(ctx, view, change.to);
   },
 });
 
@@ -105,8 +105,8 @@ function namespaces(view: View) {
   return flannelParts().filter(({ kind, metadata }) => kind === 'Namespace' && !used.includes(metadata.name));
 }
 
-async function record(world: World, view: View, cni: string): Promise<void> {
-  const before = inventoryIn(view);
+async function record(ctx: StepContext, view: View, cni: string): Promise<void> {
+  const before = appliedInventory(view);
   if (before?.settings !== undefined)
-    await world.vault.saveInventory({ ...before, settings: { ...before.settings, cni } });
+    await ctx.vault.saveInventory({ ...before, settings: { ...before.settings, cni } });
 }

@@ -10,10 +10,10 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { list } from '../../model/text.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
-import { needed } from '../lib/compare.ts';
+import { joinWords } from '../../model/text.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { installChart } from './chart-install.ts';
 import { type ChartChange, chartChanges, riskOf, withoutRisks } from './chart-plan.ts';
@@ -38,7 +38,7 @@ export const addonsApplied = defineStep({
   title: () => 'install the add-ons',
   reads: () => ['kube'],
   judge: ({ remove }, view) => {
-    const left = clusterOf(view)?.addons?.left ?? [];
+    const left = liveCluster(view)?.addons?.left ?? [];
     if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
     const manifests = view.desired.addons.flatMap((addon) => missing(view, addon));
     const releases = view.desired.addons.flatMap((addon) => releaseOf(view, addon) ?? []);
@@ -54,24 +54,24 @@ export const addonsApplied = defineStep({
         : chartChanges(view, release, remove);
     });
     const disturbs = left.some(isWorkload) || disturbsPods(view, manifests);
-    const check = needed(
+    const check = verdictFor(
       [...deleted, ...withoutRisks(applied)],
       riskOf(applied) ?? (disturbs ? 'disruptive' : undefined),
     );
     return applied.length === 0 ? { ...check, title: 'remove the add-ons that cluster.yaml no longer lists' } : check;
   },
-  apply: async ({ remove }, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
+  apply: async ({ remove }, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
     const hooks = view.desired.addons.flatMap((addon) => startedHooks(view, fileOf(view, addon)));
-    await mustRemove(world, call, [...hooks, ...(cluster.addons?.left ?? [])]);
+    await mustRemove(ctx, call, [...hooks, ...(cluster.addons?.left ?? [])]);
     const earlier: KubeManifest[] = [];
     for (const addon of view.desired.addons) {
       const release = releaseOf(view, addon);
       if (release !== undefined) {
         await installChart(
-          world,
+          ctx,
           call,
           view,
           release,
@@ -81,10 +81,10 @@ export const addonsApplied = defineStep({
         earlier.push(...(release.chart?.manifests ?? []));
         continue;
       }
-      await removeReplacedJobs(world, call, view, missing(view, addon));
+      await removeReplacedJobs(ctx, call, view, missing(view, addon));
       // Reading an object may need a webhook that this same add-on installs. So the readable objects are applied first, and an unreadable object is reported
       // only afterwards.
-      await mustApply(world, call, missing(view, addon), earlier);
+      await mustApply(ctx, call, missing(view, addon), earlier);
       earlier.push(...missing(view, addon));
       const [problem] = unreadOf(view, addon);
       if (problem !== undefined) throw new KeelsonError('kube.refused', problem, { host: call.on });
@@ -111,7 +111,7 @@ function cacheInUse({ desired }: View): Finding {
  * come with a restored backup.
  */
 function needsNamespace(view: View, addon: Addon): readonly Finding[] {
-  const fact = clusterOf(view)?.addons;
+  const fact = liveCluster(view)?.addons;
   const all = withoutNamespace(addon.manifests);
   const isThere = ({ object }: KubeManifest) =>
     fact?.applied.has(keyOf(object)) === true || fact?.unread.has(keyOf(object)) === true;
@@ -122,7 +122,7 @@ function needsNamespace(view: View, addon: Addon): readonly Finding[] {
   if (names.length === 0) return [];
   const action = `Write the entry of spec.addons as { file: ${addon.entry}, namespace: NAME }, with the namespace that the file expects.`;
   return [
-    finding('config.addon', 'error', `${addon.entry} has objects that state no namespace: ${list(names, 3)}`, {
+    finding('config.addon', 'error', `${addon.entry} has objects that state no namespace: ${joinWords(names, 3)}`, {
       action,
     }),
   ];
@@ -133,14 +133,14 @@ function isCache({ kind, metadata }: KubeObject): boolean {
 }
 
 function deletionOf(view: View, object: KubeObject): Change {
-  const isAsked = isCache(object) && clusterOf(view)?.kubeletConfig?.includes(LOCAL_DNS) === true;
+  const isAsked = isCache(object) && liveCluster(view)?.kubeletConfig?.includes(LOCAL_DNS) === true;
   return {
     summary: `delete ${titleOf(object)}${isAsked ? ': DNS lookups fail in running pods until you restart them' : ''}`,
   };
 }
 
 function unreadOf(view: View, { manifests }: Addon): readonly string[] {
-  const unread = clusterOf(view)?.addons?.unread;
+  const unread = liveCluster(view)?.addons?.unread;
   return manifests.flatMap(({ object, where }) => {
     const why = unread?.get(keyOf(object));
     return why === undefined ? [] : [`${where}: ${titleOf(object)} cannot be read: ${why}`];
@@ -148,7 +148,7 @@ function unreadOf(view: View, { manifests }: Addon): readonly string[] {
 }
 
 function missing(view: View, { manifests }: Addon): readonly KubeManifest[] {
-  const fact = clusterOf(view)?.addons;
+  const fact = liveCluster(view)?.addons;
   // An object counts as applied if a GitOps tool owns it or keelson cannot read it. This also affects Jobs that are deleted when they finish: `unapplied`
   // counts such a missing Job as applied if the add-on's last object counts as applied.
   const applied = new Map(fact?.applied);

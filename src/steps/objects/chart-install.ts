@@ -7,8 +7,8 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { sanitizedLine } from '../../model/text.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { rollsOut } from '../lib/rollout.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { isCrdNeeded, NOT_SERVED_YET, releaseMask } from './chart-plan.ts';
@@ -26,7 +26,7 @@ const HOOK_TRIES = 8;
  * applied before this release. Their webhooks or custom resource kinds may not be available yet, so helm is retried after such errors.
  */
 export async function installChart(
-  world: World,
+  ctx: StepContext,
   call: KubeCall,
   view: View,
   release: HelmRelease,
@@ -34,19 +34,19 @@ export async function installChart(
   followsOthers = false,
 ): Promise<void> {
   const { id, chart, entry } = release;
-  const fact = clusterOf(view)?.releases?.get(id);
+  const fact = liveCluster(view)?.releases?.get(id);
   if (chart === undefined || isSettled(chart, fact)) return;
-  const crds = (await readCrds(release, world.kube, call)).filter((crd) => isCrdNeeded(crd, id));
+  const crds = (await readCrds(release, ctx.kube, call)).filter((crd) => isCrdNeeded(crd, id));
   await mustApply(
-    world,
+    ctx,
     call,
     crds.map(({ sent }) => sent),
   );
-  world.note(`helm installs ${chart.title} as ${id}`);
+  ctx.note(`helm installs ${chart.title} as ${id}`);
   const mask = releaseMask(view, id, chart);
   let [failure, tries] = [null as string | null, 0];
-  await waitUntil(world, { withinMs: START_MS, everyMs: 5000, mayStop: true, tells: true }, async () => {
-    failure = await runHelm(world, call, view, release, chart, remove);
+  await waitUntil(ctx, { withinMs: START_MS, everyMs: 5000, mayStop: true, tells: true }, async () => {
+    failure = await runHelm(ctx, call, view, release, chart, remove);
     if (failure === null) return null;
     // helm deletes the pod of an interrupted hook, but does not always wait until it is gone.
     if (/\bhook .* already exists/is.test(failure) && ++tries < HOOK_TRIES)
@@ -60,44 +60,44 @@ export async function installChart(
     });
   // keelson does not wait for the pods when it first installs a pod network. They become ready only after the other nodes have joined.
   if (!release.isPodNetwork || fact?.revisions.some(({ status }) => status === 'deployed'))
-    await awaitPods(world, call, view, release);
+    await awaitPods(ctx, call, view, release);
 }
 
 /** Returns helm's message if it fails; otherwise null. */
 async function runHelm(
-  world: World,
+  ctx: StepContext,
   call: KubeCall,
   view: View,
   release: HelmRelease,
   chart: Chart,
   remove: readonly string[],
 ): Promise<string | null> {
-  const revisions = await readRevisions(release, world.kube, call);
+  const revisions = await readRevisions(release, ctx.kube, call);
   const removed = unfinished(revisions);
   await mustRemove(
-    world,
+    ctx,
     call,
     removed.map(({ record }) => record),
   );
   const left = revisions.filter((revision) => !removed.includes(revision));
-  const unprotected = await protectDropped(world, call, view, { release, chart, revisions: left, remove });
+  const unprotected = await protectDropped(ctx, call, view, { release, chart, revisions: left, remove });
   if (unprotected !== null) return unprotected;
-  const result = await world.kube.installChart(call, chartRequest(release, chart, left, world.patience));
-  await correctPorts(world, call, clusterOf(view)?.releases?.get(release.id)?.preview, result.is === 'ok');
+  const result = await ctx.kube.installChart(call, chartRequest(release, chart, left, ctx.patience));
+  await correctPorts(ctx, call, liveCluster(view)?.releases?.get(release.id)?.preview, result.is === 'ok');
   return result.is === 'ok' ? null : result.message;
 }
 
 /** Waits for the release's pods. helm's own wait is not used, because with it every DaemonSet would fail the release while one node is down. */
-async function awaitPods(world: World, call: KubeCall, view: View, release: HelmRelease): Promise<void> {
-  const isNodeDown = [...(clusterOf(view)?.nodes.values() ?? [])].some(({ ready }) => !ready);
+async function awaitPods(ctx: StepContext, call: KubeCall, view: View, release: HelmRelease): Promise<void> {
+  const isNodeDown = [...(liveCluster(view)?.nodes.values() ?? [])].some(({ ready }) => !ready);
   const { name, namespace } = release.entry;
-  const before = clusterOf(view)?.releases?.get(release.id)?.workloads ?? [];
+  const before = liveCluster(view)?.releases?.get(release.id)?.workloads ?? [];
   const kinds = [...(isNodeDown ? [] : ['DaemonSet']), 'Deployment', 'StatefulSet'];
-  for (const workload of await readWorkloads(release, kinds, world.kube, call)) {
+  for (const workload of await readWorkloads(release, kinds, ctx.kube, call)) {
     const earlier = before.find(({ metadata }) => metadata.uid === workload.metadata.uid);
     if (earlier !== undefined && !hasAllPods(earlier))
-      world.note(`not waiting for ${titleOf(workload)}, which lacked pods before`, 'important');
-    else if (!(await rollsOut(world, call, refOf(workload))))
+      ctx.note(`not waiting for ${titleOf(workload)}, which lacked pods before`, 'important');
+    else if (!(await rollsOut(ctx, call, refOf(workload))))
       throw new KeelsonError(
         'kube.chart',
         `helm has installed ${release.id}, but the pods of ${titleOf(workload)} do not become ready`,

@@ -7,8 +7,8 @@ import { type ChartCrd, OF_RELEASE } from '../../facts/release-preview.ts';
 import type { View } from '../../facts/types.ts';
 import { isMap } from '../../model/fields.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { list, sanitizedLine } from '../../model/text.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { joinWords, sanitizedLine } from '../../model/text.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import type { Change, Risk } from '../lib/types.ts';
 import { chartObjectChanges } from './chart-objects.ts';
 import { deletionOf } from './dropped-objects.ts';
@@ -29,7 +29,7 @@ export function chartChanges(
   { id, chart }: HelmRelease,
   remove: readonly string[],
 ): readonly ChartChange[] {
-  const fact = clusterOf(view)?.releases?.get(id);
+  const fact = liveCluster(view)?.releases?.get(id);
   if (chart === undefined || isSettled(chart, fact)) return [];
   const { revisions = [], preview } = fact ?? {};
   const { deployed, failure, changes, dropped = [] } = preview ?? {};
@@ -60,7 +60,7 @@ export function chartChanges(
 
 /** Returns the mask for both the new values of a release and its deployed ones. */
 export function releaseMask(view: View, id: string, chart: Chart): Mask {
-  const deployed = clusterOf(view)?.releases?.get(id)?.preview?.deployed;
+  const deployed = liveCluster(view)?.releases?.get(id)?.preview?.deployed;
   return (text) => chart.mask(deployed?.mask(text) ?? text);
 }
 
@@ -88,8 +88,8 @@ function changedValues(before: ReadonlyMap<string, string>, { settings }: Chart)
   const set = [...settings].filter(([key, digest]) => before.get(key) !== digest).map(([key]) => key);
   const unset = [...before.keys()].filter((key) => !settings.has(key));
   return [
-    ...(set.length === 0 ? [] : [`new values for ${list(set, 20)}`]),
-    ...(unset.length === 0 ? [] : [`the chart’s defaults for ${list(unset, 20)}`]),
+    ...(set.length === 0 ? [] : [`new values for ${joinWords(set, 20)}`]),
+    ...(unset.length === 0 ? [] : [`the chart’s defaults for ${joinWords(unset, 20)}`]),
   ];
 }
 
@@ -113,7 +113,7 @@ function unbundled({ desired: { software } }: View, { manifests }: Chart): reado
   );
   return lacking.length === 0
     ? []
-    : [`nodes must pull ${list(lacking)}, which the bundle lacks (keelson bundle create --addons)`];
+    : [`nodes must pull ${joinWords(lacking)}, which the bundle lacks (keelson bundle create --addons)`];
 }
 
 /**
@@ -143,7 +143,7 @@ function crdChanges(crd: ChartCrd, id: string): readonly ChartChange[] {
 /** Returns a warning for each release that keelson leaves to somebody else. */
 export function releasesOfOthers(view: View): readonly Finding[] {
   return view.desired.releases.flatMap(({ id, entry: { name, namespace } }) => {
-    const { revisions = [], preview } = clusterOf(view)?.releases?.get(id) ?? {};
+    const { revisions = [], preview } = liveCluster(view)?.releases?.get(id) ?? {};
     if (preview?.takenOver !== undefined) {
       const { manager, object } = preview.takenOver;
       const message = `keelson skips the release ${id}, because ${manager} manages its ${titleOf(object)}`;

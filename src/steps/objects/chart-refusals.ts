@@ -3,12 +3,12 @@ import { isSettled } from '../../facts/kube-releases.ts';
 import type { ReleasePreview } from '../../facts/release-preview.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 
 /** Returns the first reason why helm must not run for one of these releases; otherwise null. */
 export function chartRefusal(view: View, releases: readonly HelmRelease[]): Finding | null {
   for (const release of releases) {
-    const fact = clusterOf(view)?.releases?.get(release.id);
+    const fact = liveCluster(view)?.releases?.get(release.id);
     const preview = fact?.preview;
     if (release.chart === undefined || isSettled(release.chart, fact)) continue;
     const refusal =

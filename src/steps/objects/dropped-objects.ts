@@ -6,8 +6,8 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { noParams } from '../lib/params.ts';
 import type { ChartChange } from './chart-plan.ts';
 import { titleOf } from './manifest-changes.ts';
@@ -43,7 +43,7 @@ export function deletionOf(object: KubeObject, remove: readonly string[]): Chart
 
 /** Warns of each object that stays because `remove` does not name it, and of each name that matches no dropped object. */
 export function keptObjects(view: View, remove: readonly string[] = []): readonly Finding[] {
-  const dropped = [...(clusterOf(view)?.releases ?? [])].flatMap(([id, { preview }]) =>
+  const dropped = [...(liveCluster(view)?.releases ?? [])].flatMap(([id, { preview }]) =>
     (preview?.dropped ?? []).map((object) => ({ id, object, name: nameOf(object) })),
   );
   const warning = (message: string, action: string) => finding('kube.skipped', 'warning', message, { action });
@@ -70,7 +70,7 @@ export function keptObjects(view: View, remove: readonly string[] = []): readonl
  * failed, and because earlier add-ons can change what a chart renders.
  */
 export async function protectDropped(
-  { kube }: World,
+  { kube }: StepContext,
   call: KubeCall,
   view: View,
   {
@@ -80,7 +80,7 @@ export async function protectDropped(
     remove,
   }: { release: HelmRelease; chart: Chart; revisions: readonly Revision[]; remove: readonly string[] },
 ): Promise<string | null> {
-  const planned = clusterOf(view)?.releases?.get(release.id)?.preview?.deployed;
+  const planned = liveCluster(view)?.releases?.get(release.id)?.preview?.deployed;
   if (upgradedRevision(revisions) === undefined || planned?.manifests.some(({ object }) => holdsData(object)) === false)
     return null;
   const { failure, deployed, dropped } = await nextRevision(release, chart, revisions, kube, call);

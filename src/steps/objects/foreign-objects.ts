@@ -4,8 +4,8 @@ import { foreignManagers } from '../../facts/kube-owners.ts';
 import { keyOf } from '../../facts/kube-refs.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { list } from '../../model/text.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { joinWords } from '../../model/text.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { titleOf } from './manifest-changes.ts';
 import { changeFactOf } from './manifest-plan.ts';
 
@@ -15,14 +15,14 @@ export function foreignObjects(view: View, manifests: readonly KubeManifest[]): 
     const found = changeFactOf(view, object)?.live ?? null;
     const managers = found === null ? null : foreignManagers({ sent: object, found });
     if (found === null || managers === null) return [];
-    const by = managers.length === 0 ? '' : `, managed by ${list(managers)}`;
+    const by = managers.length === 0 ? '' : `, managed by ${joinWords(managers)}`;
     return [{ found, text: `${titleOf(object)} (${where}${by})` }];
   });
   const [first] = foreign;
   if (first === undefined) return null;
   const { kind, metadata } = first.found;
   const target = `${metadata.namespace === undefined ? '' : `-n ${metadata.namespace} `}${kind.toLowerCase()} ${metadata.name}`;
-  const message = `keelson does not overwrite objects that it has not created: ${list(foreign.map(({ text }) => text))}`;
+  const message = `keelson does not overwrite objects that it has not created: ${joinWords(foreign.map(({ text }) => text))}`;
   const action = `Remove the add-on from cluster.yaml, or remove the object from its manifest, or delete the object from the cluster. To let keelson overwrite the object instead, run: kubectl annotate ${target} ${APPLIED}=`;
   return finding('kube.foreign', 'error', message, { action });
 }
@@ -33,7 +33,7 @@ export function foreignObjects(view: View, manifests: readonly KubeManifest[]): 
  * - cluster.yaml no longer lists a built-in add-on, but somebody else has also applied one of its objects.
  */
 export function leftToOthers(view: View): readonly Finding[] {
-  const fact = clusterOf(view)?.addons;
+  const fact = liveCluster(view)?.addons;
   if (fact === undefined) return [];
   const skipped = view.desired.addons.flatMap(({ entry, manifests }) => {
     const texts = manifests.flatMap(({ object }) => {
@@ -41,7 +41,7 @@ export function leftToOthers(view: View): readonly Finding[] {
       const isApplied = fact.applied.get(keyOf(object)) === object.metadata.annotations?.[APPLIED];
       return manager === undefined || isApplied ? [] : [`${titleOf(object)} (${manager})`];
     });
-    const message = `${entry}: keelson skips the manifests of objects that a GitOps tool manages: ${list(texts, 20)}`;
+    const message = `${entry}: keelson skips the manifests of objects that a GitOps tool manages: ${joinWords(texts, 20)}`;
     return texts.length === 0 ? [] : [finding('kube.skipped', 'warning', message)];
   });
   const kept = fact.kept.map(({ name, object, manager }) =>

@@ -3,7 +3,7 @@ import { skippedHook } from '../../desired/hooks.ts';
 import { keyOf } from '../../facts/kube-refs.ts';
 import type { View } from '../../facts/types.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import type { Change } from '../lib/types.ts';
 import { titleOf } from './manifest-changes.ts';
 
@@ -12,7 +12,7 @@ import { titleOf } from './manifest-changes.ts';
  * objects before they apply the manifests, because a pending hook could still run.
  */
 export function startedHooks(view: View, listed: readonly KubeManifest[]): readonly KubeObject[] {
-  return listed.flatMap(({ object }) => clusterOf(view)?.hooks?.get(keyOf(object)) ?? []);
+  return listed.flatMap(({ object }) => liveCluster(view)?.hooks?.get(keyOf(object)) ?? []);
 }
 
 /**
@@ -25,7 +25,7 @@ export function withHooks(view: View, listed: readonly KubeManifest[], changes: 
     const events = skippedHook(object);
     if (events === null) continue;
     const hook = `${titleOf(object)} of ${where}: it is a ${events} hook`;
-    if (clusterOf(view)?.hooks?.has(keyOf(object)) !== true) skipped.push({ summary: `skip ${hook}` });
+    if (liveCluster(view)?.hooks?.has(keyOf(object)) !== true) skipped.push({ summary: `skip ${hook}` });
     else deleted.push({ summary: `delete ${hook}, which an earlier keelson has started` });
   }
   return [...deleted, ...changes, ...(changes.length === 0 ? [] : skipped)];

@@ -4,7 +4,7 @@ import { keyOf, refOf } from '../../facts/kube-refs.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeApplied, KubeCall } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { type ApplyOptions, applyManifests } from './apply-manifests.ts';
 
@@ -43,18 +43,18 @@ export function isWorkload({ apiVersion, kind }: KubeObject): boolean {
  * workload, a failed apply may be retried, because an operator or a webhook may still be starting. Rejects with `kube.refused`.
  */
 export async function mustApply(
-  world: World,
+  ctx: StepContext,
   call: KubeCall,
   manifests: readonly KubeManifest[],
   earlier: readonly KubeManifest[] = [],
 ): Promise<void> {
   const retry: ApplyOptions['retry'] = async (first, again, objects) => {
     const isStarting = objects.some(isWorkload) || earlier.some(({ object }) => isWorkload(object));
-    return isStarting && awaitsProgram(first) ? whenStarted(world, first, again) : first;
+    return isStarting && awaitsProgram(first) ? whenStarted(ctx, first, again) : first;
   };
-  const applied = await applyManifests(world.kube, call, manifests, {
-    clock: world.clock,
-    establishMs: ESTABLISH_MS * (world.patience ?? 1),
+  const applied = await applyManifests(ctx.kube, call, manifests, {
+    clock: ctx.clock,
+    establishMs: ESTABLISH_MS * (ctx.patience ?? 1),
     force: true,
     retry,
   });
@@ -78,9 +78,13 @@ function awaitsProgram(answer: KubeApplied): boolean {
  * Resends a manifest while the API server does not know its kind or answers with a 5xx error. An operator that is still starting may soon define the kind, and
  * a 5xx error may come from a webhook that is still starting. Returns the last answer.
  */
-async function whenStarted(world: World, first: KubeApplied, again: () => Promise<KubeApplied>): Promise<KubeApplied> {
+async function whenStarted(
+  ctx: StepContext,
+  first: KubeApplied,
+  again: () => Promise<KubeApplied>,
+): Promise<KubeApplied> {
   let answer = first;
-  await waitUntil(world, { withinMs: START_MS, everyMs: 2000, mayStop: true, tells: true }, async () => {
+  await waitUntil(ctx, { withinMs: START_MS, everyMs: 2000, mayStop: true, tells: true }, async () => {
     answer = await again();
     return answer.is !== 'ok' && awaitsProgram(answer) ? `waiting for the new pods: ${answer.message}` : null;
   });
@@ -94,10 +98,10 @@ function adviceFor(answer: Exclude<KubeApplied, { is: 'ok' }>, where: string): s
 }
 
 /** Deletes objects in their order, unless they were created again meanwhile. Rejects with `kube.refused`. */
-export async function mustRemove(world: World, call: KubeCall, objects: readonly KubeObject[]): Promise<void> {
+export async function mustRemove(ctx: StepContext, call: KubeCall, objects: readonly KubeObject[]): Promise<void> {
   for (const object of objects) {
     const { uid } = object.metadata;
-    const removed = await world.kube.remove(call, refOf(object), uid === undefined ? {} : { uid });
+    const removed = await ctx.kube.remove(call, refOf(object), uid === undefined ? {} : { uid });
     if (removed.is !== 'ok' && removed.is !== 'absent')
       throw new KeelsonError('kube.refused', `${keyOf(object)} is not removed: ${removed.message}`, { host: call.on });
   }

@@ -6,11 +6,11 @@ import { canonicalJson } from '../../model/canonical-json.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { readQuantity } from '../../model/quantity.ts';
-import { list, size } from '../../model/text.ts';
+import { joinWords, size } from '../../model/text.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { amountsOf, POD_SECURITY } from '../../render/rights.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import type { Change } from '../lib/types.ts';
 import { isWorkload, mustRemove, titleOf } from './manifest-changes.ts';
 import { objectDiff } from './object-diff.ts';
@@ -26,7 +26,7 @@ interface Shape {
 }
 
 export function changeFactOf(view: View, object: KubeObject): KubeChangeFact | undefined {
-  return clusterOf(view)?.changes?.get(keyOf(object));
+  return liveCluster(view)?.changes?.get(keyOf(object));
 }
 
 /** Returns the plan's lines for a manifest, with file and line if it comes from the user's own file. */
@@ -78,7 +78,7 @@ export function disturbs(fact: KubeChangeFact | undefined): boolean {
 
 /** Deletes the Jobs that must be recreated because an immutable field changes. Rejects before a deletion if the API server would refuse the new Job. */
 export async function removeReplacedJobs(
-  world: World,
+  ctx: StepContext,
   call: KubeCall,
   view: View,
   manifests: readonly KubeManifest[],
@@ -87,7 +87,7 @@ export async function removeReplacedJobs(
     const fact = changeFactOf(view, object);
     if (fact === undefined || fact.live === null || !isReplaced(fact)) continue;
     const metadata = { ...object.metadata, name: `${object.metadata.name.slice(0, 50).replace(/\W+$/, '')}-trial` };
-    const tried = await world.kube.create(call, { ...object, metadata }, { dryRun: true });
+    const tried = await ctx.kube.create(call, { ...object, metadata }, { dryRun: true });
     // An exceeded quota is ignored, because deleting the old Job may free the quota.
     if (tried.is === 'refused' && !tried.message.includes('exceeded quota'))
       throw new KeelsonError(
@@ -95,7 +95,7 @@ export async function removeReplacedJobs(
         `${where}: ${titleOf(object)} must be recreated to change an immutable field, but the API server refuses the new Job, so keelson keeps the old one: ${tried.message}`,
         { host: call.on, action: `Correct ${where}, and run keelson apply again.` },
       );
-    await mustRemove(world, call, [fact.live]);
+    await mustRemove(ctx, call, [fact.live]);
   }
 }
 
@@ -161,5 +161,5 @@ function grantOf(object: KubeObject): string {
     if (namespace === undefined) return [name];
     return roleRef?.name === 'cluster-admin' ? [`${namespace}/${name}`] : [];
   });
-  return names.length === 0 ? '' : `: the role ${roleRef?.name} for ${list(names, 20)}`;
+  return names.length === 0 ? '' : `: the role ${roleRef?.name} for ${joinWords(names, 20)}`;
 }

@@ -1,10 +1,10 @@
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import type { HelmRelease } from '../../desired/charts.ts';
 import type { View } from '../../facts/types.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { hasOldNetwork, networkChange, presentNodes } from '../../state/network/network-change.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
-import { needed } from '../lib/compare.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { defineStep } from '../lib/types.ts';
 import { installChart } from './chart-install.ts';
 import { chartChanges, riskOf, withoutRisks } from './chart-plan.ts';
@@ -39,17 +39,17 @@ export const podNetwork = defineStep({
     // The removal of flannel may delete objects that the new network has too.
     const isShared =
       networkChange(view)?.from === 'flannel' && presentNodes(view).some(({ host }) => hasOldNetwork(view, host));
-    return needed(all.length === 0 && isShared ? [{ summary: 'create its objects again' }] : all, risk);
+    return verdictFor(all.length === 0 && isShared ? [{ summary: 'create its objects again' }] : all, risk);
   },
-  apply: async ({ remove }, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
-    await mustRemove(world, call, startedHooks(view, view.desired.files.manifests));
-    await removeReplacedJobs(world, call, view, missing(view));
-    await mustApply(world, call, missing(view));
+  apply: async ({ remove }, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
+    await mustRemove(ctx, call, startedHooks(view, view.desired.files.manifests));
+    await removeReplacedJobs(ctx, call, view, missing(view));
+    await mustApply(ctx, call, missing(view));
     for (const release of releases(view))
-      await installChart(world, call, view, release, remove, view.desired.network.length > 0);
+      await installChart(ctx, call, view, release, remove, view.desired.network.length > 0);
   },
 });
 
@@ -58,5 +58,5 @@ function releases({ desired }: View): readonly HelmRelease[] {
 }
 
 function missing(view: View): readonly KubeManifest[] {
-  return unapplied(view.desired.network, clusterOf(view)?.applied);
+  return unapplied(view.desired.network, liveCluster(view)?.applied);
 }

@@ -8,14 +8,14 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { readQuantity } from '../../model/quantity.ts';
 import type { KubeApplied } from '../../ports/kube-api.ts';
 import { amountsOf, POD_SECURITY, READERS } from '../../render/rights.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
-import { needed } from '../lib/compare.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { mustApply, mustRemove } from './manifest-changes.ts';
 import { changeFactOf, warningsOf } from './manifest-plan.ts';
-import { createWithBaseline, getsBaseline, reachesMachines } from './pod-security.ts';
+import { createWithBaseline, getsBaseline, privilegedPodsWarning } from './pod-security.ts';
 
 /**
  * Grants permissions to the people that cluster.yaml lists, and revokes the permissions of people that it no longer lists. The step deletes only objects that
@@ -31,32 +31,32 @@ export const rightsGiven = defineStep({
   title: () => 'apply role bindings and resource quotas',
   reads: () => ['kube'],
   judge: (_params, view) => {
-    const known = clusterOf(view)?.rights;
+    const known = liveCluster(view)?.rights;
     const kept = new Set(wantedRights(view).map(({ object }) => keyOf(object)));
-    return needed([
+    return verdictFor([
       ...missing(view).flatMap(({ object }) => [
         { summary: changeOf(view, known?.get(keyOf(object))?.object, object), ...markOf(object) },
         ...warningsOf(changeFactOf(view, object)),
-        ...reachesMachines(view, object),
+        ...privilegedPodsWarning(view, object),
       ]),
       ...surplus(view)
         .filter(({ object }) => !kept.has(keyOf(object)))
         .map(({ object }) => ({ summary: changeOf(view, object, undefined), ...markOf(object) })),
     ]);
   },
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
     // Permissions are revoked first, so that they are gone even if the API server rejects one of the new objects.
     await mustRemove(
-      world,
+      ctx,
       call,
       surplus(view).map(({ object }) => object),
     );
     for (const { object } of missing(view))
-      if (getsBaseline(view, object)) await createWithBaseline(world, call, object.metadata.name);
-    await mustApply(world, call, missing(view));
+      if (getsBaseline(view, object)) await createWithBaseline(ctx, call, object.metadata.name);
+    await mustApply(ctx, call, missing(view));
   },
 });
 
@@ -73,11 +73,11 @@ export function changesNamespaces(view: View): boolean {
 }
 
 function wantedRights(view: View): readonly KubeManifest[] {
-  return besideDefaults(view.desired.rights, clusterOf(view)?.otherDefaults);
+  return besideDefaults(view.desired.rights, liveCluster(view)?.otherDefaults);
 }
 
 function missing(view: View): readonly KubeManifest[] {
-  const known = clusterOf(view)?.rights;
+  const known = liveCluster(view)?.rights;
   return wantedRights(view).filter(
     ({ object }) => known?.get(keyOf(object))?.digest !== object.metadata.annotations?.[APPLIED],
   );
@@ -89,7 +89,7 @@ function missing(view: View): readonly KubeManifest[] {
  */
 function surplus(view: View): readonly KubeRightFact[] {
   const wanted = new Map(wantedRights(view).map(({ object }) => [keyOf(object), object]));
-  const known = [...(clusterOf(view)?.rights ?? [])];
+  const known = [...(liveCluster(view)?.rights ?? [])];
   return known.flatMap(([key, right]) => {
     const now = wanted.get(key);
     const stays = now !== undefined && canonicalJson(now.roleRef) === canonicalJson(right.object.roleRef);

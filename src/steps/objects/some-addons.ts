@@ -46,6 +46,6 @@ function someAddons(kind: string, title: string, chosen: (desired: Desired) => r
     title: () => title,
     reads: () => all.reads,
     judge: ({ remove }, view) => removing(remove).judge(narrowed(view)),
-    apply: ({ remove }, world, view) => removing(remove).apply(world, narrowed(view)),
+    apply: ({ remove }, ctx, view) => removing(remove).apply(ctx, narrowed(view)),
   });
 }

@@ -1,4 +1,4 @@
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { machineProbe } from '../../facts/machine.ts';
 import { askFact } from '../../facts/probe.ts';
 import type { View } from '../../facts/types.ts';
@@ -6,20 +6,20 @@ import type { ErrorCode } from '../../model/codes.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { list, sanitizedLine } from '../../model/text.ts';
+import { joinWords, sanitizedLine } from '../../model/text.ts';
 import { reboot } from '../../ports/commands/node/reboot.ts';
-import type { World } from '../../ports/world.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { isLeader } from '../../state/etcd/quorum.ts';
 import { isInMaintenance } from '../../state/nodes/cordoned.ts';
 import { nextBoot } from '../../state/nodes/next-boot.ts';
 import { balancerServices, machineFacts, notBack } from '../../state/nodes/reboot.ts';
 import { returnNode, usersCommandChanges } from '../drain/drain-node.ts';
-import { must } from '../lib/must.ts';
 import { textParams } from '../lib/params.ts';
-import { type Change, type Check, defineStep } from '../lib/types.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
+import { type Change, defineStep, type StepVerdict } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
-import { leaveMachine, lookAgain, nodeToDrain } from './leave-machine.ts';
+import { nodeToDrain, prepareReboot, refreshView } from './prepare-reboot.ts';
 
 const POLL_MS = 1_000;
 /** How long a machine may still answer after the reboot command. Services may take 90 s to stop. */
@@ -45,25 +45,25 @@ export const machineRebooted = defineStep<{ from: string }, { from: string }>({
   settleMs: 60_000,
   parse: textParams('from'),
   stops: (_params, view, on) => [
-    ...(view.desired.controlPlanes.has(on) ? components : []),
+    ...(view.desired.controlPlanes.has(on) ? staticPodComponents : []),
     ...(balancerServices(view).includes(on) ? ['load-balancer' as const] : []),
   ],
   title: (_params, on) => `reboot ${on}`,
   reads: (_params, on) => [{ on, fact: 'machine' }, { on, fact: 'units' }, 'etcd', 'kube', 'vault'],
-  judge: ({ from }, view, on): Check => {
+  judge: ({ from }, view, on): StepVerdict => {
     if (machineFacts(view, on)?.bootId !== from) return afterwards(view, on);
-    if (nodeToDrain(view, on) !== undefined && clusterOf(view) === null)
+    if (nodeToDrain(view, on) !== undefined && liveCluster(view) === null)
       return { is: 'blocked', finding: refusal('kube.unreachable', 'no API server is ready to evict pods', on) };
     return { is: 'needed', changes: changesOf(view, on), ...effectOf(view, on) };
   },
-  apply: async ({ from }, world, view, on) => {
+  apply: async ({ from }, ctx, view, on) => {
     const machine = machineFacts(view, on);
     if (machine?.bootId === from) {
-      if (machine.reboots !== true) await leaveMachine(world, view, on);
-      await boot(world, view, on, from);
+      if (machine.reboots !== true) await prepareReboot(ctx, view, on);
+      await boot(ctx, view, on, from);
     }
-    await works(world, view, on);
-    if (view.desired.nodes.some(({ host }) => host === on)) await returnNode(world, view, on);
+    await works(ctx, view, on);
+    if (view.desired.nodes.some(({ host }) => host === on)) await returnNode(ctx, view, on);
   },
 });
 
@@ -71,25 +71,25 @@ export const machineRebooted = defineStep<{ from: string }, { from: string }>({
  * The user's command `spec.upgrade.onDrainedNode` may leave a worker in need of a reboot. If so, this reboots the worker while it is still drained, which saves
  * a second drain.
  */
-export async function rebootIfAsked(world: World, view: View, on: HostId): Promise<void> {
+export async function rebootIfAsked(ctx: StepContext, view: View, on: HostId): Promise<void> {
   if (view.desired.config.spec.upgrade?.onDrainedNode === undefined) return;
-  const now = await lookAgain(world, view, on);
+  const now = await refreshView(ctx, view, on);
   const machine = machineFacts(now, on);
   if (machine?.rebootFor === undefined) return;
   const [obstacle] = nextBoot(now, on);
-  if (obstacle !== undefined) return world.note(`not rebooting: ${obstacle.message}`, 'important');
-  await boot(world, view, on, machine.bootId);
-  await works(world, view, on);
+  if (obstacle !== undefined) return ctx.note(`not rebooting: ${obstacle.message}`, 'important');
+  await boot(ctx, view, on, machine.bootId);
+  await works(ctx, view, on);
 }
 
-async function boot(world: World, view: View, on: HostId, from: string): Promise<void> {
-  world.note('rebooting');
-  await tell(world, from);
-  await hasBooted(world, view, on, from);
+async function boot(ctx: StepContext, view: View, on: HostId, from: string): Promise<void> {
+  ctx.note('rebooting');
+  await tell(ctx, from);
+  await hasBooted(ctx, view, on, from);
 }
 
 /** Returns what is left to do for a machine that has already rebooted: waiting until it is healthy, and uncordoning its node. */
-function afterwards(view: View, on: HostId): Check {
+function afterwards(view: View, on: HostId): StepVerdict {
   const why = notBack(view, on);
   const changes: Change[] = [
     ...(why === null ? [] : [{ summary: `wait, because ${why}` }]),
@@ -101,7 +101,7 @@ function afterwards(view: View, on: HostId): Check {
 
 function changesOf(view: View, on: HostId): Change[] {
   const packages = machineFacts(view, on)?.rebootFor ?? [];
-  const reason = packages.length === 0 ? '' : `, for ${list(packages.map(sanitizedLine))}`;
+  const reason = packages.length === 0 ? '' : `, for ${joinWords(packages.map(sanitizedLine))}`;
   return [
     ...(nodeToDrain(view, on) === undefined ? [] : [{ summary: 'drain the node, and uncordon it afterwards' }]),
     ...(view.desired.nodes.some(({ host }) => host === on)
@@ -126,30 +126,30 @@ function effectOf({ desired }: View, on: HostId): { effect?: string } {
  * Sends the reboot command. Connection errors are ignored, because the reboot may close the connection before the answer arrives. The caller then waits for a
  * new boot id, which shows whether the command has worked.
  */
-async function tell(world: World, from: string): Promise<void> {
+async function tell(ctx: StepContext, from: string): Promise<void> {
   try {
-    await must(world, reboot(from));
+    await runOrThrow(ctx, reboot(from));
   } catch (error) {
-    world.signal.throwIfAborted();
+    ctx.signal.throwIfAborted();
     if (!(error instanceof KeelsonError) || (error.code !== 'host.unreachable' && error.code !== 'host.timeout'))
       throw error;
   }
 }
 
-async function hasBooted(world: World, view: View, on: HostId, from: string): Promise<void> {
+async function hasBooted(ctx: StepContext, view: View, on: HostId, from: string): Promise<void> {
   const { hostReturn } = view.desired.config.spec.timeouts;
-  const begin = world.clock.monotonicMs();
-  const goesDownMs = GOES_DOWN_MS * (world.patience ?? 1);
+  const begin = ctx.clock.monotonicMs();
+  const goesDownMs = GOES_DOWN_MS * (ctx.patience ?? 1);
   let stays = false;
   const wait = { within: hostReturn, everyMs: POLL_MS, mayStop: false, tells: true };
-  const late = await waitUntil(world, wait, async () => {
+  const late = await waitUntil(ctx, wait, async () => {
     try {
-      const { bootId } = await askFact(world.host, machineProbe, view.desired, world.signal);
+      const { bootId } = await askFact(ctx.host, machineProbe, view.desired, ctx.signal);
       if (bootId !== from) return null;
-      stays = world.clock.monotonicMs() - begin > goesDownMs;
+      stays = ctx.clock.monotonicMs() - begin > goesDownMs;
       return stays ? null : 'waiting: it goes down';
     } catch (error) {
-      world.signal.throwIfAborted();
+      ctx.signal.throwIfAborted();
       if (error instanceof KeelsonError && !PASSING.has(error.code)) throw error;
       return 'waiting: it boots';
     }
@@ -159,11 +159,11 @@ async function hasBooted(world: World, view: View, on: HostId, from: string): Pr
   if (late !== null) throw notReturned(on, `it does not answer ${hostReturn} after it was told to reboot`);
 }
 
-async function works(world: World, view: View, on: HostId): Promise<void> {
+async function works(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const { hostReturn } = view.desired.config.spec.timeouts;
   const wait = { within: hostReturn, everyMs: POLL_MS, mayStop: false, tells: true };
-  const late = await waitUntil(world, wait, async () => {
-    const why = notBack(await lookAgain(world, view, on), on);
+  const late = await waitUntil(ctx, wait, async () => {
+    const why = notBack(await refreshView(ctx, view, on), on);
     return why === null ? null : `waiting: ${why}`;
   });
   if (late !== null) throw notReturned(on, `${late.replace(/^waiting: /, '')}, ${hostReturn} after its boot`);

@@ -1,4 +1,4 @@
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -46,17 +46,17 @@ export const rebootBegun = defineStep<RebootRequest, StoredRequest>({
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: `record ${Object.keys(boots).length} machines` }] };
   },
-  apply: async (request, world, view) => {
-    const before = inventoryIn(view);
+  apply: async (request, ctx, view) => {
+    const before = appliedInventory(view);
     if (before === undefined) throw new Error('no inventory to update');
     // A reboot request that is being continued keeps its original date, if it has one. Only a new request gets the current time.
-    const kept = before.reboot?.of === request.of ? before.reboot : { since: world.clock.now().toISOString() };
-    await world.vault.saveInventory({ ...before, reboot: { ...kept, ...request } });
+    const kept = before.reboot?.of === request.of ? before.reboot : { since: ctx.clock.now().toISOString() };
+    await ctx.vault.saveInventory({ ...before, reboot: { ...kept, ...request } });
   },
 });
 
 /** Whether a machine of the request has yet to reboot. */
-export function isToCome({ boots }: RebootRequest, view: View): boolean {
+export function awaitsReboot({ boots }: RebootRequest, view: View): boolean {
   return Object.entries(boots).some(([host, boot]) => machineFacts(view, host as HostId)?.bootId === boot);
 }
 
@@ -72,13 +72,13 @@ export const rebootEnded = defineStep<RebootRequest, StoredRequest>({
   judge: (request, view) => {
     // The vault may have no record of the reboot during planning, because `rebootBegun` has not run yet. So this step is also needed while a machine still has
     // its old boot id.
-    return rebootInProgress(view) === null && !isToCome(request, view)
+    return rebootInProgress(view) === null && !awaitsReboot(request, view)
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: 'mark this reboot as finished' }] };
   },
-  apply: async (_request, world, view) => {
-    const { reboot: _ended, ...rest } = inventoryIn(view) ?? {};
+  apply: async (_request, ctx, view) => {
+    const { reboot: _ended, ...rest } = appliedInventory(view) ?? {};
     if (!('clusterUid' in rest)) throw new Error('no inventory to update');
-    await world.vault.saveInventory(rest);
+    await ctx.vault.saveInventory(rest);
   },
 });

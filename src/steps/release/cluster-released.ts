@@ -2,7 +2,7 @@ import { clientEndpoint } from '../../facts/etcd.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { isReleased } from '../../state/adoption/release.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -18,8 +18,9 @@ export const releaseRecorded = defineStep({
   parse: noParams,
   title: () => 'record in the vault that keelson no longer manages the cluster',
   reads: () => ['vault'],
-  judge: (_params, view) => needed(isReleased(view) ? [] : [{ summary: 'refuse all other changes with this vault' }]),
-  apply: (_params, world) => world.vault.recordRelease(world.clock.now().toISOString()),
+  judge: (_params, view) =>
+    verdictFor(isReleased(view) ? [] : [{ summary: 'refuse all other changes with this vault' }]),
+  apply: (_params, ctx) => ctx.vault.recordRelease(ctx.clock.now().toISOString()),
 });
 
 const PREFIX = 'keelson/';
@@ -34,7 +35,7 @@ export const etcdKeysRemoved = defineStep({
   parse: noParams,
   title: () => 'remove keelson’s records from etcd',
   reads: () => ['etcd', 'vault'],
-  judge: () => needed([{ summary: `delete the keys below ${PREFIX}` }]),
+  judge: () => verdictFor([{ summary: `delete the keys below ${PREFIX}` }]),
   apply: async (_params, { etcd, signal }, view) => {
     const member = view.desired.members.find(({ host }) => memberHealth(view, host) === null);
     const failed = (why: string) =>

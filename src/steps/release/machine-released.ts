@@ -10,20 +10,20 @@ import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { hasMark, withoutMark } from '../../model/mark.ts';
 import { Secret } from '../../model/secret.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { makeDirectory, readSecretFiles, removePaths } from '../../ports/commands/files/files.ts';
 import { forgetMachine, sweepFolders } from '../../ports/commands/reset/reset.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { encryptionText } from '../../ports/encryption.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { hasPatches, releasedPatches } from '../../state/adoption/release.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { isListedNode } from '../../state/nodes/known-machine.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
-import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { sweptFolders } from '../machine/reset-host.ts';
 import { closeSockets } from '../monitoring/metrics-ports.ts';
@@ -53,7 +53,7 @@ export const machineReleased = defineStep({
     }
     const { timers, sockets } = unitsOn(view, on);
     const kept = keptFiles(view, on).map(({ path }) => path);
-    return needed([
+    return verdictFor([
       ...movedFiles(view, on).flatMap((file) => fileChanges(factOf(view, on, 'files'), file)),
       ...[
         ...secretsOf(view, on).map(({ path, what }) => `write ${what} to ${path} (${KEY_MODE})`),
@@ -65,22 +65,22 @@ export const machineReleased = defineStep({
       ].map((summary) => ({ summary })),
     ]);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const { timers, sockets, unitFiles } = unitsOn(view, on);
-    await endTimers(world, timers);
-    await closeSockets(world, sockets);
-    if (unitFiles.length > 0) await must(world, removePaths(unitFiles));
-    if (getsPatches(view, on)) await must(world, makeDirectory(plainPaths.patchDirectory, '700'));
+    await endTimers(ctx, timers);
+    await closeSockets(ctx, sockets);
+    if (unitFiles.length > 0) await runOrThrow(ctx, removePaths(unitFiles));
+    if (getsPatches(view, on)) await runOrThrow(ctx, makeDirectory(plainPaths.patchDirectory, '700'));
     const files: FileSpec[] = [...movedFiles(view, on)];
     for (const { path, read } of secretsOf(view, on)) {
-      const content = await read(world);
+      const content = await read(ctx);
       if (content !== null) files.push({ path, content, mode: KEY_MODE });
     }
     files.push(...keptFiles(view, on));
-    if (files.length > 0) await placeFiles(world, view, on, files);
-    await must(world, systemctl('daemon-reload'));
-    await must(world, sweepFolders(sweptFolders, []));
-    await must(world, forgetMachine(paths.record, paths.stateDirectory, []));
+    if (files.length > 0) await placeFiles(ctx, view, on, files);
+    await runOrThrow(ctx, systemctl('daemon-reload'));
+    await runOrThrow(ctx, sweepFolders(sweptFolders, []));
+    await runOrThrow(ctx, forgetMachine(paths.record, paths.stateDirectory, []));
   },
 });
 
@@ -133,7 +133,7 @@ interface SecretFile {
   path: string;
   what: string;
   /** Returns the file's content; null if the file is not needed. */
-  read: (world: World) => Promise<Secret | null>;
+  read: (ctx: StepContext) => Promise<Secret | null>;
 }
 
 function secretsOf(view: View, on: HostId): readonly SecretFile[] {
@@ -162,7 +162,7 @@ function secretsOf(view: View, on: HostId): readonly SecretFile[] {
       path: plainPaths.proxyVariables,
       what: 'containerd’s proxy variables',
       read: async ({ host, signal }) => {
-        const { stdout } = await ask(host, readSecretFiles([paths.proxyVariables]), signal);
+        const { stdout } = await runRead(host, readSecretFiles([paths.proxyVariables]), signal);
         const text = parseTexts(stdout).get(paths.proxyVariables);
         return text === undefined ? null : new Secret(withoutMark(text));
       },

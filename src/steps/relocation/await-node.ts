@@ -1,8 +1,8 @@
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import type { World } from '../../ports/world.ts';
-import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { desiredNode, liveCluster } from '../../state/cluster-view.ts';
 import { waitUntil } from '../lib/wait.ts';
 
 /**
@@ -10,16 +10,16 @@ import { waitUntil } from '../lib/wait.ts';
  * The pod test runs after that plan.
  */
 export async function awaitNode(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   who: string,
   isBehind: (node: KubeObject) => boolean,
 ) {
-  const call = { on: clusterOf(view)?.through ?? on, signal: world.signal };
+  const call = { on: liveCluster(view)?.through ?? on, signal: ctx.signal };
   const wait = { within: view.desired.config.spec.timeouts.nodeReady, everyMs: 2_000, mayStop: true, tells: true };
-  await waitUntil(world, wait, async () => {
-    const got = await world.kube.get(call, { apiVersion: 'v1', kind: 'Node', name: nodeOf(view, on).name });
+  await waitUntil(ctx, wait, async () => {
+    const got = await ctx.kube.get(call, { apiVersion: 'v1', kind: 'Node', name: desiredNode(view, on).name });
     const isDone = got.is === 'absent' || (got.is === 'ok' && !isBehind(got.object));
     return isDone ? null : `${who} has not reported the new address yet`;
   });

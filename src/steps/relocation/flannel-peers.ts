@@ -2,8 +2,8 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { sanitizedLine } from '../../model/text.ts';
-import type { World } from '../../ports/world.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
 import { RESTART_FLANNEL } from '../../state/network/flannel-address.ts';
 import type { Change } from '../lib/types.ts';
 
@@ -15,7 +15,7 @@ const ATTEMPTS = 5;
 
 /** Returns the change that `notifyFlannelPeers` makes. Only a dual-stack node needs it. */
 export function flannelPeerChanges(view: View, on: HostId): readonly Change[] {
-  const annotations = nodeFactOf(view, nodeOf(view, on).name)?.annotations ?? {};
+  const annotations = liveNodeNamed(view, desiredNode(view, on).name)?.annotations ?? {};
   const isDualStack = view.desired.podNetwork.isFlannel && TUNNELS.every((key) => key in annotations);
   return isDualStack ? [{ summary: 'annotate the Node, so that flannel on the other nodes reads it again' }] : [];
 }
@@ -27,29 +27,29 @@ export function flannelPeerChanges(view: View, on: HostId): readonly Change[] {
  *
  * A refusal is only a warning, because a webhook may itself wait for the pod network, which the caller is about to repair.
  */
-export async function notifyFlannelPeers(world: World, view: View, on: HostId): Promise<void> {
-  const cluster = clusterOf(view);
+export async function notifyFlannelPeers(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  const cluster = liveCluster(view);
   if (cluster === null || flannelPeerChanges(view, on).length === 0) return;
-  const refusal = await annotate(world, cluster.through, nodeOf(view, on).name).catch((error: unknown) => {
+  const refusal = await annotate(ctx, cluster.through, desiredNode(view, on).name).catch((error: unknown) => {
     if (error instanceof KeelsonError && error.code === 'kube.timeout') return error.message;
     throw error;
   });
   if (refusal === null) return;
   const advice = `Afterwards, restart flannel on all nodes: ${RESTART_FLANNEL}`;
-  world.note(`The Node of ${on} was not annotated: ${sanitizedLine(refusal)}. ${advice}`, 'important');
+  ctx.note(`The Node of ${on} was not annotated: ${sanitizedLine(refusal)}. ${advice}`, 'important');
 }
 
 /** Returns why the API server has refused, or null. */
-async function annotate(world: World, through: HostId, name: string): Promise<string | null> {
-  const call = { on: through, signal: world.signal };
+async function annotate(ctx: StepContext, through: HostId, name: string): Promise<string | null> {
+  const call = { on: through, signal: ctx.signal };
   const ref = { apiVersion: 'v1', kind: 'Node', name };
   for (let attempt = 1; ; attempt++) {
-    const got = await world.kube.get(call, ref);
+    const got = await ctx.kube.get(call, ref);
     if (got.is !== 'ok') return got.is === 'absent' ? null : got.message;
     const { annotations: current = {}, resourceVersion } = got.object.metadata;
     const tunnels = Object.entries(current).filter(([key]) => TUNNELS.includes(key));
     const annotations = Object.fromEntries(tunnels.map(([key, json]) => [key, ` ${json}`]));
-    const patched = await world.kube.mergePatch(call, ref, { metadata: { resourceVersion, annotations } });
+    const patched = await ctx.kube.mergePatch(call, ref, { metadata: { resourceVersion, annotations } });
     if (patched.is !== 'conflict' || attempt === ATTEMPTS) return 'message' in patched ? patched.message : null;
   }
 }

@@ -16,9 +16,9 @@ import { etcdCertificates } from '../etcd/etcd-certificates.ts';
 import { issueCertificates } from '../kubernetes/control-plane/api-server-certificate.ts';
 import { kubeconfigPath } from '../kubernetes/control-plane/control-plane-kubeconfigs.ts';
 import { fileChanges } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 
 /** etcd's manifest comes last: a member that runs with its new address is then never stopped again by a resumed run. */
@@ -57,16 +57,16 @@ export const machineMoved = defineStep({
     ];
     return { is: 'needed', changes, risk: restartsPods ? 'disruptive' : 'safe' };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const { files, servers, edits, restartsPods, saved } = workOn(view, on);
-    if (restartsPods && view.desired.hosts.has(on)) await etcdCertificates.bind({}, on).apply(world, view);
+    if (restartsPods && view.desired.hosts.has(on)) await etcdCertificates.bind({}, on).apply(ctx, view);
     if (restartsPods && view.desired.controlPlanes.has(on))
-      await issueCertificates(world, view, on, ['apiserver'], keptNames(view, on));
-    if (edits) await must(world, systemctl('stop', [KUBELET]));
-    if (restartsPods) await must(world, stopMovedPods(saved));
-    for (const { path, url } of servers) await must(world, setServer(url, [path]));
-    for (const file of files) await placeFiles(world, view, on, [file]);
-    await must(world, systemctl('start', [KUBELET]));
+      await issueCertificates(ctx, view, on, ['apiserver'], keptNames(view, on));
+    if (edits) await runOrThrow(ctx, systemctl('stop', [KUBELET]));
+    if (restartsPods) await runOrThrow(ctx, stopMovedPods(saved));
+    for (const { path, url } of servers) await runOrThrow(ctx, setServer(url, [path]));
+    for (const file of files) await placeFiles(ctx, view, on, [file]);
+    await runOrThrow(ctx, systemctl('start', [KUBELET]));
   },
 });
 

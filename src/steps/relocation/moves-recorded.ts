@@ -1,6 +1,6 @@
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import { moveOf, movesIn } from '../../state/network/relocation.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { recordOf } from '../vault/record-of.ts';
@@ -17,14 +17,14 @@ export const movesRecorded = defineStep<Work, Work>({
   title: ({ work }) => `record in the vault ${work === 'begin' ? 'the new addresses' : 'that the move is complete'}`,
   reads: () => ['vault'],
   judge: ({ work }, view) =>
-    needed(
+    verdictFor(
       movesIn(view).flatMap(({ host, from, address, hasBegun }) => {
         if (work === 'end') return { summary: `forget ${from.join(' and ')}` };
         return hasBegun ? [] : { summary: `address of ${host} ${from[0]} -> ${address}` };
       }),
     ),
-  apply: async ({ work }, world, view) => {
-    const inventory = inventoryIn(view);
+  apply: async ({ work }, ctx, view) => {
+    const inventory = appliedInventory(view);
     if (inventory === undefined) return;
     const { machines, config } = view.desired;
     const hosts = inventory.hosts.map((host) => {
@@ -35,7 +35,7 @@ export const movesRecorded = defineStep<Work, Work>({
     const isUsed = (old: string) =>
       config.spec.hosts.some(({ ssh }) => ssh.address === old || ssh.proxyJump?.includes(old));
     if (work === 'end')
-      await world.vault.forgetHostKeys(movesIn(view).flatMap(({ from }) => from.filter((old) => !isUsed(old))));
-    await world.vault.saveInventory({ ...inventory, hosts });
+      await ctx.vault.forgetHostKeys(movesIn(view).flatMap(({ from }) => from.filter((old) => !isUsed(old))));
+    await ctx.vault.saveInventory({ ...inventory, hosts });
   },
 });

@@ -7,15 +7,15 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { forwardPeers } from '../../ports/commands/relocation/relocation.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { currentLists } from '../../state/etcd/member-lists.ts';
 import { factOf } from '../../state/fact.ts';
 import { hostOf } from '../../state/keys/certificates.ts';
 import { movedMembers, moveOf, needsOldAddresses } from '../../state/network/relocation.ts';
-import { needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams, wordParam } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 
@@ -43,19 +43,19 @@ export const oldPeers = defineStep<Work, Work>({
       old.includes(ip),
     );
     if (!needsOldAddresses(view) && !(work === 'end' && isLeft)) return { is: 'satisfied' };
-    if (work === 'end') return needed([{ summary: `issue ${PEER} without the old address` }]);
-    return needed([
+    if (work === 'end') return verdictFor([{ summary: `issue ${PEER} without the old address` }]);
+    return verdictFor([
       { summary: `issue ${PEER} for the old address too` },
       ...pairsOn(view, on).map(([from, to]) => ({ summary: `forward ${from} to ${to}, for at most 15 minutes` })),
     ]);
   },
-  apply: async ({ work }, world, view, on) => {
-    if (work === 'begin') await issuePeer(world, view, on, onlyOld(view, on));
-    await must(
-      world,
+  apply: async ({ work }, ctx, view, on) => {
+    if (work === 'begin') await issuePeer(ctx, view, on, onlyOld(view, on));
+    await runOrThrow(
+      ctx,
       forwardPeers(view.desired.config.spec.etcd.ports.peer, work === 'begin' ? pairsOn(view, on) : []),
     );
-    if (work === 'end') await issuePeer(world, view, on, []);
+    if (work === 'end') await issuePeer(ctx, view, on, []);
   },
 });
 
@@ -68,11 +68,12 @@ export const quorumBack = defineStep({
   parse: noParams,
   title: () => 'wait until etcd has a quorum',
   reads: () => ['etcd'],
-  judge: (_params, view) => needed(currentLists(view).length > 0 ? [] : [{ summary: 'the members elect a leader' }]),
-  apply: async (_params, world, { desired }) => {
+  judge: (_params, view) =>
+    verdictFor(currentLists(view).length > 0 ? [] : [{ summary: 'the members elect a leader' }]),
+  apply: async (_params, ctx, { desired }) => {
     const { timeouts, etcd } = desired.config.spec;
-    const late = await waitUntil(world, { within: timeouts.memberHealthy, everyMs: 1_000, mayStop: true }, async () => {
-      const { endpoints } = await readEtcd(desired, world.etcd, world.signal);
+    const late = await waitUntil(ctx, { within: timeouts.memberHealthy, everyMs: 1_000, mayStop: true }, async () => {
+      const { endpoints } = await readEtcd(desired, ctx.etcd, ctx.signal);
       const failures = [...endpoints].flatMap(([host, { linearizableRead: read }]) =>
         read.is === 'failed' ? `${host}: ${read.message}` : [],
       );
@@ -102,14 +103,14 @@ function onlyOld(view: View, on: HostId): readonly string[] {
   return moveOf(view, on)?.from.filter((old) => !peerSpec(view, on).ips.includes(old)) ?? [];
 }
 
-async function issuePeer(world: World, view: View, on: HostId, further: readonly string[]): Promise<void> {
+async function issuePeer(ctx: StepContext, view: View, on: HostId, further: readonly string[]): Promise<void> {
   const { commonName, ekus, dns, ips, keyPath } = peerSpec(view, on);
   const { algorithm, leafValidity } = view.desired.config.spec.pki;
-  const leaf = await world.pki.issue(
+  const leaf = await ctx.pki.issue(
     { commonName, ekus, dns, ips: [...ips, ...further], algorithm, validitySeconds: goDurationSeconds(leafValidity) },
-    await world.vault.etcdCa(),
+    await ctx.vault.etcdCa(),
   );
-  await placeFiles(world, view, on, [
+  await placeFiles(ctx, view, on, [
     { path: keyPath, content: leaf.key, mode: KEY_MODE },
     { path: PEER, content: leaf.certificate, mode: CERTIFICATE_MODE },
   ]);

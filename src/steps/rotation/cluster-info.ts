@@ -1,8 +1,8 @@
 import { AUTHORITY_LINE, CLUSTER_INFO } from '../../facts/kube-trust.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { isClusterInfoOld } from '../../state/keys/cluster-trust.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
-import { needed } from '../lib/compare.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { changeConfigMap } from '../lib/config-map.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
@@ -18,12 +18,12 @@ export const clusterInfo = defineStep({
   title: () => 'publish the CAs that joining machines must trust',
   reads: () => ['kube', 'vault'],
   judge: (_params, view) =>
-    needed(isClusterInfoOld(view) ? [{ summary: 'change the CAs in ConfigMap kube-public/cluster-info' }] : []),
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
+    verdictFor(isClusterInfoOld(view) ? [{ summary: 'change the CAs in ConfigMap kube-public/cluster-info' }] : []),
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
     const data = Buffer.from(view.desired.clusterKeys.get('kubernetes-ca') ?? '').toString('base64');
-    await changeConfigMap(world, cluster.through, { ...CLUSTER_INFO, key: 'kubeconfig' }, (text) => ({
+    await changeConfigMap(ctx, cluster.through, { ...CLUSTER_INFO, key: 'kubeconfig' }, (text) => ({
       text: text.replace(AUTHORITY_LINE, `$1${data}`),
     }));
   },

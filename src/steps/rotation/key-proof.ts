@@ -9,8 +9,8 @@ import { tokenKeyId } from '../../model/token-key.ts';
 import { publicHalvesIn } from '../../model/trusted.ts';
 import { chainsTo } from '../../model/x509.ts';
 import type { KubeVisitor } from '../../ports/kube-api.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import type { ClusterKey } from '../../ports/vault.ts';
-import type { World } from '../../ports/world.ts';
 import { keysLacking } from '../../state/keys/key-rotation.ts';
 import { waitUntil } from '../lib/wait.ts';
 
@@ -32,17 +32,17 @@ interface Question {
  * Rejects unless every API server and kubelet has the keys of the rotation's current pass. Each is tested on a new connection, with a certificate of each CA.
  * For API servers, the serving certificate and the keys that verify tokens are checked too.
  */
-export async function keysMustBeProved(world: World, view: View): Promise<void> {
+export async function verifyKeys(ctx: StepContext, view: View): Promise<void> {
   const missing = keysLacking(view);
   if (missing.length > 0) throw notProved(missing);
-  let open = await questions(world, view.desired);
+  let open = await questions(ctx, view.desired);
   let wrong: readonly string[] = [];
   const few = pLimit(view.desired.config.spec.concurrency.hosts);
-  world.note('asking API servers and kubelets which keys they accept');
-  const late = await waitUntil(world, RELOADED, async () => {
+  ctx.note('asking API servers and kubelets which keys they accept');
+  const late = await waitUntil(ctx, RELOADED, async () => {
     const answers = await few.map(open, ({ ask }) =>
       ask().catch((error: unknown) => {
-        world.signal.throwIfAborted();
+        ctx.signal.throwIfAborted();
         return `does not answer: ${asKeelsonError(error).message}`;
       }),
     );
@@ -59,19 +59,19 @@ function notProved(missing: readonly string[]): KeelsonError {
   return new KeelsonError('rotate.not-proved', message);
 }
 
-async function questions(world: World, desired: Desired): Promise<readonly Question[]> {
+async function questions(ctx: StepContext, desired: Desired): Promise<readonly Question[]> {
   const found: Question[] = [];
   for (const name of desired.keyRotation?.others.keys() ?? []) {
     if (name === 'service-account') {
-      found.push(...ofServers(desired, (on) => tokenKeysOn(world, desired, on)));
+      found.push(...ofServers(desired, (on) => tokenKeysOn(ctx, desired, on)));
       continue;
     }
-    const other = await world.vault.otherClusterKey(name);
-    found.push(...(await ofClients(world, desired, name, await world.vault.clusterKey(name), true)));
+    const other = await ctx.vault.otherClusterKey(name);
+    found.push(...(await ofClients(ctx, desired, name, await ctx.vault.clusterKey(name), true)));
     // An expired CA is skipped: it cannot issue client certificates, and no server would accept them.
-    if (other !== null && !hasExpired(other.public, world.clock.now()))
-      found.push(...(await ofClients(world, desired, name, other, desired.keyRotation?.pass !== 'drop')));
-    if (name === 'kubernetes-ca') found.push(...ofServers(desired, (on) => servedOn(world, desired, on)));
+    if (other !== null && !hasExpired(other.public, ctx.clock.now()))
+      found.push(...(await ofClients(ctx, desired, name, other, desired.keyRotation?.pass !== 'drop')));
+    if (name === 'kubernetes-ca') found.push(...ofServers(desired, (on) => servedOn(ctx, desired, on)));
   }
   return found;
 }
@@ -85,7 +85,7 @@ function ofServers({ controlPlanes }: Desired, ask: (on: HostId) => Promise<stri
  * `front-proxy-client`, and sends its request on behalf of a user.
  */
 async function ofClients(
-  { pki, kube, signal }: World,
+  { pki, kube, signal }: StepContext,
   desired: Desired,
   name: 'kubernetes-ca' | 'front-proxy-ca',
   ca: ClusterKey,
@@ -110,12 +110,12 @@ async function ofClients(
   ];
 }
 
-async function servedOn({ kube, signal }: World, desired: Desired, on: HostId): Promise<string | null> {
+async function servedOn({ kube, signal }: StepContext, desired: Desired, on: HostId): Promise<string | null> {
   const shown = await kube.servedCertificate({ on, signal });
   return chainsTo(shown, signerOf(desired, 'kubernetes-ca')) ? null : 'shows a certificate of the other CA';
 }
 
-async function tokenKeysOn({ kube, signal }: World, desired: Desired, on: HostId): Promise<string | null> {
+async function tokenKeysOn({ kube, signal }: StepContext, desired: Desired, on: HostId): Promise<string | null> {
   const answer = await kube.tokenKeys({ on, signal });
   if (answer.is !== 'ok') return `does not report which tokens it accepts: ${answer.message}`;
   const wanted = publicHalvesIn(desired.clusterKeys.get('service-account') ?? '').map(tokenKeyId);

@@ -2,7 +2,7 @@ import type { HostId } from '../../model/ids.ts';
 import { hostsParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { recordCleared } from './former-keys-cleared.ts';
-import { keysMustBeProved } from './key-proof.ts';
+import { verifyKeys } from './key-proof.ts';
 
 /** Finishes a rotation of Kubernetes' keys: proves that the nodes in `hosts` refuse the dropped keys, and then removes these keys from the vault. */
 export const keysEnded = defineStep<{ hosts: readonly HostId[] }, { hosts: string }>({
@@ -21,9 +21,9 @@ export const keysEnded = defineStep<{ hosts: readonly HostId[] }, { hosts: strin
     keyRotation === undefined
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: 'remove the dropped keys from the vault' }] },
-  apply: async (_params, world, view) => {
-    await keysMustBeProved(world, view);
-    await recordCleared(world, view, view.desired.keyRotation?.begunAt ?? '');
-    await world.vault.endKeyRotation();
+  apply: async (_params, ctx, view) => {
+    await verifyKeys(ctx, view);
+    await recordCleared(ctx, view, view.desired.keyRotation?.begunAt ?? '');
+    await ctx.vault.endKeyRotation();
   },
 });

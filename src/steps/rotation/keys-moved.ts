@@ -4,16 +4,16 @@ import { crossSigns } from '../../desired/company-ca.ts';
 import { keyTitles, rotates, serviceAccountAlgorithm, signerOf } from '../../desired/key-rotation.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import type { NextKeys } from '../../ports/key-rotation.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { type ClusterKey, type ClusterKeyName, clusterKeyNames } from '../../ports/vault.ts';
-import type { World } from '../../ports/world.ts';
 import { factOf } from '../../state/fact.ts';
 import { readAt } from '../../state/keys/certificates.ts';
-import { takeCa, takingOf } from '../kubernetes/control-plane/company-ca.ts';
+import { companyCaChange, takeCa } from '../kubernetes/control-plane/company-ca.ts';
 import { textParams, wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
-import { keysMustBeProved } from './key-proof.ts';
+import { verifyKeys } from './key-proof.ts';
 import { passWords, stampOf, stateOf, type Word, wordOf } from './pass-names.ts';
 
 /** How long pods need to pick up new service account tokens. Programs reread their token once a minute, and the kubelet takes seconds to write them. */
@@ -77,7 +77,7 @@ export const keysMoved = defineStep<Params, { to: Word; names: string; stolen: '
     const stolen = wordParam(params, 'stolen', ['yes', 'no']) === 'yes';
     return { to: wordParam(params, 'to', passWords), names: clusterKeyNames.filter((n) => given.includes(n)), stolen };
   },
-  title: ({ to, names }) => titles[to](list(names.map((name) => keyTitles[name]))),
+  title: ({ to, names }) => titles[to](joinWords(names.map((name) => keyTitles[name]))),
   reads: () => ['vault', 'kube'],
   judge: ({ to, names, stolen }, { desired }) => {
     const { keyRotation } = desired;
@@ -89,17 +89,17 @@ export const keysMoved = defineStep<Params, { to: Word; names: string; stolen: '
     ];
     return { is: 'needed', changes: summaries.map((summary) => ({ summary })) };
   },
-  apply: async ({ to, names, stolen }, world, view) => {
-    if (to === 'trust') return world.vault.beginKeyRotation(await nextKeys(world, view, names, stolen));
+  apply: async ({ to, names, stolen }, ctx, view) => {
+    if (to === 'trust') return ctx.vault.beginKeyRotation(await nextKeys(ctx, view, names, stolen));
     const turns = view.desired.keyRotation?.back !== true && stateOf(to).back === true;
-    if (!turns) await keysMustBeProved(world, view);
-    if (!turns && !stolen && stateOf(to).pass === 'drop') await letPodsReadTokens(world, view);
-    await world.vault.moveKeyRotation(stateOf(to));
+    if (!turns) await verifyKeys(ctx, view);
+    if (!turns && !stolen && stateOf(to).pass === 'drop') await letPodsReadTokens(ctx, view);
+    await ctx.vault.moveKeyRotation(stateOf(to));
   },
 });
 
 function effectsOf(desired: View['desired'], to: Word, name: ClusterKeyName): readonly string[] {
-  const taking = to === 'trust' ? takingOf(desired, name) : null;
+  const taking = to === 'trust' ? companyCaChange(desired, name) : null;
   if (name !== 'kubernetes-ca') return [taking ?? effects[to][name]];
   if ((to === 'trust' || to === 'issue') && !crossSigns(signerOf(desired, name)))
     return [...(to === 'trust' ? [taking ?? 'create a Kubernetes CA'] : []), NOT_CROSS_SIGNED];
@@ -107,16 +107,16 @@ function effectsOf(desired: View['desired'], to: Word, name: ClusterKeyName): re
 }
 
 async function nextKeys(
-  world: World,
+  ctx: StepContext,
   { desired }: View,
   names: readonly ClusterKeyName[],
   stolen: boolean,
 ): Promise<NextKeys> {
-  const { pki, vault, clock } = world;
+  const { pki, vault, clock } = ctx;
   const { algorithm, caValidity } = desired.config.spec.pki;
   const keys = new Map<ClusterKeyName, ClusterKey>();
   for (const { name, commonName } of clusterKeyFiles.filter((file) => names.includes(file.name))) {
-    const own = await takeCa(world, desired, name);
+    const own = await takeCa(ctx, desired, name);
     if (own !== null || commonName === null) {
       keys.set(name, own ?? (await pki.createKeyPair(serviceAccountAlgorithm(desired))));
       continue;
@@ -133,7 +133,7 @@ async function nextKeys(
   return { keys, cross: await pki.crossSign(next.public, { certificate: former.public, key: former.key }) };
 }
 
-async function letPodsReadTokens({ clock, note, idle }: World, view: View): Promise<void> {
+async function letPodsReadTokens({ clock, note, idle }: StepContext, view: View): Promise<void> {
   if (!rotates(view.desired, 'service-account')) return;
   const left = view.desired.nodes.map(({ host }) => {
     const mark = factOf(view, host, 'files').at.get(paths.kubeletKeys);

@@ -8,10 +8,10 @@ import { issueKubeletCertificate } from '../kubernetes/kubelet/kubelet-certifica
 import { kubeconfigOf } from '../kubernetes/kubelet/node-kubeconfig.ts';
 import { runningConfig } from '../kubernetes/kubelet/node-kubelet.ts';
 import { restartKubelet } from '../kubernetes/kubelet/restart-kubelet.ts';
-import { needed, restartRisk } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { restartRisk, verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 
 /**
@@ -46,24 +46,24 @@ export const kubeletKeys = defineStep({
       ...(restarts ? [`restart ${KUBELET}${pods}${lacks.tokens ? ': it gets new tokens for its pods' : ''}`] : []),
       ...lacks.left.map((path) => `remove ${path}`),
     ];
-    return needed(
+    return verdictFor(
       summaries.map((summary) => ({ summary })),
       replaces ? restartRisk(view, on) : 'safe',
     );
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const lacks = kubeletLacks(view, on);
     const content = view.desired.clusterKeys.get('kubernetes-ca') ?? '';
     const mark = { path: paths.kubeletKeys, mode: '600' };
     // The marker file is emptied first, and filled only after the kubelet's restart. If this run is interrupted in between, the next run sees that the restart
     // is still due.
-    if (needsRestart(lacks)) await placeFiles(world, view, on, [{ ...mark, content: '{}\n' }]);
-    if (lacks.caFile) await placeFiles(world, view, on, [{ path: paths.kubernetesCa, content, mode: '644' }]);
-    if (lacks.left.length > 0) await must(world, removePaths(lacks.left));
+    if (needsRestart(lacks)) await placeFiles(ctx, view, on, [{ ...mark, content: '{}\n' }]);
+    if (lacks.caFile) await placeFiles(ctx, view, on, [{ path: paths.kubernetesCa, content, mode: '644' }]);
+    if (lacks.left.length > 0) await runOrThrow(ctx, removePaths(lacks.left));
     if (!needsRestart(lacks)) return;
-    if (lacks.kubeconfig) await world.host.putFiles([kubeconfigOf(view, on)], world.signal);
-    if (lacks.certificate) await issueKubeletCertificate(world, view, on);
-    await restartKubelet(world, view, on, runningConfig(view, on));
-    await placeFiles(world, view, on, [{ ...mark, content: `${JSON.stringify(kubeletMark(view))}\n` }]);
+    if (lacks.kubeconfig) await ctx.host.putFiles([kubeconfigOf(view, on)], ctx.signal);
+    if (lacks.certificate) await issueKubeletCertificate(ctx, view, on);
+    await restartKubelet(ctx, view, on, runningConfig(view, on));
+    await placeFiles(ctx, view, on, [{ ...mark, content: `${JSON.stringify(kubeletMark(view))}\n` }]);
   },
 });

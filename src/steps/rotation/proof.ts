@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { chainsTo } from '../../model/x509.ts';
 import { chainIn } from '../../ports/rotation.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { refusesOther, rotationWorkLeft } from '../../state/keys/rotation.ts';
 
 /**
@@ -11,13 +11,13 @@ import { refusesOther, rotationWorkLeft } from '../../state/keys/rotation.ts';
  * port of each member. The member must present a certificate from the signing CA. It must also accept or refuse certificates from the second CA, as the pass
  * requires.
  */
-export async function mustBeProved(world: World, view: View): Promise<void> {
-  const missing = [...rotationWorkLeft(view), ...(await Promise.all(asked(world, view))).flat()];
+export async function verifyEtcdCas(ctx: StepContext, view: View): Promise<void> {
+  const missing = [...rotationWorkLeft(view), ...(await Promise.all(asked(ctx, view))).flat()];
   if (missing.length === 0) return;
   throw new KeelsonError('rotate.not-proved', `this pass of the rotation is not complete: ${missing.join('; ')}`);
 }
 
-function asked({ etcd, signal, clock }: World, { desired }: View): Promise<string[]>[] {
+function asked({ etcd, signal, clock }: StepContext, { desired }: View): Promise<string[]>[] {
   const { rotation, caCertificate, members, config } = desired;
   if (rotation === undefined || caCertificate === null) return [];
   return members.flatMap((member) => {

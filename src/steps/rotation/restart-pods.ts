@@ -6,20 +6,20 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import type { WorkloadShape } from '../../model/kube-shapes.ts';
 import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
 import { listFacts } from '../../ports/kube-list.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { ROLLED_MS, rollsOut } from '../lib/rollout.ts';
 import { waitUntil } from '../lib/wait.ts';
 
 /** Restarts the pods of a DaemonSet or a Deployment as `kubectl rollout restart` does, waits for them, and records `mark` in the workload. */
-export async function restartPods(world: World, call: KubeCall, ref: KubeRef, mark: string): Promise<void> {
+export async function restartPods(ctx: StepContext, call: KubeCall, ref: KubeRef, mark: string): Promise<void> {
   const annotations = { [RESTARTED_FOR]: mark };
   const name = `${ref.kind} ${ref.namespace}/${ref.name}`;
-  await mustPatch(world, call, ref, { spec: { template: { metadata: { annotations } } } });
-  if (!(await rollsOut(world, call, ref)))
+  await mustPatch(ctx, call, ref, { spec: { template: { metadata: { annotations } } } });
+  if (!(await rollsOut(ctx, call, ref)))
     throw new KeelsonError('kube.component-down', `the pods of ${name} do not all run again after their restart`, {
       action: 'Run keelson status, which says why they do not run. Then run the same command again.',
     });
-  await mustPatch(world, call, ref, { metadata: { annotations } });
+  await mustPatch(ctx, call, ref, { metadata: { annotations } });
 }
 
 /**
@@ -27,11 +27,11 @@ export async function restartPods(world: World, call: KubeCall, ref: KubeRef, ma
  *
  * No pod is deleted while an admission webhook for the new pods does not answer. The webhook may need the running pods for its own network or Service.
  */
-export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Promise<void> {
-  const [{ kube }, { namespace = '', name }] = [world, ref];
+export async function deletePods(ctx: StepContext, call: KubeCall, ref: KubeRef): Promise<void> {
+  const [{ kube }, { namespace = '', name }] = [ctx, ref];
   const wait = { withinMs: ROLLED_MS, everyMs: 2000, mayStop: true, tells: true };
-  const silent = await waitUntil(world, wait, () => silentWebhook(world, call, ref));
-  if (silent !== null) return world.note(`the pods were not restarted: ${silent}`, 'important');
+  const silent = await waitUntil(ctx, wait, () => silentWebhook(ctx, call, ref));
+  if (silent !== null) return ctx.note(`the pods were not restarted: ${silent}`, 'important');
   const owned = await listFacts(kube, call, { apiVersion: 'v1', kind: 'Pod' }, { namespace }, (pod) =>
     pod.metadata.ownerReferences?.some((owner) => owner.kind === 'DaemonSet' && owner.name === name)
       ? [refOf(pod)]
@@ -50,7 +50,7 @@ export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Pr
 }
 
 /** Creates a pod of the workload in a dry run. Returns the webhook that does not answer; null if all webhooks answer. */
-async function silentWebhook({ kube }: World, call: KubeCall, ref: KubeRef): Promise<string | null> {
+async function silentWebhook({ kube }: StepContext, call: KubeCall, ref: KubeRef): Promise<string | null> {
   const got = await kube.get(call, ref);
   const template = got.is === 'ok' ? (got.object as KubeObject & WorkloadShape).spec?.template : undefined;
   if (template === undefined) return null;
@@ -65,7 +65,7 @@ async function silentWebhook({ kube }: World, call: KubeCall, ref: KubeRef): Pro
 
 /** Sends a merge patch that has to succeed. An object that no longer exists is no error. */
 export async function mustPatch(
-  { kube }: World,
+  { kube }: StepContext,
   call: KubeCall,
   ref: KubeRef,
   patch: Readonly<Record<string, unknown>>,

@@ -1,7 +1,7 @@
 import type { HostId } from '../../model/ids.ts';
 import { hostsParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
-import { mustBeProved } from './proof.ts';
+import { verifyEtcdCas } from './proof.ts';
 
 /**
  * Finishes a rotation of etcd's CA. By now the rotation has dropped one of its two CAs from the trusted ones. The step verifies that every member refuses this
@@ -23,8 +23,8 @@ export const rotationEnded = defineStep<{ hosts: readonly HostId[] }, { hosts: s
     rotation === undefined
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: 'remove the dropped CA and its key from the vault' }] },
-  apply: async (_params, world, view) => {
-    await mustBeProved(world, view);
-    await world.vault.endRotation();
+  apply: async (_params, ctx, view) => {
+    await verifyEtcdCas(ctx, view);
+    await ctx.vault.endRotation();
   },
 });

@@ -5,7 +5,7 @@ import type { CaSpec } from '../../ports/issuer.ts';
 import { wordParam } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { passWords, stampOf, stateOf, type Word, wordOf } from './pass-names.ts';
-import { mustBeProved } from './proof.ts';
+import { verifyEtcdCas } from './proof.ts';
 
 const TRUST =
   'other clients of etcd, also API servers that keelson does not manage, need the new ca.crt and a restart before the next pass';
@@ -74,21 +74,21 @@ export const rotationMoved = defineStep<{ to: Word; cross: boolean }, { to: Word
     const changes = [...(to === 'trust' ? [made] : []), ...effects];
     return { is: 'needed', changes: changes.map((summary): Change => ({ summary })) };
   },
-  apply: async ({ to, cross }, world, view) => {
+  apply: async ({ to, cross }, ctx, view) => {
     if (to !== 'trust') {
       const turns = view.desired.rotation?.back !== true && stateOf(to).back === true;
-      if (!turns) await mustBeProved(world, view);
-      await world.vault.moveRotation(stateOf(to));
+      if (!turns) await verifyEtcdCas(ctx, view);
+      await ctx.vault.moveRotation(stateOf(to));
       return;
     }
     const { ca } = view.desired.config.spec.pki;
     // Loading the user's own CA also validates it. A CA whose certificates etcd would refuse is rejected here, before it reaches any machine.
     const next =
       ca === undefined
-        ? await world.pki.createCa(nextCa(view, world.clock.now()))
-        : await world.pki.loadCa(ca, leavesOfAll(view.desired.hosts));
-    const chain = cross ? await world.pki.crossSign(next.certificate, await world.vault.etcdCa()) : undefined;
-    await world.vault.beginRotation(next, chain);
+        ? await ctx.pki.createCa(nextCa(view, ctx.clock.now()))
+        : await ctx.pki.loadCa(ca, leavesOfAll(view.desired.hosts));
+    const chain = cross ? await ctx.pki.crossSign(next.certificate, await ctx.vault.etcdCa()) : undefined;
+    await ctx.vault.beginRotation(next, chain);
   },
 });
 

@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import { memberLags } from '../../state/keys/rotation.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -19,7 +19,7 @@ export const rotationSettled = defineStep({
   reads: () => ['etcd', 'kube', 'vault'],
   judge: (_params, view) => {
     const away = [...view.desired.controlPlanes.keys()].filter((on) => memberLags(view, on) || !isReady(view, on));
-    return needed(away.map((on) => ({ summary: `wait for the API server on ${on}` })));
+    return verdictFor(away.map((on) => ({ summary: `wait for the API server on ${on}` })));
   },
   apply: async () => {},
 });

@@ -1,7 +1,7 @@
-import { list } from '../../model/text.ts';
+import { joinWords } from '../../model/text.ts';
 import { isStolen, type KeyId } from '../../ports/history.ts';
 import { historyOf, namesOf } from '../../state/history.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { textParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -12,10 +12,10 @@ export const theftRecorded = defineStep<readonly KeyId[], { keys: string }>({
   attempts: 1,
   settleMs: 0,
   parse: (params) => textParams('keys')(params).keys.split(','),
-  title: (keys) => `record as stolen: ${list(namesOf(keys))}`,
+  title: (keys) => `record as stolen: ${joinWords(namesOf(keys))}`,
   reads: () => ['vault'],
   judge: (keys, view) =>
-    needed(
+    verdictFor(
       keys.every((id) => isStolen(historyOf(view), id))
         ? []
         : [{ summary: 'keelson status fails until these keys are replaced' }],

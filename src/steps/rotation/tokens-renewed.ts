@@ -1,6 +1,6 @@
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { tokenHolders, tokenMark } from '../../state/keys/cluster-trust.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { restartPods } from './restart-pods.ts';
@@ -26,10 +26,10 @@ export const tokensRenewed = defineStep({
     // An add-on that is down is left out, and may be up again when the others have restarted.
     return changes.length === 0 ? { is: 'satisfied' } : { is: 'needed', changes, needsApply: true };
   },
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
     for (const ref of tokenHolders(view))
-      await restartPods(world, { on: cluster.through, signal: world.signal }, ref, tokenMark(view) ?? '');
+      await restartPods(ctx, { on: cluster.through, signal: ctx.signal }, ref, tokenMark(view) ?? '');
   },
 });

@@ -5,12 +5,12 @@ import { CLUSTER_INFO, EXTENSION_TRUST, readPodTrust, TRUSTED_SINCE } from '../.
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { restartMark, trustLacks } from '../../state/keys/cluster-trust.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { noParams } from '../lib/params.ts';
-import { type Check, defineStep } from '../lib/types.ts';
+import { defineStep, type StepVerdict } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { mustPatch, restartPods } from './restart-pods.ts';
 
@@ -32,7 +32,7 @@ export const trustPublished = defineStep({
   stops: () => [],
   title: () => 'give pods and extension API servers the cluster’s current keys',
   reads: () => ['kube', 'vault'],
-  judge: (_params, view): Check => {
+  judge: (_params, view): StepVerdict => {
     const lacks = trustLacks(view);
     const restarts = lacks === null ? restartMark(view) !== null : lacks.workloads.length > 0;
     const hasClients = view.desired.addons.some(({ entry }) => isAddonName(entry) && entry !== 'node-local-dns');
@@ -56,28 +56,28 @@ export const trustPublished = defineStep({
     const needsApply = lacks !== null && restarts;
     return { is: 'needed', changes, risk: restarts ? 'disruptive' : 'safe', needsApply };
   },
-  apply: async (_params, world, view) => {
-    const [cluster, lacks, mark] = [clusterOf(view), trustLacks(view), restartMark(view)];
-    if (cluster === null || lacks === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
-    if (lacks.pods) await awaitNamespaces(world, view, call);
-    if (lacks.extensions === 'many') await world.kube.remove(call, EXTENSION_TRUST);
+  apply: async (_params, ctx, view) => {
+    const [cluster, lacks, mark] = [liveCluster(view), trustLacks(view), restartMark(view)];
+    if (cluster === null || lacks === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
+    if (lacks.pods) await awaitNamespaces(ctx, view, call);
+    if (lacks.extensions === 'many') await ctx.kube.remove(call, EXTENSION_TRUST);
     // The token is removed from each Secret, so that the controller manager writes a new one.
-    for (const secret of lacks.tokens) await mustPatch(world, call, secret, { data: { token: null } });
+    for (const secret of lacks.tokens) await mustPatch(ctx, call, secret, { data: { token: null } });
     if (mark === null || lacks.workloads.length === 0) return;
     const isFirst = cluster.trust?.workloads.length === lacks.workloads.length;
     if (view.desired.keyRotation?.pass === 'trust' && isFirst) {
-      const annotations = { [TRUSTED_SINCE]: world.clock.now().toISOString() };
-      await mustPatch(world, call, CLUSTER_INFO, { metadata: { annotations } });
+      const annotations = { [TRUSTED_SINCE]: ctx.clock.now().toISOString() };
+      await mustPatch(ctx, call, CLUSTER_INFO, { metadata: { annotations } });
     }
-    for (const workload of lacks.workloads) await restartPods(world, call, workload, mark);
+    for (const workload of lacks.workloads) await restartPods(ctx, call, workload, mark);
   },
 });
 
-export async function awaitNamespaces(world: World, { desired }: View, call: KubeCall): Promise<void> {
-  world.note('waiting for the controller manager');
-  const late = await waitUntil(world, PUBLISHED, async () => {
-    const texts = await readPodTrust(world.kube, call);
+export async function awaitNamespaces(ctx: StepContext, { desired }: View, call: KubeCall): Promise<void> {
+  ctx.note('waiting for the controller manager');
+  const late = await waitUntil(ctx, PUBLISHED, async () => {
+    const texts = await readPodTrust(ctx.kube, call);
     const isDone = texts?.every((cas) => cas === podTrust(desired)) === true;
     return isDone ? null : 'ConfigMap kube-root-ca.crt has other CAs in some namespaces';
   });

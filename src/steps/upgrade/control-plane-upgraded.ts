@@ -1,4 +1,4 @@
-import { type Component, components } from '../../desired/components.ts';
+import { type Component, staticPodComponents } from '../../desired/components.ts';
 import { etcdTagOf } from '../../desired/etcd-versions.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import { goneKubeletFlags, SERVER_ENDS_MS } from '../../desired/kubernetes-versions.ts';
@@ -8,7 +8,7 @@ import type { HostId } from '../../model/ids.ts';
 import { urlHost } from '../../model/ip.ts';
 import { compareVersions, isSameMinor } from '../../model/version.ts';
 import { exchangeControlPlane, exchangeKubelet } from '../../ports/commands/upgrade/other-version.ts';
-import { nodeOf } from '../../state/cluster-view.ts';
+import { desiredNode } from '../../state/cluster-view.ts';
 import { argumentsDigest } from '../../state/control-plane/arguments-digest.ts';
 import { componentProblem } from '../../state/control-plane/component-health.ts';
 import { longShutdownDelayMs } from '../../state/control-plane/shutdown-delay.ts';
@@ -27,20 +27,20 @@ import {
 import { drainNode, returnNode, usersCommandChanges } from '../drain/drain-node.ts';
 import { recordMemberConfig } from '../etcd/etcd-member.ts';
 import { etcdStarts } from '../etcd/etcd-starts.ts';
-import { letAnotherLead } from '../etcd/leadership.ts';
-import { started } from '../kubernetes/control-plane/control-plane-component.ts';
-import { must } from '../lib/must.ts';
+import { resignLeadership } from '../etcd/leadership.ts';
+import { awaitComponent } from '../kubernetes/control-plane/control-plane-component.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
-import { lookAgain, whyMemberNeeded, whyNeeded } from '../reboot/leave-machine.ts';
+import { refreshView, whyMemberNeeded, whyNeeded } from '../reboot/prepare-reboot.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { tryKubeadmOnCluster } from './kubeadm-trial.ts';
 import { manifestChanges } from './manifest-changes.ts';
-import { kubeletMustRead } from './must-read.ts';
 import { folderOf, manifestFiles } from './new-manifests.ts';
 import { installedPrograms, placedPrograms, programChanges } from './new-programs.ts';
 import { keepNewImages } from './next-images.ts';
 import { kubeletConfigChanges, placeKubeletConfig } from './next-kubelet-config.ts';
 import { configureRuntime, runtimeChanges } from './next-runtime.ts';
+import { tryKubeletConfig } from './try-settings.ts';
 import { placeNewManifests } from './upgrade-prepared.ts';
 
 const LOAD_BALANCERS_MS = 3_000;
@@ -57,7 +57,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
   attempts: 1,
   settleMs: 120_000,
   parse: hopParams,
-  stops: () => components,
+  stops: () => staticPodComponents,
   title: ({ to }, on) => `bring the control plane ${on} to Kubernetes ${to}`,
   reads: (_params, on) => [
     { on, fact: 'files' },
@@ -122,64 +122,64 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
         : 'The other API servers keep serving meanwhile.',
     };
   },
-  apply: async (hop, world, view, on) => {
-    if (isExchanged(view, on, hop)) return returnNode(world, view, on);
+  apply: async (hop, ctx, view, on) => {
+    if (isExchanged(view, on, hop)) return returnNode(ctx, view, on);
     const { to } = hop;
     // The kubelet's flags are tested again, because somebody may have changed them since the upgrade was prepared.
-    await kubeletMustRead(world, view, on, to);
-    await tryKubeadmOnCluster(world, view, on, hop);
+    await tryKubeletConfig(ctx, view, on, to);
+    await tryKubeadmOnCluster(ctx, view, on, hop);
     let now = view;
     const check = async (): Promise<void> => {
-      now = await lookAgain(world, view, on);
+      now = await refreshView(ctx, view, on);
       const why = whyNotNow(now, on);
       if (why !== null)
         throw new KeelsonError('safety.others-unhealthy', `${on} cannot be upgraded now: ${why}`, { host: on });
     };
-    await drainNode(world, view, on, { purpose: 'upgrade', evicts: needsDrain(view, on, to), check });
+    await drainNode(ctx, view, on, { purpose: 'upgrade', evicts: needsDrain(view, on, to), check });
     if (keepsStaticPods(view, on, to)) {
-      await configureRuntime(world, view, on, to);
-      await placeKubeletConfig(world, view, on, to);
-      await must(world, exchangeKubelet(folderOf(to), placedPrograms(view, on, to), goneKubeletFlags(to)));
-      return returnNode(world, view, on);
+      await configureRuntime(ctx, view, on, to);
+      await placeKubeletConfig(ctx, view, on, to);
+      await runOrThrow(ctx, exchangeKubelet(folderOf(to), placedPrograms(view, on, to), goneKubeletFlags(to)));
+      return returnNode(ctx, view, on);
     }
-    const made = await placeNewManifests(world, view, on, to);
-    await keepNewImages(world, now, on, made, to);
-    await configureRuntime(world, view, on, to);
-    if (made.etcd !== null) await letAnotherLead(world, now, on);
-    const { address } = nodeOf(view, on);
+    const made = await placeNewManifests(ctx, view, on, to);
+    await keepNewImages(ctx, now, on, made, to);
+    await configureRuntime(ctx, view, on, to);
+    if (made.etcd !== null) await resignLeadership(ctx, now, on);
+    const { address } = desiredNode(view, on);
     const port = view.desired.config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
     const delayMs = longShutdownDelayMs(view, on);
-    await placeKubeletConfig(world, view, on, to);
-    world.note('replacing all binaries at once');
-    await must(
-      world,
+    await placeKubeletConfig(ctx, view, on, to);
+    ctx.note('replacing all binaries at once');
+    await runOrThrow(
+      ctx,
       exchangeControlPlane({
         folder: folderOf(to),
         programs: placedPrograms(view, on, to),
         server: `${urlHost(address)}:${port}`,
         serverEndsMs: delayMs ?? SERVER_ENDS_MS,
         goneFlags: goneKubeletFlags(to),
-        patience: world.patience,
+        patience: ctx.patience,
       }),
     );
     const texts = manifestFiles(made);
-    const starts = (name: Component) => started(world, view, on, name, argumentsDigest(texts.get(name) ?? ''));
+    const starts = (name: Component) => awaitComponent(ctx, view, on, name, argumentsDigest(texts.get(name) ?? ''));
     await starts('kube-apiserver');
-    const inUseAt = world.clock.monotonicMs() + (delayMs ?? LOAD_BALANCERS_MS);
-    for (const name of components) if (name !== 'kube-apiserver') await starts(name);
+    const inUseAt = ctx.clock.monotonicMs() + (delayMs ?? LOAD_BALANCERS_MS);
+    for (const name of staticPodComponents) if (name !== 'kube-apiserver') await starts(name);
     if (made.etcd !== null) {
-      await etcdStarts(world, view, on);
-      await recordMemberConfig(world, view, on);
+      await etcdStarts(ctx, view, on);
+      await recordMemberConfig(ctx, view, on);
     }
     // The programs are already installed. This call only records that keelson has installed them.
-    for (const program of installedPrograms(view, to)) await world.host.putArtefact(program, world.signal);
+    for (const program of installedPrograms(view, to)) await ctx.host.putArtefact(program, ctx.signal);
     // Waits until the load balancer uses this API server again, which normally takes two health checks, a second apart. With only two API servers, the other
     // one must keep running until then. A long `--shutdown-delay-duration` (`delayMs`) indicates a slow load balancer. In that case keelson waits for that
     // duration, even with more than two servers.
     const servers = view.desired.controlPlanes.size;
     if (servers === 2 || (servers > 2 && delayMs !== null))
-      await world.clock.sleep(Math.max(0, inUseAt - world.clock.monotonicMs()), world.signal);
-    await returnNode(world, view, on);
+      await ctx.clock.sleep(Math.max(0, inUseAt - ctx.clock.monotonicMs()), ctx.signal);
+    await returnNode(ctx, view, on);
   },
 });
 
@@ -206,8 +206,8 @@ function keepsStaticPods(view: View, on: HostId, to: string): boolean {
   return (
     view.desired.software.source === 'preinstalled' &&
     isSameMinor(kubeletVersion(view, on) ?? '', to) &&
-    versionsOfManifests(view, on).filter((version) => version === to).length === components.length &&
-    components.every((name) => componentProblem(view, on, name) === null) &&
+    versionsOfManifests(view, on).filter((version) => version === to).length === staticPodComponents.length &&
+    staticPodComponents.every((name) => componentProblem(view, on, name) === null) &&
     !isStuck(view, on, to)
   );
 }
@@ -235,5 +235,5 @@ function isStuck(view: View, on: HostId, to: string): boolean {
   const { etcd, kubernetesVersion } = view.desired.config.spec;
   if (to === kubernetesVersion && (etcd.topology !== 'stacked' || memberHealth(view, on) === null)) return false;
   const isThere = versionsOfManifests(view, on).every((version) => version === to);
-  return isThere && components.some((name) => componentProblem(view, on, name) !== null);
+  return isThere && staticPodComponents.some((name) => componentProblem(view, on, name) !== null);
 }

@@ -4,7 +4,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { rolloutOf } from '../lib/rollout.ts';
 import { waitUntil } from '../lib/wait.ts';
 
@@ -23,11 +23,11 @@ const LEARNED_MS = 2_000;
  * A timeout alone does not fail the upgrade, because the user may have configured more replicas than the cluster can schedule. The upgrade fails only if no new
  * pod is ready, or if fewer pods are available than in `before`, the earlier state of the Deployment.
  */
-export async function dnsRolledOut(world: World, view: View, call: KubeCall, before: KubeObject): Promise<void> {
+export async function dnsRolledOut(ctx: StepContext, view: View, call: KubeCall, before: KubeObject): Promise<void> {
   let last = before;
-  world.note('waiting for the new CoreDNS');
-  const late = await waitUntil(world, { withinMs: ROLLED_MS, everyMs: 500, mayStop: true }, async () => {
-    const got = await world.kube.get(call, DNS);
+  ctx.note('waiting for the new CoreDNS');
+  const late = await waitUntil(ctx, { withinMs: ROLLED_MS, everyMs: 500, mayStop: true }, async () => {
+    const got = await ctx.kube.get(call, DNS);
     if (got.is === 'absent') return null;
     if (got.is !== 'ok') return 'the API server does not report the state of CoreDNS';
     last = got.object;
@@ -38,10 +38,10 @@ export async function dnsRolledOut(world: World, view: View, call: KubeCall, bef
     // The test `ready === 0` (no new pod is ready) is needed when the user repeats a failed upgrade. The rollout had already stalled when this run read the
     // Deployment (`before`), so comparing the numbers of available pods would show no drop.
     if (available < wanted && (ready === 0 || available < rolloutOf(before).available))
-      throw await stalled(world, view, call, late);
-    world.note(`CoreDNS is not complete yet: ${late}`, 'important');
+      throw await stalled(ctx, view, call, late);
+    ctx.note(`CoreDNS is not complete yet: ${late}`, 'important');
   }
-  await world.clock.sleep(LEARNED_MS, world.idle);
+  await ctx.clock.sleep(LEARNED_MS, ctx.idle);
 }
 
 function missingIn(deployment: KubeObject): string | null {
@@ -50,8 +50,8 @@ function missingIn(deployment: KubeObject): string | null {
   return ready >= wanted && old === 0 ? null : `${ready} of ${wanted} new pods are ready`;
 }
 
-async function stalled(world: World, view: View, call: KubeCall, late: string): Promise<KeelsonError> {
-  const troubles = await podTroubles(world, view.desired, call.on, 'all');
+async function stalled(ctx: StepContext, view: View, call: KubeCall, late: string): Promise<KeelsonError> {
+  const troubles = await podTroubles(ctx, view.desired, call.on, 'all');
   const trouble = troubles.find(({ pod }) => pod.startsWith('kube-system/coredns-'));
   const message = `the new CoreDNS does not come up: ${late}${trouble === undefined ? '' : `; ${trouble.why}`}`;
   const look =

@@ -4,15 +4,15 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, parseVersion } from '../../model/version.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { presentEtcd } from '../../state/etcd/etcd-change.ts';
 import { lacksSpace } from '../../state/etcd/etcd-disk-space.ts';
 import { lossOf } from '../../state/etcd/lost-member.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
-import { bringApiServerBack, makeManifest, memberBack, swapMember } from '../etcd/etcd-member.ts';
-import { letAnotherLead } from '../etcd/leadership.ts';
+import { awaitMember, bringApiServerBack, makeManifest, swapMember } from '../etcd/etcd-member.ts';
+import { resignLeadership } from '../etcd/leadership.ts';
 import { pullMemberImage, tryMember } from '../etcd/try-member.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { importImages } from '../machine/software.ts';
@@ -64,8 +64,8 @@ export const etcdPatched = defineStep<Params, Params>({
       effect: `etcd requires at least ${version} on all members before its next minor version.`,
     };
   },
-  apply: async ({ version }, world, view, on) => {
-    const present = manifestOn(view, on) ?? (await makeManifest(world, view, on, 'running')).text;
+  apply: async ({ version }, ctx, view, on) => {
+    const present = manifestOn(view, on) ?? (await makeManifest(ctx, view, on, 'running')).text;
     const former = manifestImage(present);
     if (former === null)
       throw new KeelsonError('etcd.ends', `${paths.manifest} on ${on} names no image`, {
@@ -74,12 +74,12 @@ export const etcdPatched = defineStep<Params, Params>({
       });
     const image = etcdImageOf(former, version);
     const text = present.replaceAll(former, image);
-    await bringImage(world, view, on, image);
-    await tryMember(world, view, on, text);
-    await bringApiServerBack(world, view, on);
-    await letAnotherLead(world, view, on);
-    await swapMember(world, view, on, text);
-    await memberBack(world, view, on);
+    await bringImage(ctx, view, on, image);
+    await tryMember(ctx, view, on, text);
+    await bringApiServerBack(ctx, view, on);
+    await resignLeadership(ctx, view, on);
+    await swapMember(ctx, view, on, text);
+    await awaitMember(ctx, view, on);
   },
 });
 
@@ -107,15 +107,15 @@ function isPatched(view: View, on: HostId, version: string): boolean {
 }
 
 /** Imports the image if a bundle has it, and otherwise pulls it. */
-async function bringImage(world: World, view: View, on: HostId, image: string): Promise<void> {
+async function bringImage(ctx: StepContext, view: View, on: HostId, image: string): Promise<void> {
   const bundle = bundleWith(view, image);
   if (bundle !== undefined) {
     const images = bundle.manifest.images.filter(({ name }) => name === image);
-    return importImages(world, view, on, { ...bundle, manifest: { ...bundle.manifest, images } });
+    return importImages(ctx, view, on, { ...bundle, manifest: { ...bundle.manifest, images } });
   }
   const way =
     view.desired.software.source === 'bundle'
       ? 'Make the bundle again with keelson bundle create, and name the cluster’s current version in --from'
       : `Put ${image} into the registry`;
-  await pullMemberImage(world, view, on, image, way);
+  await pullMemberImage(ctx, view, on, image, way);
 }

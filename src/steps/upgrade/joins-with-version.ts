@@ -2,9 +2,9 @@ import type { View } from '../../facts/types.ts';
 import { parseVersion } from '../../model/version.ts';
 import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { hasReached, type VersionChange } from '../../state/software/upgrade.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { changeConfigMap } from '../lib/config-map.ts';
 import { defineStep } from '../lib/types.ts';
 import { hopParams, type StoredHop } from './hop.ts';
@@ -29,11 +29,11 @@ export const joinsWithVersion = defineStep<{ from: string; to: string }, StoredH
           is: 'needed',
           changes: [{ summary: `set kubernetesVersion: ${hop.to} in ConfigMap kube-system/kubeadm-config` }],
         },
-  apply: async ({ to }, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
+  apply: async ({ to }, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
     const place = { name: 'kubeadm-config', key: 'ClusterConfiguration' };
-    await changeConfigMap(world, cluster.through, place, (text) => ({
+    await changeConfigMap(ctx, cluster.through, place, (text) => ({
       text: withFields(asV1beta4(text), [{ path: ['kubernetesVersion'], wanted: to }]),
     }));
   },
@@ -41,7 +41,7 @@ export const joinsWithVersion = defineStep<{ from: string; to: string }, StoredH
 
 /** Whether kubeadm's ConfigMap names the new version or a later one. Also true while no API server answers. */
 export function isRecordedVersion(view: View, hop: VersionChange): boolean {
-  const text = clusterOf(view)?.kubeadmConfig ?? null;
+  const text = liveCluster(view)?.kubeadmConfig ?? null;
   const told = text === null ? null : settingIn(text, ['kubernetesVersion']);
   return typeof told !== 'string' || parseVersion(told) === null || hasReached(told, hop);
 }

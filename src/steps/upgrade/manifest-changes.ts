@@ -1,4 +1,4 @@
-import { componentManifests, components } from '../../desired/components.ts';
+import { componentManifests, staticPodComponents } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -24,7 +24,7 @@ export function manifestChanges(view: View, on: HostId, to: string): readonly Ch
   const member = manifests?.is === 'known' ? manifests.value.running : undefined;
   const isStacked = view.desired.config.spec.etcd.topology === 'stacked';
   return [
-    ...components.map((name) => {
+    ...staticPodComponents.map((name) => {
       const next = texts === undefined ? undefined : withPresentEtcd(view, on, texts[name]);
       return replaced(view, on, componentManifests[name], next);
     }),

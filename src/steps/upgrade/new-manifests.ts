@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type Component, components, componentManifests as manifestPaths } from '../../desired/components.ts';
+import { type Component, componentManifests as manifestPaths, staticPodComponents } from '../../desired/components.ts';
 import { type ManifestConfigs, manifestConfigsFor } from '../../desired/desire.ts';
 import { paths } from '../../desired/paths.ts';
 import { errorIn } from '../../diagnosis/kubeadm-failure.ts';
@@ -8,11 +8,11 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, isSameMinor } from '../../model/version.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { etcdManifest } from '../../ports/commands/etcd/etcd.ts';
 import { componentManifests } from '../../ports/commands/kubeadm/components.ts';
 import { withProgramsOf } from '../../ports/commands/upgrade/other-version.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { manifestCommand, manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { withoutOmitted } from '../../render/omitted-flags.ts';
 import { factOf } from '../../state/fact.ts';
@@ -30,18 +30,18 @@ export interface NewManifests {
 }
 
 /** Generates the machine's manifests from cluster.yaml, with the new version's kubeadm. */
-export async function newManifests(world: World, view: View, on: HostId, version: string): Promise<NewManifests> {
+export async function newManifests(ctx: StepContext, view: View, on: HostId, version: string): Promise<NewManifests> {
   const configs = manifestConfigsFor(view.desired, on, version);
   const made = { components: null, etcd: null } as { components: NewManifests['components']; etcd: string | null };
   const folder = folderOf(version);
   if (configs.components !== null) {
-    const answer = await ask(world.host, withProgramsOf(folder, componentManifests(configs.components)), world.signal);
+    const answer = await runRead(ctx.host, withProgramsOf(folder, componentManifests(configs.components)), ctx.signal);
     const found = componentsOf(answer, configs.components, []);
     if (found.is !== 'made') throw refuses(on, version, answer.exitCode, found.is === 'failed' ? found.output : '');
     made.components = { ...found.texts, 'kube-apiserver': withPresentEtcd(view, on, found.texts['kube-apiserver']) };
   }
   if (configs.etcd !== null) {
-    const answer = await ask(world.host, withProgramsOf(folder, etcdManifest(configs.etcd)), world.signal);
+    const answer = await runRead(ctx.host, withProgramsOf(folder, etcdManifest(configs.etcd)), ctx.signal);
     if (answer.exitCode !== 0) throw refuses(on, version, answer.exitCode, answer.stderr);
     const text = withoutOmitted(answer.stdout, 'etcd', configs.etcd);
     made.etcd = version === view.desired.config.spec.kubernetesVersion ? text : withLaterPatch(view, on, text);
@@ -102,6 +102,6 @@ function digestOf({ components: all, etcd }: ManifestConfigs): string {
 /** Returns the manifests. The keys are their file names without the extension. */
 export function manifestFiles({ components: made, etcd }: NewManifests): ReadonlyMap<string, string> {
   const files = new Map<string, string>(etcd === null ? [] : [['etcd', etcd]]);
-  if (made !== null) for (const name of components) files.set(name, made[name]);
+  if (made !== null) for (const name of staticPodComponents) files.set(name, made[name]);
   return files;
 }

@@ -36,7 +36,7 @@ export function programChanges(view: View, on: HostId, to: string): readonly Cha
 }
 
 /** Returns the bundle's new programs, each with its staging path in the directory of the new version. */
-export function waitingPrograms(view: View, version: string): readonly Artefact[] {
+export function stagedBinaries(view: View, version: string): readonly Artefact[] {
   return artefacts(view, version).map(({ name, artefact }) => ({ ...artefact, path: `${folderOf(version)}/${name}` }));
 }
 

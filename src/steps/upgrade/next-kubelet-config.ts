@@ -5,9 +5,9 @@ import { parseTexts } from '../../facts/files.ts';
 import type { View } from '../../facts/types.ts';
 import { isMap } from '../../model/fields.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask } from '../../ports/answer.ts';
+import { runRead } from '../../ports/answer.ts';
 import { readFiles } from '../../ports/commands/files/files.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { parsedFields, withFields } from '../../render/fields.ts';
 import { factOf } from '../../state/fact.ts';
 import { recordedKubelet } from '../../state/nodes/own-kubelet.ts';
@@ -44,15 +44,15 @@ export function kubeletConfigChanges(view: View, on: HostId, to: string): readon
 }
 
 /** Writes the configuration for the kubelet of version `to`. Call it just before that kubelet starts. */
-export async function placeKubeletConfig(world: World, view: View, on: HostId, to: string): Promise<void> {
+export async function placeKubeletConfig(ctx: StepContext, view: View, on: HostId, to: string): Promise<void> {
   if (kubeletConfigChanges(view, on, to).length === 0) return;
   // The file is read again, because kubeadm may have added the runtime's socket since the step began.
-  const text = parseTexts((await ask(world.host, readFiles([PATH]), world.signal)).stdout).get(PATH);
+  const text = parseTexts((await runRead(ctx.host, readFiles([PATH]), ctx.signal)).stdout).get(PATH);
   const file = factOf(view, on, 'files').at.get(PATH);
   if (text === undefined || file?.is !== 'file') return;
-  await recordLastApplied(world, view);
-  await placeOwnSettings(world, view, on, recordedKubelet(view, on));
-  await placeFiles(world, view, on, [{ path: PATH, mode: file.mode, content: forVersion(view, on, to, text) }]);
+  await recordLastApplied(ctx, view);
+  await placeOwnSettings(ctx, view, on, recordedKubelet(view, on));
+  await placeFiles(ctx, view, on, [{ path: PATH, mode: file.mode, content: forVersion(view, on, to, text) }]);
 }
 
 function forVersion(view: View, on: HostId, to: string, text: string): string {

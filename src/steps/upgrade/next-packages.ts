@@ -2,7 +2,7 @@ import { aptEnded } from '../../diagnosis/package-failure.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { fetchPackages, installFetched, NOTHING_FETCHED } from '../../ports/commands/upgrade/next-packages.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { packageManagerOf } from '../../state/software/lacking-programs.ts';
 import { ownDnfSource, sourceFiles } from '../../state/software/package-source.ts';
 import { hasReached, kubeletVersion, packagedVersions } from '../../state/software/upgrade.ts';
@@ -17,15 +17,15 @@ import { folderOf } from './new-manifests.ts';
 const UNITS = '/usr/lib/systemd/system';
 
 /** Downloads the packages of the version `to`, and unpacks their programs into that version's upgrade folder. The installed packages are not changed. */
-export async function fetchNextPackages(world: World, view: View, on: HostId, to: string): Promise<void> {
-  await placeFiles(world, view, on, sourceFiles(view, on, to));
+export async function fetchNextPackages(ctx: StepContext, view: View, on: HostId, to: string): Promise<void> {
+  await placeFiles(ctx, view, on, sourceFiles(view, on, to));
   const manager = packageManagerOf(view, on);
   const version = to.replace(/^v/, '');
   const names = KUBERNETES.map((name) => `${name} ${version}`);
   const doing = `downloading the packages of Kubernetes ${to}`;
   const command = fetchPackages(manager, folderOf(to), version, KUBERNETES);
-  if (manager === 'dnf') await installWithDnf(world, names, ownDnfSource(view, to), { doing, command });
-  else await getPackages(world, doing, command, names, await refreshLists(world));
+  if (manager === 'dnf') await installWithDnf(ctx, names, ownDnfSource(view, to), { doing, command });
+  else await getPackages(ctx, doing, command, names, await refreshLists(ctx));
 }
 
 /**
@@ -63,13 +63,13 @@ export const packagesUpgraded = defineStep<{ from: string; to: string }, StoredH
       ],
     };
   },
-  apply: async ({ to }, world, view, on) => {
+  apply: async ({ to }, ctx, view, on) => {
     const command = installFetched(packageManagerOf(view, on), folderOf(to), KUBERNETES);
     const doing = `installing the packages of Kubernetes ${to}`;
-    let result = await runApt(world, doing, command);
+    let result = await runApt(ctx, doing, command);
     if (result.exitCode === NOTHING_FETCHED) {
-      await fetchNextPackages(world, view, on, to);
-      result = await runApt(world, doing, command);
+      await fetchNextPackages(ctx, view, on, to);
+      result = await runApt(ctx, doing, command);
     }
     if (result.exitCode !== 0) throw aptEnded(on, result.exitCode, result.said);
   },

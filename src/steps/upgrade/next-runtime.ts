@@ -2,7 +2,7 @@ import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { factOf } from '../../state/fact.ts';
 import { isMarked } from '../../state/owner.ts';
 import { runsOtherContainerd } from '../../state/software/bundle-runtime.ts';
@@ -11,7 +11,7 @@ import { placeFiles } from '../lib/place-files.ts';
 import { containerdService, previousFiles, restartService } from '../lib/service.ts';
 import type { Change } from '../lib/types.ts';
 import { importImages, missingImages, runtimeFiles } from '../machine/software.ts';
-import { lookAgain } from '../reboot/leave-machine.ts';
+import { refreshView } from '../reboot/prepare-reboot.ts';
 
 // Most Kubernetes minor versions use a new sandbox (pause) image, and containerd's config.toml names that image. A node gets the new config.toml during its
 // upgrade. Otherwise the next apply would have to restart containerd on each node afterwards.
@@ -24,16 +24,16 @@ export function runtimeChanges(view: View, on: HostId, to: string): readonly Cha
 }
 
 /** Gives containerd the configuration that comes with the Kubernetes version `to`. If this is interrupted, the next plan restarts containerd. */
-export async function configureRuntime(world: World, view: View, on: HostId, to: string): Promise<void> {
+export async function configureRuntime(ctx: StepContext, view: View, on: HostId, to: string): Promise<void> {
   const files = nextConfig(view, on, to);
   const { software } = view.desired;
   if (files.length === 0 || software.source !== 'bundle') return;
   // The new sandbox image is imported again if it is missing, because no pod starts without it. No pod has used this image yet, so the kubelet may have removed
   // it from a nearly full disk.
-  const now = await lookAgain(world, view, on);
-  if (missingImages(now, on, software.bundle).length > 0) await importImages(world, now, on, software.bundle);
-  await placeFiles(world, view, on, files);
-  await restartService(world, view, containerdService, { previous: previousFiles(view, on, files) });
+  const now = await refreshView(ctx, view, on);
+  if (missingImages(now, on, software.bundle).length > 0) await importImages(ctx, now, on, software.bundle);
+  await placeFiles(ctx, view, on, files);
+  await restartService(ctx, view, containerdService, { previous: previousFiles(view, on, files) });
 }
 
 function nextConfig(view: View, on: HostId, to: string): readonly FileSpec[] {

@@ -3,7 +3,7 @@ import { socketPath } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { factOf } from '../../state/fact.ts';
 import { nodeImages } from '../../state/software/bundle-images.ts';
 import { noParams } from '../lib/params.ts';
@@ -23,17 +23,17 @@ export const presentImages = defineStep({
   title: (_params, on) => `fetch the cluster’s current kube-proxy image on ${on}`,
   reads: (_params, on) => [{ on, fact: 'images' }, { on, fact: 'files' }, 'kube'],
   judge: (_params, view, on) => {
-    const image = clusterOf(view)?.kubeProxy?.image;
+    const image = liveCluster(view)?.kubeProxy?.image;
     if (image === undefined || factOf(view, on, 'images')?.includes(image) === true) return { is: 'satisfied' };
     const bundle = bundleWith(view, image);
     return { is: 'needed', changes: [{ summary: `${bundle === undefined ? 'pull' : 'import'} ${image}` }] };
   },
-  apply: async (_params, world, view, on) => {
-    const image = clusterOf(view)?.kubeProxy?.image;
+  apply: async (_params, ctx, view, on) => {
+    const image = liveCluster(view)?.kubeProxy?.image;
     if (image === undefined) return;
     const bundle = bundleWith(view, image);
-    if (bundle !== undefined) return importImages(world, view, on, nodeImages(bundle));
-    const pulled = await world.host.run(pullImages(socketPath(view.desired.criSocket), [image]), world.signal);
+    if (bundle !== undefined) return importImages(ctx, view, on, nodeImages(bundle));
+    const pulled = await ctx.host.run(pullImages(socketPath(view.desired.criSocket), [image]), ctx.signal);
     if (pulled.exitCode === 0) return;
     const message = `${on} cannot pull ${image}, which the cluster still uses during the upgrade. The machine needs this old version for its pod network, because kube-proxy is upgraded only after all control planes. The pull failed with: ${pulled.stderr.trim()}`;
     const { software } = view.desired;

@@ -3,20 +3,20 @@ import type { View } from '../../facts/types.ts';
 import { parseJson } from '../../model/fields.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { needsDrain } from '../../state/software/upgrade.ts';
 import { type Api, imageIn, nameOf, patchProxy, readProxy } from '../kube-proxy/objects.ts';
 import {
   alreadyFailing,
+  MIN_READY_S,
   type Revision,
   rollOut,
-  STAYS_S,
+  rolloutContext,
   servicesBroken,
   servicesRecover,
-  siteOf,
 } from '../kube-proxy/rollout.ts';
 import { changeConfigMap } from '../lib/config-map.ts';
 import type { Change } from '../lib/types.ts';
@@ -42,22 +42,22 @@ export function proxyImage({ desired }: View, version: string): string {
 
 export function proxyChanges(view: View, to: string): readonly Change[] {
   if (mustDisable(view)) return [{ summary: 'set proxy.disabled in ConfigMap kube-system/kubeadm-config' }];
-  const present = clusterOf(view)?.kubeProxy?.image;
+  const present = liveCluster(view)?.kubeProxy?.image;
   if (present === undefined) return [];
   const image = `image ${present} -> ${proxyImage(view, to)}`;
-  return [{ summary: `change DaemonSet kube-system/kube-proxy: ${image}, minReadySeconds at least ${STAYS_S}` }];
+  return [{ summary: `change DaemonSet kube-system/kube-proxy: ${image}, minReadySeconds at least ${MIN_READY_S}` }];
 }
 
 /** Tells kubeadm that the cluster has no kube-proxy, so that a `kubeadm upgrade` by hand does not create one either. */
-export async function disableProxy(world: World, view: View, { on }: KubeCall): Promise<void> {
+export async function disableProxy(ctx: StepContext, view: View, { on }: KubeCall): Promise<void> {
   if (!mustDisable(view)) return;
-  await changeConfigMap(world, on, { name: 'kubeadm-config', key: 'ClusterConfiguration' }, (text) => ({
+  await changeConfigMap(ctx, on, { name: 'kubeadm-config', key: 'ClusterConfiguration' }, (text) => ({
     text: withFields(asV1beta4(text), [{ path: ['proxy', 'disabled'], wanted: true }]),
   }));
 }
 
 function mustDisable(view: View): boolean {
-  const isDisabled = settingIn(clusterOf(view)?.kubeadmConfig ?? '', ['proxy', 'disabled']) === true;
+  const isDisabled = settingIn(liveCluster(view)?.kubeadmConfig ?? '', ['proxy', 'disabled']) === true;
   return view.desired.config.spec.network.withoutKubeProxy === true && !isDisabled;
 }
 
@@ -65,8 +65,8 @@ function mustDisable(view: View): boolean {
  * Gives kube-proxy the new image. If nodes are yet to be drained, waits for the whole rollout: a node whose kube-proxy is
  * being replaced keeps sending requests to evicted pods.
  */
-export async function upgradeProxy(world: World, view: View, to: string): Promise<void> {
-  const site = siteOf(world, view, world.host);
+export async function upgradeProxy(ctx: StepContext, view: View, to: string): Promise<void> {
+  const site = rolloutContext(ctx, view, ctx.host);
   const { api } = site;
   const daemonSet = await readProxy(api);
   if (daemonSet === null) return;
@@ -108,7 +108,7 @@ async function setImage(api: Api, image: string, before: Before): Promise<void> 
   );
   await patchProxy(api, {
     metadata: { annotations: { [BEFORE]: JSON.stringify(before) } },
-    spec: { minReadySeconds: Math.max(minReadySeconds, STAYS_S), template: { spec: { containers } } },
+    spec: { minReadySeconds: Math.max(minReadySeconds, MIN_READY_S), template: { spec: { containers } } },
   });
 }
 

@@ -1,20 +1,20 @@
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { list } from '../../model/text.ts';
-import type { World } from '../../ports/world.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { joinWords } from '../../model/text.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { factOf } from '../../state/fact.ts';
 import { hasReached } from '../../state/software/upgrade.ts';
 import { skipsDns } from '../../state/software/upgrade-images.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { dnsRolledOut } from './dns-rolled-out.ts';
 import { dnsChanges, dnsDeployment, dnsPatches, restoreDnsService } from './dns-settings-kept.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { isRecordedVersion } from './joins-with-version.ts';
+import { kubeletFileChanges, upgradeWithKubeadm } from './kubeadm-upgrade.ts';
 import { disableProxy, proxyChanges, upgradeProxy } from './proxy-upgraded.ts';
-import { kubeletFileChanges, upgradeWithKubeadm } from './run-kubeadm.ts';
 
 /** Whether kubeadm has already upgraded this machine's settings to the version `hop.to` or a later one. */
 export function isSettled(view: View, on: HostId, hop: { from: string; to: string }): boolean {
@@ -42,29 +42,29 @@ export const clusterSettingsUpgraded = defineStep<{ from: string; to: string }, 
       : {
           is: 'needed',
           changes: clusterChanges(view, on, hop.to),
-          title: titleOf(hop.to, !skipsDns(view), clusterOf(view)?.kubeProxy !== null),
+          title: titleOf(hop.to, !skipsDns(view), liveCluster(view)?.kubeProxy !== null),
         },
-  apply: async ({ to }, world, view, on) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
-    const dns = skipsDns(view) ? null : await dnsDeployment(world, call);
-    await disableProxy(world, view, call);
-    await upgradeWithKubeadm(world, view, on, {
+  apply: async ({ to }, ctx, view, on) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
+    const dns = skipsDns(view) ? null : await dnsDeployment(ctx, call);
+    await disableProxy(ctx, view, call);
+    await upgradeWithKubeadm(ctx, view, on, {
       part: 'apply',
       version: to,
-      patches: await dnsPatches(world, call, dns),
+      patches: await dnsPatches(ctx, call, dns),
     });
-    await restoreDnsService(world, call);
-    if (dns !== null) await dnsRolledOut(world, view, call, dns);
-    await upgradeProxy(world, view, to);
-    await markSettled(world, to);
+    await restoreDnsService(ctx, call);
+    if (dns !== null) await dnsRolledOut(ctx, view, call, dns);
+    await upgradeProxy(ctx, view, to);
+    await markSettled(ctx, to);
   },
 });
 
 function titleOf(to: string, hasDns: boolean, hasProxy: boolean): string {
   const addons = [...(hasDns ? ['CoreDNS'] : []), ...(hasProxy ? ['kube-proxy'] : [])];
-  return `update ${list(['the cluster’s settings', ...addons])} to Kubernetes ${to}`;
+  return `update ${joinWords(['the cluster’s settings', ...addons])} to Kubernetes ${to}`;
 }
 
 function clusterChanges(view: View, on: HostId, to: string): readonly Change[] {
@@ -101,16 +101,16 @@ export const nodeSettingsUpgraded = defineStep<{ from: string; to: string }, Sto
             ...kubeletFileChanges(view, on, hop.to),
           ],
         },
-  apply: async ({ to }, world, view, on) => settleNode(world, view, on, to),
+  apply: async ({ to }, ctx, view, on) => settleNode(ctx, view, on, to),
 });
 
 /** Updates a machine's kubelet settings with the new kubeadm. */
-export async function settleNode(world: World, view: View, on: HostId, version: string): Promise<void> {
-  await upgradeWithKubeadm(world, view, on, { part: 'node', version });
-  await markSettled(world, version);
+export async function settleNode(ctx: StepContext, view: View, on: HostId, version: string): Promise<void> {
+  await upgradeWithKubeadm(ctx, view, on, { part: 'node', version });
+  await markSettled(ctx, version);
 }
 
-async function markSettled(world: World, version: string): Promise<void> {
+async function markSettled(ctx: StepContext, version: string): Promise<void> {
   const file = { path: paths.upgradeSettled, mode: '600', content: `${version}\n` };
-  await world.host.putFiles([file], world.signal);
+  await ctx.host.putFiles([file], ctx.signal);
 }

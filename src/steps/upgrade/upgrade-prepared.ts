@@ -1,5 +1,5 @@
 import type { Bundle } from '../../desired/bundle.ts';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { paths, socketPath } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -8,7 +8,7 @@ import { isUnknown } from '../../model/kubernetes/minors.ts';
 import { compareVersions } from '../../model/version.ts';
 import { pinImages } from '../../ports/commands/software/software.ts';
 import { tryArguments, tryServer } from '../../ports/commands/upgrade/other-version.ts';
-import type { World } from '../../ports/world.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import { manifestCommand, manifestImage, manifestMounts, manifestVersion } from '../../render/manifest.ts';
 import { etcdObstacle, etcdStop } from '../../state/etcd/etcd-change.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
@@ -20,19 +20,19 @@ import {
   kubeletVersion,
   type VersionChange,
 } from '../../state/software/upgrade.ts';
-import { mustReadLog } from '../etcd/try-member.ts';
+import { refuseV2Requests } from '../etcd/try-member.ts';
 import { socketAnnotationChanges } from '../kubernetes/kubeadm/socket-annotation.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { bundledImages, importImages, missingImages, positionIn, sendBundleFile } from '../machine/software.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { tryKubeadmOnNode } from './kubeadm-trial.ts';
-import { kubeletMustRead, mustRead } from './must-read.ts';
 import { folderOf, manifestFiles, newManifests, preparedText } from './new-manifests.ts';
-import { intermediateBundle, intermediateVersion, waitingPrograms } from './new-programs.ts';
+import { intermediateBundle, intermediateVersion, stagedBinaries } from './new-programs.ts';
 import { pullKubeadmImages, pullNewImages, pullRestoreImage } from './next-images.ts';
 import { fetchNextPackages } from './next-packages.ts';
+import { parseOrThrow, tryKubeletConfig } from './try-settings.ts';
 
 const common = {
   risk: 'safe',
@@ -62,17 +62,17 @@ export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHo
   judge: (hop, view, on) => {
     const changes = changesUntil(preparedText(view, on, hop.to), view, on, hop);
     const isNode = view.desired.nodes.some(({ host }) => host === on);
-    return needed(changes.length > 0 && isNode ? [...changes, ...socketAnnotationChanges(view, on)] : changes);
+    return verdictFor(changes.length > 0 && isNode ? [...changes, ...socketAnnotationChanges(view, on)] : changes);
   },
-  apply: async (hop, world, view, on) => {
+  apply: async (hop, ctx, view, on) => {
     const { to } = hop;
-    await bringAndTry(world, view, on, to, '');
-    if (compareVersions(to, hop.from) > 0) await pullKubeadmImages(world, view, on, to);
-    await tryKubeadmOnNode(world, view, on, hop);
+    await bringAndTry(ctx, view, on, to, '');
+    if (compareVersions(to, hop.from) > 0) await pullKubeadmImages(ctx, view, on, to);
+    await tryKubeadmOnNode(ctx, view, on, hop);
     // The marker file `paths.upgradePrepared` has one line for each prepared version, because all intermediate versions are prepared before the first upgrade
     // begins. When the version to prepare is a downgrade, all earlier lines are dropped.
     const lines = compareVersions(to, hop.from) < 0 ? [] : linesIn(view, on);
-    await record(world, [...lines.filter((line) => !line.startsWith(`${to} `)), preparedText(view, on, to)]);
+    await record(ctx, [...lines.filter((line) => !line.startsWith(`${to} `)), preparedText(view, on, to)]);
   },
 });
 
@@ -84,11 +84,11 @@ export const upgradeStaged = defineStep<{ from: string; to: string }, StoredHop>
   kind: 'upgrade-staged',
   ...common,
   title: ({ to }, on) => `bring Kubernetes ${to} to ${on}`,
-  judge: (hop, view, on) => needed(changesUntil(`staged ${preparedText(view, on, hop.to)}`, view, on, hop)),
-  apply: async ({ to }, world, view, on) => {
-    await bringAndTry(world, view, on, to, 'staged in part\n');
+  judge: (hop, view, on) => verdictFor(changesUntil(`staged ${preparedText(view, on, hop.to)}`, view, on, hop)),
+  apply: async ({ to }, ctx, view, on) => {
+    await bringAndTry(ctx, view, on, to, 'staged in part\n');
     const others = linesIn(view, on).filter((line) => !line.startsWith(`staged ${to} `));
-    await record(world, [...others, `staged ${preparedText(view, on, to)}`]);
+    await record(ctx, [...others, `staged ${preparedText(view, on, to)}`]);
   },
 });
 
@@ -106,7 +106,7 @@ function changesUntil(line: string, view: View, on: HostId, hop: VersionChange):
   const { source } = view.desired.software;
   const tried = isServer ? 'kubelet, API server, controller manager and scheduler' : 'kubelet';
   const isStaged = source === 'bundle' && linesIn(view, on).some((one) => one.startsWith(`staged ${hop.to} `));
-  const bytes = isStaged ? 0 : waitingPrograms(view, hop.to).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const bytes = isStaged ? 0 : stagedBinaries(view, hop.to).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const size = bytes === 0 ? '' : ` (${Math.ceil(bytes / 1e6)} MB with kubectl)`;
   return [
     ...images.map(({ name, sizeBytes }) => ({ summary: `import ${name} (${Math.ceil(sizeBytes / 1e6)} MB)` })),
@@ -124,22 +124,22 @@ function changesUntil(line: string, view: View, on: HostId, hop: VersionChange):
   ];
 }
 
-async function bringAndTry(world: World, view: View, on: HostId, to: string, marker: string): Promise<void> {
+async function bringAndTry(ctx: StepContext, view: View, on: HostId, to: string, marker: string): Promise<void> {
   // The marker file is created first. If the upgrade is abandoned during this step, the marker tells the next apply that files have to be cleaned up.
-  if (!fileExists(factOf(view, on, 'files'), paths.upgradePrepared)) await record(world, [marker]);
-  for (const bundle of intermediateBundles(view, on, to)) await importImages(world, view, on, bundle);
+  if (!fileExists(factOf(view, on, 'files'), paths.upgradePrepared)) await record(ctx, [marker]);
+  for (const bundle of intermediateBundles(view, on, to)) await importImages(ctx, view, on, bundle);
   // An abandoned upgrade leaves the new images on the machine, and unpins them. They are not imported again, so this step pins them.
   if (view.desired.software.source === 'bundle' && factOf(view, on, 'images') !== null)
-    await must(world, pinImages(socketPath(view.desired.criSocket), 'also', bundledImages(view)));
-  if (view.desired.software.source === 'packages') await fetchNextPackages(world, view, on, to);
-  const programs = waitingPrograms(view, to);
+    await runOrThrow(ctx, pinImages(socketPath(view.desired.criSocket), 'also', bundledImages(view)));
+  if (view.desired.software.source === 'packages') await fetchNextPackages(ctx, view, on, to);
+  const programs = stagedBinaries(view, to);
   for (const [n, program] of programs.entries())
-    await sendBundleFile(world, view, program, `copying ${program.path.split('/').at(-1)}${positionIn(programs, n)}`);
-  await prepareManifests(world, view, on, to);
+    await sendBundleFile(ctx, view, program, `copying ${program.path.split('/').at(-1)}${positionIn(programs, n)}`);
+  await prepareManifests(ctx, view, on, to);
 }
 
-async function record(world: World, lines: readonly string[]): Promise<void> {
-  await world.host.putFiles([{ path: paths.upgradePrepared, mode: '600', content: lines.join('') }], world.signal);
+async function record(ctx: StepContext, lines: readonly string[]): Promise<void> {
+  await ctx.host.putFiles([{ path: paths.upgradePrepared, mode: '600', content: lines.join('') }], ctx.signal);
 }
 
 /** Returns the lines of the marker file, each with its line end. */
@@ -167,46 +167,46 @@ function intermediateImages(view: View, on: HostId, to: string): Bundle['manifes
 }
 
 /** Generates the new manifests, and tests whether the new programs accept their arguments. */
-async function prepareManifests(world: World, view: View, on: HostId, to: string): Promise<void> {
-  const made = await newManifests(world, view, on, to);
+async function prepareManifests(ctx: StepContext, view: View, on: HostId, to: string): Promise<void> {
+  const made = await newManifests(ctx, view, on, to);
   const socket = socketPath(view.desired.criSocket);
-  if (view.desired.software.source !== 'bundle') await pullNewImages(world, view, made, to);
-  await kubeletMustRead(world, view, on, to);
-  for (const name of components) {
+  if (view.desired.software.source !== 'bundle') await pullNewImages(ctx, view, made, to);
+  await tryKubeletConfig(ctx, view, on, to);
+  for (const name of staticPodComponents) {
     const text = made.components?.[name];
     const image = text === undefined ? null : manifestImage(text);
     if (text === undefined || image === null) continue;
-    world.note(`trying the arguments of ${name}`);
+    ctx.note(`trying the arguments of ${name}`);
     const argv = manifestCommand(text);
-    await mustRead(world, on, `${name} ${to}`, tryArguments(socket, image, argv));
+    await parseOrThrow(ctx, on, `${name} ${to}`, tryArguments(socket, image, argv));
     // The API server is also started as a test, because it validates many settings only at startup.
     if (name === 'kube-apiserver')
-      await mustRead(world, on, `${name} ${to}`, tryServer(socket, image, manifestMounts(text), argv, world.patience));
+      await parseOrThrow(ctx, on, `${name} ${to}`, tryServer(socket, image, manifestMounts(text), argv, ctx.patience));
   }
   const image = made.etcd === null ? null : manifestImage(made.etcd);
   if (made.etcd === null || image === null) return;
-  await mustTakeData(world, view, on, manifestVersion(made.etcd));
-  await pullRestoreImage(world, view, on, image);
-  world.note('trying the arguments of etcd');
-  await mustRead(world, on, `the etcd of ${to}`, tryArguments(socket, image, manifestCommand(made.etcd)));
+  await mustTakeData(ctx, view, on, manifestVersion(made.etcd));
+  await pullRestoreImage(ctx, view, on, image);
+  ctx.note('trying the arguments of etcd');
+  await parseOrThrow(ctx, on, `the etcd of ${to}`, tryArguments(socket, image, manifestCommand(made.etcd)));
 }
 
 /** Rejects when the member cannot be upgraded to the etcd version that the new kubeadm has actually chosen. */
-async function mustTakeData(world: World, view: View, on: HostId, version: string | null): Promise<void> {
+async function mustTakeData(ctx: StepContext, view: View, on: HostId, version: string | null): Promise<void> {
   const obstacle = version === null ? null : etcdObstacle(view, on, version, etcdStop(view));
   if (obstacle !== null && isUnknown(view.desired.config.spec.kubernetesVersion))
     throw new KeelsonError('upgrade.etcd', obstacle.message, { host: on, action: obstacle.action });
-  await mustReadLog(world, view, on, version);
+  await refuseV2Requests(ctx, view, on, version);
 }
 
 /** Writes the new manifests to the upgrade folder of their version. A single command later moves all of them into place. */
-export async function placeNewManifests(world: World, view: View, on: HostId, to: string) {
-  const made = await newManifests(world, view, on, to);
+export async function placeNewManifests(ctx: StepContext, view: View, on: HostId, to: string) {
+  const made = await newManifests(ctx, view, on, to);
   const files = [...manifestFiles(made)].map(([name, content]) => ({
     path: `${folderOf(to)}/${name}.yaml`,
     mode: '600',
     content,
   }));
-  await world.host.putFiles(files, world.signal);
+  await ctx.host.putFiles(files, ctx.signal);
   return made;
 }

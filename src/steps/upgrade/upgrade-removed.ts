@@ -1,13 +1,13 @@
 import { paths, socketPath } from '../../desired/paths.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { pinImages } from '../../ports/commands/software/software.ts';
 import { removeUpgrade } from '../../ports/commands/upgrade/other-version.ts';
 import { furtherImage, memberImage } from '../../state/etcd/restore-image.ts';
 import { factIfKnown, fileExists } from '../../state/fact.ts';
-import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { bundledImages } from '../machine/software.ts';
 
@@ -26,18 +26,18 @@ export const upgradeRemoved = defineStep({
   title: (_params, on) => `remove what the upgrade has left on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => {
-    const isRecorded = inventoryIn(view)?.kubernetesVersion === view.desired.config.spec.kubernetesVersion;
+    const isRecorded = appliedInventory(view)?.kubernetesVersion === view.desired.config.spec.kubernetesVersion;
     return isRecorded && !isUpgradeLeft(view, on)
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: `remove the copies in ${paths.upgradeFolder}` }] };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const further = furtherImage(memberImage(view, on));
     const kept = [...bundledImages(view), ...(further === null ? [] : [further])];
     // Unpins the old version's images. A failure is ignored, because a containerd that is down must not block the cleanup. The next import
     // or upgrade then unpins them.
-    await world.host.run(pinImages(socketPath(view.desired.criSocket), 'only', kept), world.signal);
-    await must(world, removeUpgrade(paths.upgradeFolder));
+    await ctx.host.run(pinImages(socketPath(view.desired.criSocket), 'only', kept), ctx.signal);
+    await runOrThrow(ctx, removeUpgrade(paths.upgradeFolder));
   },
 });
 

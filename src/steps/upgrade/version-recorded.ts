@@ -1,4 +1,4 @@
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import { hasReached } from '../../state/software/upgrade.ts';
 import { defineStep } from '../lib/types.ts';
 import { hopParams, type StoredHop } from './hop.ts';
@@ -16,15 +16,15 @@ export const versionRecorded = defineStep<{ from: string; to: string }, StoredHo
   title: ({ to }) => `record in the vault that the cluster runs Kubernetes ${to}`,
   reads: () => ['vault'],
   judge: (hop, view) => {
-    const recorded = inventoryIn(view)?.kubernetesVersion;
+    const recorded = appliedInventory(view)?.kubernetesVersion;
     return recorded !== undefined && hasReached(recorded, hop)
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: `record Kubernetes ${hop.to}` }] };
   },
-  apply: async ({ to }, world, view) => {
-    const before = inventoryIn(view);
+  apply: async ({ to }, ctx, view) => {
+    const before = appliedInventory(view);
     if (before === undefined) throw new Error('no inventory to update');
-    await world.vault.saveInventory({
+    await ctx.vault.saveInventory({
       ...before,
       kubernetesVersion: to,
       ...(view.desired.nodes.length === 0 ? {} : { drains: true }),

@@ -5,25 +5,25 @@ import { mustGet } from '../../facts/upgrade/node-pods.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { exchangeKubelet } from '../../ports/commands/upgrade/other-version.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
 import { isInMaintenance } from '../../state/nodes/cordoned.ts';
 import { hasReached, kubeletVersion, needsDrain, type VersionChange } from '../../state/software/upgrade.ts';
 import { anyServer } from '../drain/any-server.ts';
 import { drainNode, returnNode, usersCommandChanges } from '../drain/drain-node.ts';
-import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { whichNode } from '../kubernetes/node/node-params.ts';
-import { must } from '../lib/must.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { rebootIfAsked } from '../reboot/machine-rebooted.ts';
 import { hopParams, type StoredHop } from './hop.ts';
-import { kubeletMustRead } from './must-read.ts';
+import { kubeletFileChanges } from './kubeadm-upgrade.ts';
 import { folderOf } from './new-manifests.ts';
 import { installedPrograms, placedPrograms, programChanges } from './new-programs.ts';
 import { kubeletConfigChanges, placeKubeletConfig } from './next-kubelet-config.ts';
 import { configureRuntime, runtimeChanges } from './next-runtime.ts';
-import { kubeletFileChanges } from './run-kubeadm.ts';
 import { isSettled, settleNode } from './settings-upgraded.ts';
+import { tryKubeletConfig } from './try-settings.ts';
 
 const READY_MS = 180_000;
 const POLL_MS = 500;
@@ -73,27 +73,27 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
       ],
     };
   },
-  apply: async (hop, world, view, on) => {
+  apply: async (hop, ctx, view, on) => {
     // Only an API server knows which kubelet runs, and whether the node has pods.
-    if (clusterOf(view) === null) return noApiServer(world, view);
-    if (isExchanged(view, on, hop)) return returnNode(world, view, on);
+    if (liveCluster(view) === null) return retryWhenApiReady(ctx, view);
+    if (isExchanged(view, on, hop)) return returnNode(ctx, view, on);
     const { to } = hop;
     const present = kubeletVersion(view, on);
     const isOld = present === null || !hasReached(present, hop);
     // The kubelet's flags are tested again, because somebody may have changed them since the upgrade was prepared.
-    if (isOld) await kubeletMustRead(world, view, on, to);
+    if (isOld) await tryKubeletConfig(ctx, view, on, to);
     // kubeadm runs before the drain, so that its failure disturbs no pod. The current kubelet also works with the files that kubeadm writes.
-    if (!isSettled(view, on, hop)) await settleNode(world, view, on, to);
-    if (isOld) await drainNode(world, view, on, { purpose: 'upgrade', evicts: needsDrain(view, on, to) });
-    await configureRuntime(world, view, on, to);
-    if (isOld) await placeKubeletConfig(world, view, on, to);
-    if (isOld) await must(world, exchangeKubelet(folderOf(to), placedPrograms(view, on, to), goneKubeletFlags(to)));
-    for (const program of installedPrograms(view, to)) await world.host.putArtefact(program, world.signal);
-    const { name } = nodeOf(view, on);
-    const ask = anyServer(world, view, on);
-    world.note('waiting for its kubelet');
-    const late = await waitUntil(world, { withinMs: READY_MS, everyMs: POLL_MS, mayStop: false }, async () => {
-      const found = await ask((call) => mustGet(world.kube, call, whichNode(name)));
+    if (!isSettled(view, on, hop)) await settleNode(ctx, view, on, to);
+    if (isOld) await drainNode(ctx, view, on, { purpose: 'upgrade', evicts: needsDrain(view, on, to) });
+    await configureRuntime(ctx, view, on, to);
+    if (isOld) await placeKubeletConfig(ctx, view, on, to);
+    if (isOld) await runOrThrow(ctx, exchangeKubelet(folderOf(to), placedPrograms(view, on, to), goneKubeletFlags(to)));
+    for (const program of installedPrograms(view, to)) await ctx.host.putArtefact(program, ctx.signal);
+    const { name } = desiredNode(view, on);
+    const ask = anyServer(ctx, view, on);
+    ctx.note('waiting for its kubelet');
+    const late = await waitUntil(ctx, { withinMs: READY_MS, everyMs: POLL_MS, mayStop: false }, async () => {
+      const found = await ask((call) => mustGet(ctx.kube, call, whichNode(name)));
       if (found === null) return 'its Node no longer exists';
       const node = nodeFact(found);
       if (!hasReached(node.kubeletVersion, hop)) return `its kubelet still reports ${node.kubeletVersion}`;
@@ -101,14 +101,14 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
     });
     if (late !== null)
       throw new KeelsonError('upgrade.not-ready', `${on} is not ready with Kubernetes ${to}: ${late}`, { host: on });
-    if (isOld) await rebootIfAsked(world, view, on);
-    await returnNode(world, view, on);
+    if (isOld) await rebootIfAsked(ctx, view, on);
+    await returnNode(ctx, view, on);
   },
 });
 
 /** Whether the worker runs the kubelet of the version `hop.to` with that version's settings, and its Node is not known to be unready. */
 function isExchanged(view: View, on: HostId, hop: VersionChange): boolean {
   const present = kubeletVersion(view, on);
-  const isReady = nodeFactOf(view, nodeOf(view, on).name)?.ready !== false;
+  const isReady = liveNodeNamed(view, desiredNode(view, on).name)?.ready !== false;
   return present !== null && hasReached(present, hop) && isSettled(view, on, hop) && isReady;
 }

@@ -19,11 +19,11 @@ import { factOf, fileExists } from '../../state/fact.ts';
 import { leafProblems, readAt } from '../../state/keys/certificates.ts';
 import { recordedEncryption } from '../../state/keys/encryption.ts';
 import { renewalWindow } from '../../state/keys/renewal.ts';
-import { fileChanges, needed } from '../lib/compare.ts';
+import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
-import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 
 /** The descriptions in the jobs' systemd units. Do not reword them: the next apply would have to rewrite the units in every existing cluster. */
@@ -48,7 +48,7 @@ export const upkeepSchedule = defineStep({
       [timerPath, servicePath].map((path) => ({ summary: `remove ${path}` })),
     );
     const duties = dutiesOf(view.desired, on);
-    if (duties.length === 0) return { ...needed(ends), title: `stop scheduled maintenance and renewals on ${on}` };
+    if (duties.length === 0) return { ...verdictFor(ends), title: `stop scheduled maintenance and renewals on ${on}` };
     const files = factOf(view, on, 'files');
     const units = factOf(view, on, 'units');
     const changes = [
@@ -67,39 +67,39 @@ export const upkeepSchedule = defineStep({
     // An earlier step of the plan may replace certificates or encryption keys. This step is then needed even if nothing differs yet: the renewal job's settings
     // and the certificates prepared for the next renewal must be updated too.
     const follows = changes.length === 0 && (awaitsCertificates(view, on) || awaitsKeyFile(view, on));
-    return needed(follows ? [{ summary: 'prepare the renewal of the new certificates' }] : changes);
+    return verdictFor(follows ? [{ summary: 'prepare the renewal of the new certificates' }] : changes);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const duties = dutiesOf(view.desired, on);
     const over = endedTimers(view, on);
     if (over.length > 0) {
-      await endTimers(world, over);
-      await must(world, removePaths(over.flatMap(({ servicePath, timerPath }) => [servicePath, timerPath])));
+      await endTimers(ctx, over);
+      await runOrThrow(ctx, removePaths(over.flatMap(({ servicePath, timerPath }) => [servicePath, timerPath])));
     }
     if (duties.length === 0) {
-      await must(world, removePaths([paths.upkeepFolder, paths.upkeepState]));
-      await must(world, systemctl('daemon-reload'));
+      await runOrThrow(ctx, removePaths([paths.upkeepFolder, paths.upkeepState]));
+      await runOrThrow(ctx, systemctl('daemon-reload'));
       return;
     }
-    await must(world, makeDirectory(`${paths.nextCertificates}/etcd`, '700'));
+    await runOrThrow(ctx, makeDirectory(`${paths.nextCertificates}/etcd`, '700'));
     const issued: FileSpec[] = [];
     for (const { spec, seconds } of successors(view, on)) {
       const { commonName, ekus, dns, ips } = spec;
       const { algorithm } = view.desired.config.spec.pki;
       const wanted = { commonName, ekus, dns, ips, algorithm, validitySeconds: seconds };
-      const leaf = await world.pki.issue(wanted, await world.vault.etcdCa());
+      const leaf = await ctx.pki.issue(wanted, await ctx.vault.etcdCa());
       issued.push({ path: spec.keyPath, content: leaf.key, mode: KEY_MODE });
       issued.push({ path: spec.certPath, content: leaf.certificate, mode: CERTIFICATE_MODE });
     }
     // The machine uses only complete pairs of key and certificate. The old certificates are removed first, so that a pair is complete only after its new
     // certificate was written.
     const old = issued.map(({ path }) => path).filter((path) => path.endsWith('.crt'));
-    if (old.length > 0) await must(world, removePaths(old));
-    await placeFiles(world, view, on, [...issued, ...upkeepFiles(view, on)]);
+    if (old.length > 0) await runOrThrow(ctx, removePaths(old));
+    await placeFiles(ctx, view, on, [...issued, ...upkeepFiles(view, on)]);
     const timers = duties.map((name) => ownTimer(name).timer);
-    await must(world, systemctl('enable', timers));
-    await must(world, systemctl('daemon-reload'));
-    await must(world, systemctl('restart', timers));
+    await runOrThrow(ctx, systemctl('enable', timers));
+    await runOrThrow(ctx, systemctl('daemon-reload'));
+    await runOrThrow(ctx, systemctl('restart', timers));
   },
 });
 

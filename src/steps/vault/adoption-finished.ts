@@ -1,7 +1,7 @@
 import { configDigest } from '../../config/digest.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import { unfinishedAdoption } from '../../state/adoption/adoption.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -14,9 +14,10 @@ export const adoptionFinished = defineStep({
   parse: noParams,
   title: () => 'record in the vault that keelson manages the cluster',
   reads: () => ['vault'],
-  judge: (_params, view) => needed(unfinishedAdoption(view) === undefined ? [] : [{ summary: 'allow keelson apply' }]),
+  judge: (_params, view) =>
+    verdictFor(unfinishedAdoption(view) === undefined ? [] : [{ summary: 'allow keelson apply' }]),
   apply: async (_params, { vault }, view) => {
-    const [inventory, { config }] = [inventoryIn(view), view.desired];
+    const [inventory, { config }] = [appliedInventory(view), view.desired];
     // `config` is saved as the last applied configuration. Its security flags (for encryption, authentication, authorisation and audit) then count as set by
     // keelson. So a later run may remove these flags from the control plane.
     if (inventory !== undefined)

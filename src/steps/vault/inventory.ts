@@ -3,7 +3,7 @@ import { nodeKubeletSettings } from '../../desired/hardening.ts';
 import { kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
 import { podNetworkName } from '../../desired/pod-network.ts';
 import type { DesiredMachine, Leaving } from '../../desired/types.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -15,7 +15,7 @@ import { factIfKnown } from '../../state/fact.ts';
 import { appliedSince, lastApplied } from '../../state/last-applied.ts';
 import { hasLeft } from '../../state/nodes/leaving-machine.ts';
 import { workersBehind } from '../../state/software/workers-behind.ts';
-import { needed } from '../lib/compare.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { optionalHosts, wordParam } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { recordOf } from './record-of.ts';
@@ -49,9 +49,9 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
   judge: ({ forget, keep }, view) => {
     const { vault } = view.facts;
     if (vault.is === 'unknown' || vault.value.is !== 'open')
-      return needed([{ summary: 'record machines and settings' }]);
+      return verdictFor([{ summary: 'record machines and settings' }]);
     const { inventory: old, identity } = vault.value;
-    if (old === undefined) return needed([{ summary: 'record machines and settings' }]);
+    if (old === undefined) return verdictFor([{ summary: 'record machines and settings' }]);
     const changes: Change[] = leavingOf(view, forget).map(({ host, replaced }) => ({
       summary: replaced ? `forget the old machine of ${host}` : `forget ${host}, and its host key`,
     }));
@@ -69,24 +69,24 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
       if (fact !== undefined && known?.machineId !== fact.machineId)
         changes.push({ summary: `record the machine of ${id}` });
     }
-    return needed(changes);
+    return verdictFor(changes);
   },
-  apply: async ({ forget, keep }, world, view) => {
+  apply: async ({ forget, keep }, ctx, view) => {
     const gone = leavingOf(view, forget).filter((leaving) => hasLeft(view, leaving));
-    const wanted = inventoryOf(view, recorded(view, keep), gone, world.clock.now().toISOString());
+    const wanted = inventoryOf(view, recorded(view, keep), gone, ctx.clock.now().toISOString());
     const told = wantedSettings(view, keep);
     const settings = told === null || view.desired.nodes.length === 0 ? {} : { settings: told };
-    await world.vault.saveInventory({ ...wanted, ...settings }, view.desired.config);
+    await ctx.vault.saveInventory({ ...wanted, ...settings }, view.desired.config);
     const joining = joiningBefore(view);
-    if (joining.length > 0) await world.vault.saveJoining(stillJoining(joining, wanted, gone));
+    if (joining.length > 0) await ctx.vault.saveJoining(stillJoining(joining, wanted, gone));
     if (!keep && canonicalJson(stillTold(view)) !== canonicalJson(appliedSince(view)))
-      await world.vault.saveTold(stillTold(view));
+      await ctx.vault.saveTold(stillTold(view));
     // The host keys are removed last, because keelson needs them to connect to machines that are still leaving.
     const recordedNow = addressesOf(wanted.hosts);
     const former = addressesOf(beforeOf(view)).filter((address) => !recordedNow.includes(address));
     const known = new Set([...gone.map(({ address }) => address), ...former]);
     const forgotten = [...known].filter((address) => !isStillUsed(view, address));
-    if (forgotten.length > 0) await world.vault.forgetHostKeys(forgotten);
+    if (forgotten.length > 0) await ctx.vault.forgetHostKeys(forgotten);
   },
 });
 
@@ -95,7 +95,7 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
  * complete.
  */
 export function unlistedIn(view: View): readonly HostId[] {
-  if (inventoryIn(view) !== undefined) return [];
+  if (appliedInventory(view) !== undefined) return [];
   return joiningBefore(view)
     .map(({ name }) => name)
     .filter((name) => !view.desired.machines.some(({ id }) => id === name));
@@ -150,7 +150,7 @@ function inventoryOf(
 ): Inventory {
   const { desired } = view;
   const { spec } = desired.config;
-  const reboot = inventoryIn(view)?.reboot;
+  const reboot = appliedInventory(view)?.reboot;
   return {
     clusterUid: desired.cluster.uid ?? '',
     appliedAt,

@@ -2,8 +2,8 @@ import { nodeKubeletSettings } from '../../desired/hardening.ts';
 import type { View } from '../../facts/types.ts';
 import type { Fields } from '../../model/fields.ts';
 import { withoutSecretFields } from '../../model/redact.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import type { Vault } from '../../ports/vault.ts';
-import type { World } from '../../ports/world.ts';
 import { at, leavesOf } from '../../render/fields.ts';
 import { merge } from '../../render/merge.ts';
 import { unrecordedFlags } from '../../state/adoption/security-flags.ts';
@@ -13,13 +13,13 @@ import { appliedSince, possiblyApplied } from '../../state/last-applied.ts';
  * Records the kubelet and kube-proxy settings in the vault before any node gets them. cluster.yaml may change before the next apply, so only this record shows
  * which fields keelson has set.
  */
-export async function recordLastApplied(world: World, view: View): Promise<void> {
+export async function recordLastApplied(ctx: StepContext, view: View): Promise<void> {
   const kubelet = nodeKubeletSettings(view.desired.config);
   const { kubeProxy } = view.desired.config.spec;
   const known = possiblyApplied(view);
   if (namesAll(known.kubelet, kubelet) && namesAll(known.kubeProxy, kubeProxy)) return;
   const since = appliedSince(view);
-  await world.vault.saveTold({
+  await ctx.vault.saveTold({
     ...since,
     kubelet: merge(since?.kubelet ?? {}, withoutSecretFields(kubelet)),
     kubeProxy: merge(since?.kubeProxy ?? {}, withoutSecretFields(kubeProxy)),

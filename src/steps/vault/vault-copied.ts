@@ -6,10 +6,10 @@ import { makeDirectory } from '../../ports/commands/files/files.ts';
 import { factIfKnown, factOf, fileExists } from '../../state/fact.ts';
 import { historyOf } from '../../state/history.ts';
 import { backupKeysOf } from '../../state/keys/backup-keys.ts';
-import { needed } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
+import { verdictFor } from '../lib/compare.ts';
 import { textParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { wordOf } from '../rotation/pass-names.ts';
 
@@ -31,20 +31,20 @@ export const vaultCopied = defineStep<{ after: string }, { after: 'inventory' | 
     const isOld = ({ path, content }: Marker): boolean => files.text.get(path) !== content;
     const [history, keys] = [historyFile(view), keysFile(view, on)];
     const copies = keys.length > 0 && (keys.some(isOld) || !fileExists(files, paths.backupVault));
-    return needed([
+    return verdictFor([
       ...history.filter(isOld).map(({ path }) => ({ summary: `write ${path}: the history of rotations and thefts` })),
       ...(copies
         ? [{ summary: `write ${paths.backupVault} and ${paths.backupKeys}: the sealed vault for each backup` }]
         : []),
     ]);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const keys = keysFile(view, on);
-    if (keys.length > 0) await must(world, makeDirectory(paths.backupFolder, '700'));
-    const copy = keys.length === 0 ? [] : [{ path: paths.backupVault, content: await world.vault.sealedCopy() }];
+    if (keys.length > 0) await runOrThrow(ctx, makeDirectory(paths.backupFolder, '700'));
+    const copy = keys.length === 0 ? [] : [{ path: paths.backupVault, content: await ctx.vault.sealedCopy() }];
     const files = [...historyFile(view), ...copy, ...keys];
     await placeFiles(
-      world,
+      ctx,
       view,
       on,
       files.map((file) => ({ ...file, mode: '600' })),
@@ -64,7 +64,7 @@ function hasHistory(view: View): boolean {
 }
 
 /** Returns the machines that get a copy of the vault or of its history: etcd members and control planes. */
-export function keepersOfCopies(view: View): readonly HostId[] {
+export function vaultCopyHosts(view: View): readonly HostId[] {
   const { members, controlPlanes, config } = view.desired;
   const hosts = members.map(({ host }) => host);
   if (hasHistory(view)) return [...new Set([...hosts, ...controlPlanes.keys()])];

@@ -33,7 +33,7 @@ export const vaultReseal = defineStep({
       ],
     };
   },
-  apply: (_params, world) => world.vault.reseal(),
+  apply: (_params, ctx) => ctx.vault.reseal(),
 });
 
 /**

@@ -27,13 +27,13 @@ export const vaultRetire = defineStep<{ hosts: readonly HostId[] }, { hosts: str
           ],
         };
   },
-  apply: async ({ hosts }, world, view) => {
+  apply: async ({ hosts }, ctx, view) => {
     const left = hosts.filter((on) => factOf(view, on, 'record').is !== 'absent');
     if (left.length > 0) {
       throw new KeelsonError('internal', `the vault is still needed: ${left.join(', ')} carries the cluster’s record`, {
         action: errorCodes.internal.action,
       });
     }
-    world.note(`kept in ${await world.vault.retire()}`, 'important');
+    ctx.note(`kept in ${await ctx.vault.retire()}`, 'important');
   },
 });

@@ -1,4 +1,4 @@
-import { componentManifests, components } from '../../desired/components.ts';
+import { componentManifests, staticPodComponents } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
@@ -221,7 +221,7 @@ export class SimKube {
     this.settle();
     const found = new Map<string, readonly string[]>();
     if (!machine.up || unitOf(machine, 'kubelet.service').state !== 'active') return found;
-    for (const name of components) {
+    for (const name of staticPodComponents) {
       const manifest = machine.files.get(componentManifests[name])?.content ?? '';
       const argv = manifestCommand(manifest);
       if (argv.length > 0 && podStarts(manifest)) found.set(name, argv);

@@ -1,4 +1,4 @@
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import type { HandlerWorld } from './handler.ts';
 import { KUBERNETES_CA } from './kube.ts';
 import type { ClusterDocument, Registration } from './kubeadm-config.ts';
@@ -32,7 +32,7 @@ export function controlPlaneChecks(
   { etcd }: Pick<ClusterDocument, 'etcd'>,
   bindPort: number = API_SERVER_PORT,
 ): FailedCheck[] {
-  const files = [...components, 'etcd'].map((name) => `${MANIFESTS}/${name}.yaml`);
+  const files = [...staticPodComponents, 'etcd'].map((name) => `${MANIFESTS}/${name}.yaml`);
   const failed = [...portChecks(m, world, [bindPort, 10259, 10257]), ...available(m, files)];
   if (etcd?.external !== undefined) {
     const { caFile, certFile, keyFile } = etcd.external;

@@ -1,5 +1,5 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { isReady } from '../../etcd-cluster/facts/conditions.ts';
 import { urlHost } from '../../model/ip.ts';
 import { publicKeySha256 } from '../../model/x509.ts';
@@ -100,7 +100,7 @@ function* init(at: Place, config: KubeadmConfig): Work {
     put(at, `${MANIFESTS}/etcd.yaml`, etcdManifest(at, cluster, nameOf(at, registration), advertiseAddress, patches));
     yield after(at, 'etcd-manifest', 200);
   }
-  for (const name of components) {
+  for (const name of staticPodComponents) {
     yield 100;
     const pod = componentManifest(at, name, cluster, own.localAPIEndpoint, patchesFor(at, own.patches, name));
     put(at, `${MANIFESTS}/${name}.yaml`, pod);
@@ -261,7 +261,7 @@ function noteSocket(m: SimMachine, store: KubeStore, name: string): void {
 function* startComponents(at: Place, cluster: ClusterDocument, own: JoinDocument): Generator<number, void> {
   const { m, world } = at;
   const local = own.controlPlane?.localAPIEndpoint;
-  for (const component of components) {
+  for (const component of staticPodComponents) {
     yield 100;
     const pod = componentManifest(at, component, cluster, local, patchesFor(at, own.patches, component));
     put(at, `${MANIFESTS}/${component}.yaml`, pod);

@@ -1,5 +1,5 @@
 import { createPublicKey } from 'node:crypto';
-import { components } from '../../desired/components.ts';
+import { staticPodComponents } from '../../desired/components.ts';
 import { memoize } from '../../model/memoize.ts';
 import type { BuilderName } from '../../ports/command.ts';
 import {
@@ -228,7 +228,7 @@ export const readHandlers = {
     if (cluster === undefined) return fail(1, 'error: no ClusterConfiguration');
     const refused = refusedByKubeadm(kubeadm.version, cluster.kubernetesVersion ?? '');
     if (refused !== null) return fail(1, refused);
-    const made = components.map((name) => {
+    const made = staticPodComponents.map((name) => {
       const pod = componentManifest({ m, world }, name, cluster, local, patchesOf(stdin(c), name));
       return `${name}|${base64(pod)}`;
     });

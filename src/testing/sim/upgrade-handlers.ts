@@ -1,4 +1,4 @@
-import { componentManifests, components } from '../../desired/components.ts';
+import { componentManifests, staticPodComponents } from '../../desired/components.ts';
 import type { BuilderName } from '../../ports/command.ts';
 import {
   args,
@@ -130,7 +130,8 @@ function* exchangeControlPlane(m: SimMachine, c: Command, world: HandlerWorld): 
   const placed = placedIn(folder, pairs);
   const next = (name: string): string => `${folder}/${name}.yaml`;
   if (placed.some(({ from }) => !m.files.has(from))) return fail(66);
-  if (components.some((name) => !m.files.has(next(name)) && !m.files.has(componentManifests[name]))) return fail(66);
+  if (staticPodComponents.some((name) => !m.files.has(next(name)) && !m.files.has(componentManifests[name])))
+    return fail(66);
   for (const program of placed) copy(m, program.from, program.next, '755');
   const now = (): number => seconds(world);
   const put = (name: string, path: string): boolean => placeManifest(m, next(name), path, now());
@@ -140,13 +141,13 @@ function* exchangeControlPlane(m: SimMachine, c: Command, world: HandlerWorld): 
   m.unfinished.set('the control plane', () => {
     for (const program of placed) if (m.files.has(program.next)) m.move(program.next, program.to);
     put('etcd', ETCD);
-    for (const name of components) put(name, componentManifests[name]);
+    for (const name of staticPodComponents) put(name, componentManifests[name]);
     control(m, 'start', 'kubelet.service', world.wallMs());
   });
   yield 100;
 
   world.kube.replaces(m);
-  for (const name of components) m.remove(componentManifests[name]);
+  for (const name of staticPodComponents) m.remove(componentManifests[name]);
   world.etcd.settle();
   yield Math.round((Number(rounds) * 31) / 100) * 100;
   if (m.files.has(next('etcd'))) {
@@ -164,7 +165,7 @@ function* exchangeControlPlane(m: SimMachine, c: Command, world: HandlerWorld): 
   control(m, 'start', 'kubelet.service', world.wallMs());
   world.etcd.settle();
   for (let looks = 0; looks < READY.looks && world.kube.server(m.id).is !== 'ready'; looks += 1) yield READY.everyMs;
-  for (const name of components) put(name, componentManifests[name]);
+  for (const name of staticPodComponents) put(name, componentManifests[name]);
   m.unfinished.delete('the control plane');
   world.etcd.settle();
   return ok();

@@ -9,8 +9,8 @@ import type { Plan, PlannedStep, SafetyRule } from '../../plan/types.ts';
 import type { LockHolder, WriteHost } from '../../ports/host.ts';
 import type { Machine } from '../../ports/machine.ts';
 import type { AppliedSettings, EtcdPhase } from '../../ports/vault.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
-import { type Check, defineStep, type Risk, type Step } from '../../steps/lib/types.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
+import { defineStep, type Risk, type Step, type StepVerdict } from '../../steps/lib/types.ts';
 import { type ManualClock, manualClock } from '../manual-clock.ts';
 import { type MemoryLockMachine, memoryLockHost, memoryLockMachine, unreachable } from '../memory-lock-host.ts';
 import { portWith } from '../world.ts';
@@ -93,9 +93,9 @@ function thingKind(params: ThingParams): Step {
       ...(on === OPERATOR ? (['vault'] as const) : [{ on, fact: 'files' } as const]),
       ...(p.reads ?? []),
     ],
-    judge: (p, view, on): Check => {
+    judge: (p, view, on): StepVerdict => {
       if (p.blocked !== undefined) return { is: 'blocked', finding: p.blocked };
-      const seen = p.reads?.includes('kube') !== true || clusterOf(view) !== null;
+      const seen = p.reads?.includes('kube') !== true || liveCluster(view) !== null;
       if (seen && doneIn(view, on).has(p.name)) return { is: 'satisfied' };
       const change = { summary: `${p.name} is missing` };
       return { is: 'needed', changes: [change], ...(p.riskNow === undefined ? {} : { risk: p.riskNow }) };

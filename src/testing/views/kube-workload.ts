@@ -2,8 +2,8 @@ import { readKube } from '../../facts/kube.ts';
 import type { View } from '../../facts/types.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
+import type { StepContext } from '../../ports/step-context.ts';
 import type { VaultState } from '../../ports/vault.ts';
-import type { World } from '../../ports/world.ts';
 import { type ManualClock, manualClock } from '../manual-clock.ts';
 import { KubeStore } from '../sim/kube-store.ts';
 import { evictPod, removePod, settlePods } from '../sim/pods.ts';
@@ -15,7 +15,7 @@ export interface Workload {
   clock: ManualClock;
   store: KubeStore;
   api: KubeApi;
-  world: World;
+  world: StepContext;
   /** A log of all writes, in order. Examples: `patch worker-9`, `evict default/web-1`. */
   did: string[];
   notes: string[];

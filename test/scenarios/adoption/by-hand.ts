@@ -1,5 +1,5 @@
 import { parse, stringify } from 'yaml';
-import { componentManifests, components } from '../../../src/desired/components.ts';
+import { componentManifests, staticPodComponents } from '../../../src/desired/components.ts';
 import { paths } from '../../../src/desired/paths.ts';
 import { manifestPaths, type StaticPod } from '../../../src/facts/survey/cluster.ts';
 import { KeelsonError } from '../../../src/model/errors.ts';
@@ -93,7 +93,8 @@ function makeMember(sim: SimCluster, m: SimMachine, members: readonly SimMachine
 async function makeControlPlane(sim: SimCluster, m: SimMachine, cluster: ClusterDocument): Promise<void> {
   const at = { m, world: sim };
   await sim.clock.drive(issueAsKubeadm(sim, m, cluster.controlPlaneEndpoint));
-  for (const name of components) putByHand(sim, m.id, componentManifests[name], componentManifest(at, name, cluster));
+  for (const name of staticPodComponents)
+    putByHand(sim, m.id, componentManifests[name], componentManifest(at, name, cluster));
   if (cluster.etcd?.local !== undefined)
     putByHand(sim, m.id, paths.manifest, etcdManifest(at, cluster, m.id, m.address, []));
 }

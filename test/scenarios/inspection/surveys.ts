@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import { type Inspection, inspectionOf } from '../../../src/checks/inspect/index.ts';
-import { components } from '../../../src/desired/components.ts';
+import { staticPodComponents } from '../../../src/desired/components.ts';
 import { paths } from '../../../src/desired/paths.ts';
 import type { InspectionFacts } from '../../../src/facts/inspection.ts';
 import { manifestPaths, type StaticPod } from '../../../src/facts/survey/cluster.ts';
@@ -204,7 +204,7 @@ function surveyOf({ machines, config, kubeletConfig, system, apiDown }: Cluster)
     isLearner: false,
   }));
   const running = ({ seen }: Machine) =>
-    new Map(components.map((pod) => [pod, [argumentsDigest(seen.manifests.get(manifestPaths[pod]) ?? '')]]));
+    new Map(staticPodComponents.map((pod) => [pod, [argumentsDigest(seen.manifests.get(manifestPaths[pod]) ?? '')]]));
   const texts = { kubeadmConfig: config && stringify(config), kubeletConfig: stringify(kubeletConfig) };
   const nodes = machines.flatMap(({ node }) => node ?? []);
   return {

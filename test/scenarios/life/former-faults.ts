@@ -28,7 +28,7 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
   'a member that has missed a restore loses its newer data': {
     lives: 'life',
     file: 'steps/etcd/join-member.ts',
-    edits: [['await must(world, putAside(dataDir, LET_GO));', ';']],
+    edits: [['await runOrThrow(ctx, putAside(dataDir, LET_GO));', ';']],
   },
   'a restore goes to the first machine, whatever it lacks': {
     lives: 'life',
@@ -37,7 +37,7 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
   },
   'the member of a cleared control plane is replaced before kubeadm has joined it': {
     lives: 'life',
-    file: 'plan/workflows/apply/repairs.ts',
+    file: 'plan/workflows/apply/tasks/repairs.ts',
     edits: [['lost.filter((on) => !standing.some(({ host }) => host === on))', '[]']],
   },
   'the checks before an upgrade refuse a member that has yet to join': {
@@ -62,12 +62,9 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
     lives: 'etcd-cluster',
     file: 'etcd-cluster/steps/restored.ts',
     edits: [
-      [
-        "await haltMembers(world, view, on, leftByRestore(view) === 'half' ? 'restore-replaces' : 'restore-begins');",
-        '',
-      ],
-      ["await haltMembers(world, view, on, 'restore-replaces');", ''],
-      ['if (replicas !== 0) await changeSet(world, view, on, { spec: { replicas: 0 } });', ''],
+      ["await haltMembers(ctx, view, on, leftByRestore(view) === 'half' ? 'restore-replaces' : 'restore-begins');", ''],
+      ["await haltMembers(ctx, view, on, 'restore-replaces');", ''],
+      ['if (replicas !== 0) await changeSet(ctx, view, on, { spec: { replicas: 0 } });', ''],
     ],
   },
   'the replicas of old manifests are taken for the truth': {
@@ -88,7 +85,7 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
   'a restore ends the members before it has tried its own pod': {
     lives: 'etcd-cluster',
     file: 'etcd-cluster/steps/restored.ts',
-    edits: [['await proveRestore(world, view, on, members);', '']],
+    edits: [['await proveRestore(ctx, view, on, members);', '']],
   },
   'what kubectl has set stays in the StatefulSet': {
     lives: 'etcd-cluster',

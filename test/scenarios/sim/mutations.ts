@@ -10,7 +10,7 @@ import { kubeadm } from '../../../src/ports/commands/kubeadm/kubeadm.ts';
 import type { CommandResult, LockMark } from '../../../src/ports/host.ts';
 import type { Machine } from '../../../src/ports/machine.ts';
 import type { RunStore } from '../../../src/ports/run-store.ts';
-import type { World } from '../../../src/ports/world.ts';
+import type { StepContext } from '../../../src/ports/step-context.ts';
 import { isKnown } from '../../../src/state/last-applied.ts';
 import type { Step } from '../../../src/steps/lib/types.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
@@ -102,7 +102,7 @@ function leavesFoundingTo(kind: Step): Step {
   };
 }
 
-function withoutState(host: World['host']): World['host'] {
+function withoutState(host: StepContext['host']): StepContext['host'] {
   return {
     ...host,
     run: (command, signal) => {

@@ -1,5 +1,5 @@
 import { parse } from 'yaml';
-import { componentManifests, components } from '../../../src/desired/components.ts';
+import { componentManifests, staticPodComponents } from '../../../src/desired/components.ts';
 import { kubeadmClusterOf, withExistingEtcd } from '../../../src/desired/kubeadm-cluster.ts';
 import { type Node, nodesOf } from '../../../src/desired/nodes.ts';
 import { PROXY_CONFIG, PROXY_DAEMON_SET, PROXY_MAP } from '../../../src/facts/kube.ts';
@@ -37,7 +37,7 @@ export function settingsNotApplied(sim: SimCluster): string[] {
       found.push(`the kubelet of ${name} has not read its configuration`);
     if (!machine.files.has('/etc/kubernetes/kubelet.conf')) found.push(`${name} has no kubelet.conf`);
     if (!roles.includes('control-plane')) continue;
-    for (const component of components) {
+    for (const component of staticPodComponents) {
       const manifest = machine.files.get(componentManifests[component])?.content ?? '';
       const settings = {
         'kube-apiserver': config.spec.controlPlane?.apiServer,

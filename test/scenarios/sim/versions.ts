@@ -1,4 +1,4 @@
-import { componentManifests, components } from '../../../src/desired/components.ts';
+import { componentManifests, staticPodComponents } from '../../../src/desired/components.ts';
 import { nodesOf } from '../../../src/desired/nodes.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
@@ -27,7 +27,7 @@ export function otherVersions(sim: SimCluster): string[] {
     look(`the Node ${name}`, (node?.status as { nodeInfo?: { kubeletVersion?: string } })?.nodeInfo?.kubeletVersion);
     for (const program of ['kubeadm', 'kubelet', ...(sim.options.software.source === 'bundle' ? ['kubectl'] : [])])
       look(`${program} on ${host}`, gitVersion(machine?.program(program)?.version ?? ''));
-    for (const component of role === 'control-plane' ? components : [])
+    for (const component of role === 'control-plane' ? staticPodComponents : [])
       look(`${component} on ${host}`, versionOfPod(machine?.files.get(componentManifests[component])?.content ?? ''));
   }
   const nodes = new Set<string>(nodesOf(config).map(({ host }) => host));

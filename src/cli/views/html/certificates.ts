@@ -1,7 +1,7 @@
 import type { CertificateReport, StatusReport } from '../../../operations/report-types.ts';
 import { names } from '../human/host-names.ts';
 import { expiry } from '../human/status-certificates.ts';
-import { count } from '../human/text.ts';
+import { pluralize } from '../human/text.ts';
 import { type Content, html } from './html.ts';
 import { badge, section, table } from './parts.ts';
 import type { Dated } from './time-line.ts';
@@ -36,7 +36,7 @@ export function certificateRows({
     const hosts = new Set(files.flatMap(({ all }) => all.map(({ host }) => host)));
     return {
       title: files.every(isCa) ? 'Certificate authorities' : 'Certificates',
-      detail: `${(more === '' ? short : short.slice(0, 3)).join(', ')}${more}, on ${count(hosts.size, 'machine')}`,
+      detail: `${(more === '' ? short : short.slice(0, 3)).join(', ')}${more}, on ${pluralize(hosts.size, 'machine')}`,
       at: files[0]?.first.notAfter ?? null,
       is: 'end',
     };

@@ -1,6 +1,6 @@
 import type { PlacedMachine } from '../../../operations/reports/layout.ts';
 import { names } from '../human/host-names.ts';
-import { count } from '../human/text.ts';
+import { pluralize } from '../human/text.ts';
 import { type Content, type Html, html } from './html.ts';
 import { badge } from './parts.ts';
 import type { Toned } from './tone.ts';
@@ -46,7 +46,7 @@ export function machinesPicture(tiles: readonly Tile[], needed: number, noun = '
     const voters = own.filter(({ vote }) => vote !== undefined).length;
     const isVital = zone !== null && allUp >= needed && allUp - up(own) < needed;
     return html`<div class="zone">
-      <h3>${zone ?? 'No zone'} <span class="quiet">${count(own.length, noun)}${voters > 0 && `, ${count(voters, 'voter')}`}</span></h3>
+      <h3>${zone ?? 'No zone'} <span class="quiet">${pluralize(own.length, noun)}${voters > 0 && `, ${pluralize(voters, 'voter')}`}</span></h3>
       ${isVital && html`<p class="vital">Without this zone, etcd has no quorum.</p>`}
       <div class="tiles">${zoneTiles(own)}</div>
     </div>`;
@@ -80,7 +80,7 @@ function card({ name, place, roles, versions, state }: Tile): Html {
 function crowd(same: readonly Tile[]): Html {
   const { state, versions = [] } = same[0] ?? {};
   return html`<div class="tile crowd ${state?.tone ?? 'plain'}">
-    <p class="split"><b>${count(same.length, 'worker')}</b>${state !== undefined && html`<span><span class="quiet small">each</span> ${badge(state)}</span>`}</p>
+    <p class="split"><b>${pluralize(same.length, 'worker')}</b>${state !== undefined && html`<span><span class="quiet small">each</span> ${badge(state)}</span>`}</p>
     <p class="squares" aria-hidden="true">${same.map(({ name }) => html`<i title="${name}"></i>`)}</p>
     <p class="quiet small">${versions.map((text) => html`<span>${text}</span> `)}</p>
     ${nameList(same.map(({ name }) => name))}

@@ -7,7 +7,7 @@ import { areMany } from '../human/host-names.ts';
 import { disturbed, laterLines, leavingText, paceLines, SAVES_FIRST } from '../human/plan.ts';
 import { marginOf } from '../human/plan-step.ts';
 import { type FieldLine, fieldLines, rightsChanges, riskySteps, UNCHANGED } from '../human/plan-summary.ts';
-import { count } from '../human/text.ts';
+import { pluralize } from '../human/text.ts';
 import { type Content, html } from './html.ts';
 import { machinesPicture, nameList, type Tile, tileOf } from './machines.ts';
 import { page } from './page.ts';
@@ -63,8 +63,8 @@ function verdictOf({ result, unfit }: PlanReport): Toned {
     const some = steps.filter((step) => step.risk === risk).length;
     return some === 0 ? [] : [`${some > 1 && some === steps.length ? 'all' : some} ${risk}`];
   });
-  const where = machines === 0 ? '' : ` on ${count(machines, 'machine')}`;
-  const text = `${count(steps.length, 'step')}${where}: ${risks.join(', ')}`;
+  const where = machines === 0 ? '' : ` on ${pluralize(machines, 'machine')}`;
+  const text = `${pluralize(steps.length, 'step')}${where}: ${risks.join(', ')}`;
   const tone = RISK_TONES[worstOf(steps)];
   if (rightsChanges(result.plan).length === 0) return { text, tone };
   return { text: `${text}; permissions change`, tone: tone === 'good' ? 'warn' : tone };
@@ -172,7 +172,8 @@ function tilesOf({ steps, leaving = [] }: Plan, { machines }: Layout): Tile[] {
     const own = byHost.get(machine.name) ?? [];
     const risk = worstOf(own);
     const worst = own.filter((step) => step.risk === risk).length;
-    const text = worst === own.length ? count(worst, `${risk} step`) : `${count(own.length, 'step')}, ${worst} ${risk}`;
+    const text =
+      worst === own.length ? pluralize(worst, `${risk} step`) : `${pluralize(own.length, 'step')}, ${worst} ${risk}`;
     const state: Toned = own.length === 0 ? { text: 'no step', tone: 'plain' } : { text, tone: RISK_TONES[risk] };
     return { ...tileOf(machine), state };
   });

@@ -2,7 +2,7 @@ import { quorumOf } from '../../../model/quorum.ts';
 import type { Layout } from '../../../operations/reports/layout.ts';
 import type { Demand, ProductionReport } from '../../../operations/status/production.ts';
 import { silence, titles } from '../human/production.ts';
-import { count } from '../human/text.ts';
+import { pluralize } from '../human/text.ts';
 import { type Html, html } from './html.ts';
 import { machinesPicture, tileOf } from './machines.ts';
 import { page } from './page.ts';
@@ -23,9 +23,9 @@ export function productionPage({ cluster, at, demands, unanswered = [] }: Produc
   const parts = [...Map.groupBy(demands, ({ part }) => part)];
   const result: Toned =
     of('missing') > 0
-      ? { text: `${count(of('missing'), 'requirement is', 'requirements are')} not met`, tone: 'bad' }
+      ? { text: `${pluralize(of('missing'), 'requirement is', 'requirements are')} not met`, tone: 'bad' }
       : of('unknown') > 0
-        ? { text: `${count(of('unknown'), 'demand')} could not be judged`, tone: 'warn' }
+        ? { text: `${pluralize(of('unknown'), 'demand')} could not be judged`, tone: 'warn' }
         : { text: 'every requirement that keelson can check is met', tone: 'good' };
   const verdict: Toned =
     unanswered.length === 0
@@ -49,7 +49,7 @@ export function productionPage({ cluster, at, demands, unanswered = [] }: Produc
       section(
         'Machines',
         machinesPicture(layout.machines.map(tileOf), quorumOf(voters)),
-        `As cluster.yaml describes them. etcd needs ${quorumOf(voters)} of its ${count(voters, 'voter')}.`,
+        `As cluster.yaml describes them. etcd needs ${quorumOf(voters)} of its ${pluralize(voters, 'voter')}.`,
       ),
       timeLine(supportRows([layout.kubernetesVersion]), at),
     ],

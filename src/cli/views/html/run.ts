@@ -7,7 +7,7 @@ import {
 } from '../../../operations/reports/run-report.ts';
 import { nameOf } from '../human/live-frame.ts';
 import { outcomeText, processLines, stateText, took } from '../human/runs.ts';
-import { count, escapeControls, stopwatch } from '../human/text.ts';
+import { escapeControls, pluralize, stopwatch } from '../human/text.ts';
 import { type Content, type Html, html } from './html.ts';
 import { nameList } from './machines.ts';
 import { page } from './page.ts';
@@ -31,7 +31,7 @@ export function runPage(report: RunReport, { damage, verbose, at }: RunPageOptio
     const some = steps.filter((step) => shownState(step) === state).length;
     return some === 0 ? [] : [`${some} ${words}`];
   });
-  const summary = `${count(steps.length, 'step')}: ${tally.join(', ')}.`;
+  const summary = `${pluralize(steps.length, 'step')}: ${tally.join(', ')}.`;
   const failures = failuresOf(report);
   const noted = notes.map((note) => entry('plain', html`<span class="day">${utc(note.at)}</span> ${note.text}`));
   return page({

@@ -2,7 +2,7 @@ import { minorOf } from '../../../model/version.ts';
 import type { MadeBackup } from '../../../operations/report-types.ts';
 import { supportedUntil } from '../../../operations/reports/layout.ts';
 import { SOON_DAYS } from '../human/status-certificates.ts';
-import { bytes, count } from '../human/text.ts';
+import { bytes, pluralize } from '../human/text.ts';
 import { type Content, type Html, html } from './html.ts';
 import { badge, bar, section, share, sign, utc } from './parts.ts';
 import type { Tone } from './tone.ts';
@@ -75,11 +75,11 @@ function distance(ms: number): string {
   const size = Math.abs(ms);
   const text =
     size < HOUR
-      ? count(Math.floor(size / 60_000), 'minute')
+      ? pluralize(Math.floor(size / 60_000), 'minute')
       : size < 2 * DAY
-        ? count(Math.floor(size / HOUR), 'hour')
+        ? pluralize(Math.floor(size / HOUR), 'hour')
         : size < 730 * DAY
-          ? count(Math.floor(size / DAY), 'day')
+          ? pluralize(Math.floor(size / DAY), 'day')
           : `about ${Math.round(size / DAY / 365)} years`;
   return ms <= 0 ? `${text} ago` : `in ${text}`;
 }
@@ -102,6 +102,6 @@ export function backupRow(backup: MadeBackup | null | undefined, isFaulty: boole
   if (backup === null) return { ...row, at: null, detail: 'None is known', tone: isFaulty ? 'bad' : 'warn' };
   const { at, member, sizeBytes, targets } = backup;
   const reached = targets.filter(({ ok }) => ok).length;
-  const detail = `${utc(at)}, ${bytes(sizeBytes)} from ${member}, on ${reached} of ${count(targets.length, 'target')}`;
+  const detail = `${utc(at)}, ${bytes(sizeBytes)} from ${member}, on ${reached} of ${pluralize(targets.length, 'target')}`;
   return { ...row, at, detail, tone: isFaulty || reached < targets.length ? 'bad' : 'good' };
 }

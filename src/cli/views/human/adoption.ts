@@ -2,7 +2,7 @@ import { isAbsolute, relative } from 'node:path';
 import type { AdoptionProposal, AdoptionReport } from '../../../operations/unmanaged/adoption-report.ts';
 import { findingsBlock } from './finding.ts';
 import type { Style } from './style.ts';
-import { count, list, wrap } from './text.ts';
+import { joinAllWords, pluralize, wrap } from './text.ts';
 
 /** Returns a path relative to the working directory, if it lies inside it. */
 export function shortPath(path: string): string {
@@ -31,7 +31,7 @@ export function proposalLines(proposal: AdoptionProposal, style: Style, columns:
     ['worker', 'worker'],
   ].flatMap(([role, word = '']) => {
     const number = hosts.filter((host) => host.role === role).length;
-    return number === 0 ? [] : [count(number, word)];
+    return number === 0 ? [] : [pluralize(number, word)];
   });
   const written = [
     shortPath(files.configuration),
@@ -54,7 +54,7 @@ export function proposalLines(proposal: AdoptionProposal, style: Style, columns:
   ];
   return [
     '',
-    `${style.bold(`Adoption of ${cluster}`)}: Kubernetes ${kubernetesVersion} with ${topology} etcd, ${list(machines)}`,
+    `${style.bold(`Adoption of ${cluster}`)}: Kubernetes ${kubernetesVersion} with ${topology} etcd, ${joinAllWords(machines)}`,
     `kubeadm makes all ${proposal.proven} running manifests from the new files.`,
     '',
     ...section(
@@ -97,7 +97,7 @@ export function adoptedLines(
     '',
     ...section(
       'Holds',
-      holds.map(({ what, blocks }) => `${what} It blocks ${list(blocks)}.`),
+      holds.map(({ what, blocks }) => `${what} It blocks ${joinAllWords(blocks)}.`),
       style,
       columns,
     ),
@@ -114,7 +114,7 @@ function restartLines(
   style: Style,
   columns: number,
 ): string[] {
-  const title = `The first keelson apply will have ${count(steps, 'step')}`;
+  const title = `The first keelson apply will have ${pluralize(steps, 'step')}`;
   return disruptive.length === 0
     ? [`${title}, and will restart nothing.`, '']
     : section(`${title}. These are disruptive:`, disruptive, style, columns);

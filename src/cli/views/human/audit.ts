@@ -1,4 +1,4 @@
-import { list, moment, sanitizedLine } from '../../../model/text.ts';
+import { joinWords, moment, sanitizedLine } from '../../../model/text.ts';
 import type { AuditEvent, AuditReport, AuditRequest, AuditSource } from '../../../operations/audit.ts';
 import type { Style } from './style.ts';
 import { type Column, table } from './table.ts';
@@ -43,7 +43,7 @@ function reachNotes(sources: readonly AuditSource[], { since, until }: AuditRequ
   const each = logs.map(({ host, oldest }) => `${oldest === undefined ? 'none' : moment(oldest)} on ${host}`);
   const asked = (since ?? until)?.getTime() ?? Number.POSITIVE_INFINITY;
   const short = logs.filter(({ oldest }) => oldest !== undefined && Date.parse(oldest) > asked).map(({ host }) => host);
-  const gap = `${since === undefined ? '--until' : '--since'} is earlier than the start of the log of ${list(short)}, so events may be missing.`;
+  const gap = `${since === undefined ? '--until' : '--since'} is earlier than the start of the log of ${joinWords(short)}, so events may be missing.`;
   return [`Oldest event: ${each.join(', ')}.`, ...(short.length === 0 ? [] : [gap])];
 }
 

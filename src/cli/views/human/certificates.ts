@@ -2,7 +2,7 @@ import type { CertificatesReport, ListedCertificate } from '../../../operations/
 import { findingsBlock } from './finding.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { count, harmlessReport } from './text.ts';
+import { harmlessReport, pluralize } from './text.ts';
 
 const renewers = { apply: 'keelson apply', kubelet: 'the kubelet' } as const;
 
@@ -31,6 +31,6 @@ export function certificatesLines(report: CertificatesReport, style: Style, colu
 function ends({ daysLeft, notAfter }: ListedCertificate, style: Style): string {
   const day = notAfter.slice(0, 10);
   if (daysLeft < 0) return style.red(`${day} (over)`);
-  const text = `${day} (${count(daysLeft, 'day')})`;
+  const text = `${day} (${pluralize(daysLeft, 'day')})`;
   return daysLeft < 30 ? style.yellow(text) : text;
 }

@@ -3,7 +3,7 @@ import { findingLines } from './finding.ts';
 import { fold } from './fold.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { count, harmlessReport } from './text.ts';
+import { harmlessReport, pluralize } from './text.ts';
 
 /** Returns the findings of all machines in a single list, errors first. */
 export function checkLines(given: CheckReport, style: Style, columns: number): string[] {
@@ -32,7 +32,7 @@ export function checkLines(given: CheckReport, style: Style, columns: number): s
     ).map((line) => `  ${line}`),
     '',
     ...fold([...errors, ...warnings, ...infos]).flatMap((f) => [...findingLines(f, style, columns), '']),
-    `${count(errors.length, 'error')}, ${count(warnings.length, 'warning')}.`,
+    `${pluralize(errors.length, 'error')}, ${pluralize(warnings.length, 'warning')}.`,
   ];
 }
 

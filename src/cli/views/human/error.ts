@@ -2,7 +2,7 @@ import type { ErrorJson } from '../../../model/errors.ts';
 import { findingLines, moreOf } from './finding.ts';
 import { fold } from './fold.ts';
 import type { Style } from './style.ts';
-import { count, harmlessReport, wrap } from './text.ts';
+import { harmlessReport, pluralize, wrap } from './text.ts';
 
 export interface ErrorViewOptions {
   style: Style;
@@ -19,7 +19,7 @@ export function errorLines(error: ErrorJson, { style, columns, verbose }: ErrorV
   const folded = fold(findings);
   if (several)
     return [
-      `${head}: refused for ${count(folded.length, 'reason')}`,
+      `${head}: refused for ${pluralize(folded.length, 'reason')}`,
       ...folded.flatMap((f) => findingLines(f, style, columns)),
     ];
 

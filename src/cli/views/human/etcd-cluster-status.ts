@@ -5,7 +5,7 @@ import type { Session } from '../../session.ts';
 import { backupText } from './backup.ts';
 import { findingsBlock } from './finding.ts';
 import { table } from './table.ts';
-import { bytes, count, harmlessReport, wrap } from './text.ts';
+import { bytes, harmlessReport, pluralize, wrap } from './text.ts';
 
 /** Returns the lines about an etcd on Kubernetes: its members with their volumes, and the problems. */
 export function setStatusLines(given: EtcdClusterStatus, { out, columns, options }: Session): string[] {
@@ -56,7 +56,7 @@ export function setStatusLines(given: EtcdClusterStatus, { out, columns, options
 export function bearsText({ ready, needed }: EtcdClusterStatus['quorum']): string {
   const spare = ready - needed;
   if (spare < 0) return 'without a quorum it takes no writes';
-  return spare === 0 ? 'it tolerates no failure' : `it tolerates ${count(spare, 'failure')}`;
+  return spare === 0 ? 'it tolerates no failure' : `it tolerates ${pluralize(spare, 'failure')}`;
 }
 
 export function sizeOf({ size, wanted, growing }: SetVolumeReport): string {

@@ -3,7 +3,7 @@ import { explanations } from '../../../model/explanations.ts';
 import type { Finding } from '../../../model/finding.ts';
 import { type Folded, fold } from './fold.ts';
 import type { Style } from './style.ts';
-import { escapeControls, list, wrap } from './text.ts';
+import { escapeControls, joinAllWords, wrap } from './text.ts';
 
 const MARK = { error: '✖', warning: '!', info: '·' } as const;
 
@@ -21,7 +21,7 @@ export function findingLines({ finding, others }: Folded, style: Style, columns:
   return [
     `  ${paint(MARK[severity])} ${first}`,
     ...rest.map((line) => `    ${line}`),
-    ...(others.length === 0 ? [] : wrap(`the same on ${list(others)}`, columns - 2, '    ')),
+    ...(others.length === 0 ? [] : wrap(`the same on ${joinAllWords(others)}`, columns - 2, '    ')),
     ...wrap(`next: ${escapeControls(action)}`, columns - 2, '    ').map((line) => style.dim(line)),
     style.dim(`    ${moreOf(code) ?? `[${code}]`}`),
   ];

@@ -1,11 +1,11 @@
-import { count, list } from './text.ts';
+import { joinAllWords, pluralize } from './text.ts';
 
 /** Up to this many machines are named one by one. Longer lists are abbreviated to ranges. */
 export const MOST_TWINS = 5;
 
 /** Names a few machines one by one, and many as ranges. */
 export function names(hosts: readonly string[]): string {
-  return hosts.length > MOST_TWINS ? namesOf(hosts) : list(hosts);
+  return hosts.length > MOST_TWINS ? namesOf(hosts) : joinAllWords(hosts);
 }
 
 /** Abbreviates consecutive host names to ranges, for example `worker-1 to worker-996, db-0 (997 machines)`. */
@@ -19,7 +19,7 @@ export function namesOf(hosts: readonly string[]): string {
     else runs.push({ first: host, last: host, next });
   }
   const ranges = runs.map(({ first, last }) => (first === last ? first : `${first} to ${last}`));
-  return `${ranges.join(', ')} (${count(hosts.length, 'machine')})`;
+  return `${ranges.join(', ')} (${pluralize(hosts.length, 'machine')})`;
 }
 
 /**

@@ -1,8 +1,8 @@
-import { list } from '../../../model/text.ts';
+import { joinWords } from '../../../model/text.ts';
 import type { InspectedFinding, InspectedMachine, Inspection, Topic } from '../../../operations/unmanaged/inspect.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { count, harmlessReport, wrap } from './text.ts';
+import { harmlessReport, pluralize, wrap } from './text.ts';
 
 /** Each topic's name in the overview, and its heading. */
 export const titles = {
@@ -31,9 +31,9 @@ interface Screen {
 }
 
 export function subjectOf({ cluster, versions, machines, hasAllMachines, installer }: Inspection): string {
-  const version = versions.length === 0 ? '' : `Kubernetes ${list(versions)} on `;
+  const version = versions.length === 0 ? '' : `Kubernetes ${joinWords(versions)} on `;
   const name = cluster === null || cluster === 'kubernetes' ? '' : `Cluster ${cluster}: `;
-  return `${name}${version}${hasAllMachines ? '' : 'at least '}${count(machines.length, 'machine')}${installer === null ? '' : `, made by ${installer}`}`;
+  return `${name}${version}${hasAllMachines ? '' : 'at least '}${pluralize(machines.length, 'machine')}${installer === null ? '' : `, made by ${installer}`}`;
 }
 
 const isRisky = ({ topics }: Inspection): boolean => topics.some(({ id, is }) => id === 'dropped' && is === 'error');
@@ -73,7 +73,7 @@ export function gapsOf({ summary, unchecked }: Topic): readonly string[] {
 }
 
 export function borrowedText({ borrowed }: Inspection): string {
-  const files = list(borrowed.map(({ host, path }) => `${path} of ${host}`));
+  const files = joinWords(borrowed.map(({ host, path }) => `${path} of ${host}`));
   return `Nothing was changed.${borrowed.length === 0 ? '' : ` keelson has borrowed ${files}, and has kept no copy.`}`;
 }
 
@@ -95,7 +95,7 @@ export function inspectionLines(given: Inspection, screen: Screen): string[] {
     ...block(
       'Machines that were not seen',
       [...unseen].flatMap(([why, same]) =>
-        why === null ? [] : marked('unknown', `${list(same.map(({ name }) => name))}: ${why}`, screen),
+        why === null ? [] : marked('unknown', `${joinWords(same.map(({ name }) => name))}: ${why}`, screen),
       ),
       style,
     ),

@@ -8,7 +8,7 @@ import type {
 } from '../../../operations/report-types.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { count, escapeControls, list, wrap } from './text.ts';
+import { escapeControls, joinAllWords, pluralize, wrap } from './text.ts';
 
 /** Returns the lines about API servers, nodes, and the active controller manager and scheduler. `joining` lists machines that no apply has added yet. */
 export function kubernetesLines(
@@ -29,7 +29,7 @@ export function kubernetesLines(
     ...(asked ? [] : [style.yellow('  No API server is ready, so the nodes are shown as cluster.yaml lists them.')]),
     ...(verbose || !servers.every(({ ready }) => ready === true)
       ? serverTable(servers, style, room)
-      : wrap(`${count(servers.length, 'API server')} ready: ${versionsOf(servers)}`, room)
+      : wrap(`${pluralize(servers.length, 'API server')} ready: ${versionsOf(servers)}`, room)
     ).map((line) => `  ${line}`),
     ...servers.flatMap((server) => serverProblem(server, style, columns)),
     ...nodeTable(joined, style, verbose, room).map((line) => `  ${line}`),
@@ -42,7 +42,7 @@ export function kubernetesLines(
 
 /** Lists the distinct versions of the API servers: `v1.36.3`, or `v1.36.3 and v1.35.1` during an upgrade. */
 function versionsOf(servers: readonly ApiServerReport[]): string {
-  return list([...new Set(servers.map(({ version }) => version ?? '-'))]);
+  return joinAllWords([...new Set(servers.map(({ version }) => version ?? '-'))]);
 }
 
 export function holderText({ reached }: KubernetesReport, style: Style): string {
@@ -88,7 +88,7 @@ function nodeTable(nodes: readonly NodeReport[], style: Style, verbose: boolean,
 function taintText({ ready, taints }: NodeReport, verbose: boolean): string {
   if (ready === null) return '-';
   if (taints.length === 0) return 'any pod';
-  if (!verbose) return count(taints.length, 'taint');
+  if (!verbose) return pluralize(taints.length, 'taint');
   return escapeControls(taints.map((t) => `${t.key}${t.value === '' ? '' : `=${t.value}`} ${t.effect}`).join(', '));
 }
 

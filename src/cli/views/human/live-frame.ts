@@ -9,7 +9,7 @@ import {
 import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { PlannedStep } from '../../../plan/types.ts';
 import type { Style } from './style.ts';
-import { count, duration, escapeControls, padEnd, roughly, stopwatch, truncate, width, wrap } from './text.ts';
+import { duration, escapeControls, padEnd, pluralize, roughly, stopwatch, truncate, width, wrap } from './text.ts';
 
 export interface FrameOptions {
   style: Style;
@@ -72,11 +72,12 @@ export function frame(report: RunReport, options: FrameOptions): string[] {
   const counted = stopping.length === 0 || options.rows > 3;
   const room = Math.max(1, options.rows - 1 - stopping.length - Number(counted));
   const shown = lines.slice(0, room);
-  if (lines.length > room) shown.splice(room - 1, 1, style.dim(`  and ${count(lines.length - room + 1, 'more line')}`));
+  if (lines.length > room)
+    shown.splice(room - 1, 1, style.dim(`  and ${pluralize(lines.length - room + 1, 'more line')}`));
   const ended = report.steps.filter(isEnded).length;
   const elapsed = stopwatch(nowMs - Date.parse(report.startedAt));
   const left = timeLeft(options.planned ?? [], report.steps, nowMs);
-  const total = `${ended} of ${count(report.steps.length, 'step')} · ${elapsed}${left === null ? '' : ` · ${roughly(left)} left`}`;
+  const total = `${ended} of ${pluralize(report.steps.length, 'step')} · ${elapsed}${left === null ? '' : ` · ${roughly(left)} left`}`;
   const last = [...(counted ? [style.dim(total)] : []), ...stopping];
   // One column stays empty, because some terminals wrap a line that uses the last column.
   return [...shown, ...last].map((line) => truncate(line, columns - 1));

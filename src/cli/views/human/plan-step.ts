@@ -1,7 +1,7 @@
 import type { StepId } from '../../../model/ids.ts';
 import type { Plan, PlannedStep } from '../../../plan/types.ts';
 import type { Style } from './style.ts';
-import { count, escapeControls, padStart, width, wrap } from './text.ts';
+import { escapeControls, padStart, pluralize, width, wrap } from './text.ts';
 
 // One step of a plan, with its changes and its quorum margin.
 
@@ -117,7 +117,7 @@ export function sizeOf(diff: readonly string[]): string {
   const added = diff.filter((line) => line.startsWith('+')).length;
   const removed = diff.filter((line) => line.startsWith('-')).length;
   if (added + removed === 0) return diff.join(' ');
-  if (removed === 0) return `(${count(added, 'line')})`;
+  if (removed === 0) return `(${pluralize(added, 'line')})`;
   return `(+${added} -${removed})`;
 }
 

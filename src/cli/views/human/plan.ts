@@ -18,7 +18,7 @@ import {
 } from './plan-step.ts';
 import { fieldLines, rightsChanges, riskySteps, UNCHANGED } from './plan-summary.ts';
 import type { Style } from './style.ts';
-import { count, harmlessReport, roughly, wrap } from './text.ts';
+import { harmlessReport, pluralize, roughly, wrap } from './text.ts';
 
 const TITLES = {
   apply: 'Plan',
@@ -62,7 +62,7 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
   const isOutline = !(verbose || diff || options.brief === true) && newMachines(plan).size > 0;
   const machines = byHost(plan, report.hosts).filter(({ host }) => host !== OPERATOR && host !== KUBERNETES).length;
   return [
-    `${style.bold(`${what} for cluster ${cluster}`)}: ${count(plan.steps.length, 'step')}${machines > 0 ? ` on ${count(machines, 'machine')}` : ''}`,
+    `${style.bold(`${what} for cluster ${cluster}`)}: ${pluralize(plan.steps.length, 'step')}${machines > 0 ? ` on ${pluralize(machines, 'machine')}` : ''}`,
     '',
     ...changedFieldLines(changes, options),
     ...rightsLines(plan, options),
@@ -327,7 +327,7 @@ function totals({ steps }: Plan, { style, columns, diff, brief }: PlanViewOption
   const omitted = brief === true && !steps.every(isNotable) ? ' -v lists them all.' : '';
   const more = isOutline ? ' Equal steps stand once; -v lists them all.' : omitted;
   return wrap(
-    `${count(steps.length, 'step')}: ${parts.join(', ')}.${more}${hidden ? ' --diff shows the files’ contents.' : ''}`,
+    `${pluralize(steps.length, 'step')}: ${parts.join(', ')}.${more}${hidden ? ' --diff shows the files’ contents.' : ''}`,
     columns,
   );
 }

@@ -1,7 +1,7 @@
-import { list } from '../../../model/text.ts';
+import { joinWords } from '../../../model/text.ts';
 import type { Demand, ProductionReport } from '../../../operations/status/production.ts';
 import type { Style } from './style.ts';
-import { count, harmlessReport, wrap } from './text.ts';
+import { harmlessReport, pluralize, wrap } from './text.ts';
 
 export const titles = {
   'control plane': 'Production control plane',
@@ -12,7 +12,7 @@ export const titles = {
 
 const MARKS = { met: '✔', missing: '✖', yours: '·', unknown: '?' } as const;
 
-export const silence = (unanswered: readonly string[]): string => `${list(unanswered, 10)} did not answer`;
+export const silence = (unanswered: readonly string[]): string => `${joinWords(unanswered, 10)} did not answer`;
 
 export function productionLines(report: ProductionReport, style: Style, columns: number): string[] {
   const { demands, unanswered = [] } = harmlessReport(report);
@@ -23,7 +23,7 @@ export function productionLines(report: ProductionReport, style: Style, columns:
     '',
   ]);
   const open = [
-    `${count(of('missing'), 'requirement is', 'requirements are')} not met`,
+    `${pluralize(of('missing'), 'requirement is', 'requirements are')} not met`,
     ...(of('yours') === 0 ? [] : [`${of('yours')} ${of('yours') === 1 ? 'is' : 'are'} for you to judge`]),
     ...(of('unknown') === 0 ? [] : [`${of('unknown')} could not be judged`]),
   ];

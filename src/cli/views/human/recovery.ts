@@ -3,7 +3,7 @@ import type { RecoveryReport } from '../../../operations/recover/recover.ts';
 import { findingsBlock } from './finding.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { count, escapeControls, list } from './text.ts';
+import { escapeControls, joinAllWords, pluralize } from './text.ts';
 
 /** Describes the vault that a recovery will rebuild. The user sees this before confirming. */
 export function recoveryLines(plan: RecoveryPlan, style: Style, columns: number): string[] {
@@ -56,7 +56,7 @@ export function recoveredLines(
     ...(unlisted.length === 0
       ? []
       : [
-          `cluster.yaml does not list ${list(unlisted)}: keelson leaves such nodes alone. To remove one, add it to cluster.yaml and run keelson apply, then take it out of the file and apply again.`,
+          `cluster.yaml does not list ${joinAllWords(unlisted)}: keelson leaves such nodes alone. To remove one, add it to cluster.yaml and run keelson apply, then take it out of the file and apply again.`,
         ]),
     ...nextLines(next),
     `next: ${command}`,
@@ -67,5 +67,7 @@ function nextLines(next: RecoveryReport['next']): string[] {
   if (next === null) return [];
   if ('refusals' in next)
     return next.refusals.slice(0, 1).map(({ message }) => `keelson apply refuses: ${escapeControls(message)}`);
-  return [next.steps === 0 ? 'There is nothing to apply.' : `keelson apply has ${count(next.steps, 'step')} to do.`];
+  return [
+    next.steps === 0 ? 'There is nothing to apply.' : `keelson apply has ${pluralize(next.steps, 'step')} to do.`,
+  ];
 }

@@ -1,5 +1,5 @@
 import type { RotationReport } from '../../../operations/status/rotation-status.ts';
-import { list } from './text.ts';
+import { joinAllWords } from './text.ts';
 
 type RotationPass = NonNullable<RotationReport['rotation']>['pass'];
 
@@ -56,7 +56,7 @@ export function rotationLines(
     const { names, pass, undoing, begunAt, leftBehind, next } = keyRotation;
     return [
       ...signing,
-      `A rotation of ${list(names)} began on ${begunAt.slice(0, 10)}.`,
+      `A rotation of ${joinAllWords(names)} began on ${begunAt.slice(0, 10)}.`,
       ...progress(keyRotation),
       ...(undoing ? [] : [NEXT_FOR_KEYS[pass]]),
       ...leftBehind.map(({ message, action }) => `  ${message}. ${action}`),
@@ -82,7 +82,8 @@ const ENCRYPTION_PASSES = {
 };
 
 function encryptionLines({ key, resources, missing, rotation }: NonNullable<RotationReport['encryption']>): string[] {
-  const state = key === null ? 'No encryption key is in use.' : `The encryption key for ${list(resources)} is ${key}.`;
+  const state =
+    key === null ? 'No encryption key is in use.' : `The encryption key for ${joinAllWords(resources)} is ${key}.`;
   const lacks = missing.length === 0 ? [] : ['This pass still lacks:', ...missing.map((one) => `  ${one}`)];
   if (rotation === undefined)
     return [state, ...lacks, ...(lacks.length === 0 ? [] : ['To continue, run keelson apply.'])];

@@ -11,7 +11,7 @@ import {
 import { nameOf } from './live-frame.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { count, duration, harmlessReport, moment, wrapped } from './text.ts';
+import { duration, harmlessReport, moment, pluralize, wrapped } from './text.ts';
 
 export function runListLines(runs: readonly ListedRun[], style: Style, columns: number): string[] {
   if (runs.length === 0) return ['No runs yet.'];
@@ -109,7 +109,7 @@ export function summaryLines(given: RunReport, { style, next }: SummaryOptions):
   const whole = { startedAt: runs[0]?.startedAt ?? null, endedAt: runs.at(-1)?.endedAt ?? null };
   const by = (state: ShownState): number => steps.filter((s) => shownState(s) === state).length;
   const parts = [
-    `${count(by('changed'), 'step')} changed something`,
+    `${pluralize(by('changed'), 'step')} changed something`,
     ...(by('already-right') > 0 ? [`${by('already-right')} already right`] : []),
     ...(by('failed') > 0 ? [style.red(`${by('failed')} failed`)] : []),
     ...(by('interrupted') > 0 ? [style.yellow(`${by('interrupted')} interrupted`)] : []),
@@ -136,13 +136,13 @@ function writesLines({ writes }: RunReport, style: Style): string[] {
   const of = (what: string, one: Writes | undefined): string[] => {
     if (one === undefined) return [];
     const lost = one.lost === 0 ? 'none was lost' : style.red(`${one.lost} WERE LOST`);
-    return [`  meanwhile ${what} took ${count(one.writes, 'write')}: ${lost}, ${waited(one)}`];
+    return [`  meanwhile ${what} took ${pluralize(one.writes, 'write')}: ${lost}, ${waited(one)}`];
   };
   const { etcd, api, dns } = writes ?? {};
   return [
     ...of('etcd', etcd),
     ...of('the API', api),
-    ...(dns === undefined ? [] : [`  meanwhile DNS answered ${count(dns.lookups, 'question')}, ${waited(dns)}`]),
+    ...(dns === undefined ? [] : [`  meanwhile DNS answered ${pluralize(dns.lookups, 'question')}, ${waited(dns)}`]),
   ];
 }
 

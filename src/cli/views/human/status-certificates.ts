@@ -1,7 +1,7 @@
 import type { CertificateReport, StatusReport } from '../../../operations/report-types.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { count, escapeControls, wrap } from './text.ts';
+import { escapeControls, pluralize, wrap } from './text.ts';
 
 interface HostCertificates {
   host: string;
@@ -85,7 +85,7 @@ function firstToExpire(certificates: readonly CertificateReport[], style: Style)
 export function expiry({ daysLeft, notAfter }: CertificateReport, style: Style): string {
   const day = notAfter.slice(0, 10);
   if (daysLeft < 0) return style.red(`${day} (expired)`);
-  const text = `${day} (${count(daysLeft, 'day')})`;
+  const text = `${day} (${pluralize(daysLeft, 'day')})`;
   return daysLeft < SOON_DAYS ? style.yellow(text) : text;
 }
 

@@ -6,7 +6,7 @@ import { kubernetesLines } from './kubernetes.ts';
 import { certificateLines } from './status-certificates.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { bytes, count, escapeControls, harmlessReport, wrap } from './text.ts';
+import { bytes, escapeControls, harmlessReport, pluralize, wrap } from './text.ts';
 import { verdictLines } from './verdict.ts';
 
 export interface StatusViewOptions {
@@ -53,7 +53,7 @@ function findingLines({ findings }: StatusReport, style: Style, verbose: boolean
   const lines = findingsBlock('Findings', shown, style, columns);
   const left = findings.length - shown.length;
   if (left === 0) return lines;
-  const more = `${count(left, 'more finding')} ${left === 1 ? 'follows' : 'follow'} from these: -v shows all.`;
+  const more = `${pluralize(left, 'more finding')} ${left === 1 ? 'follows' : 'follow'} from these: -v shows all.`;
   return lines.toSpliced(-1, 0, ...wrap(more, columns, '  ').map(style.dim));
 }
 
@@ -74,17 +74,17 @@ function problemLines(member: MemberReport, problem: string, style: Style, colum
 export function quorumText({ etcd }: StatusReport, style: Style): string {
   const { voters, healthy, unknown, needed, held, tolerates, learners } = etcd.quorum;
   const unsure = unknown > 0 ? `, ${unknown} not known` : '';
-  const state = `${healthy} of ${count(voters, 'voter')} healthy${unsure}, ${needed} needed`;
-  const extra = learners > 0 ? `, ${count(learners, 'learner')}` : '';
+  const state = `${healthy} of ${pluralize(voters, 'voter')} healthy${unsure}, ${needed} needed`;
+  const extra = learners > 0 ? `, ${pluralize(learners, 'learner')}` : '';
   if (!etcd.asked && etcd.phase !== 'new')
-    return style.yellow(`quorum: not known; ${needed} of ${count(voters, 'voter')} needed`);
-  if (etcd.phase === 'new') return `quorum: none yet; ${needed} of ${count(voters, 'voter')} will be needed`;
+    return style.yellow(`quorum: not known; ${needed} of ${pluralize(voters, 'voter')} needed`);
+  if (etcd.phase === 'new') return `quorum: none yet; ${needed} of ${pluralize(voters, 'voter')} will be needed`;
   if (held !== true && (etcd.phase === 'founding' || etcd.phase === 'founded'))
     return style.yellow(`quorum: none now, the bootstrap is not finished; ${state}${extra}`);
   if (held === null) return style.yellow(`quorum: not known; ${state}${extra}`);
   if (!held) return style.red(`quorum lost: ${state}${extra}`);
   const spare =
-    tolerates === 0 ? style.yellow('tolerates no further failure') : `tolerates ${count(tolerates, 'failure')}`;
+    tolerates === 0 ? style.yellow('tolerates no further failure') : `tolerates ${pluralize(tolerates, 'failure')}`;
   return `quorum: ${state}${extra}; ${spare}; leader ${etcd.leader ?? style.red('none')}`;
 }
 

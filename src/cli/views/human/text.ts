@@ -78,11 +78,11 @@ export function onlyColours(text: string): string {
 }
 
 /** Joins words into an English list: `a`, `a and b`, `a, b and c`. */
-export function list(words: readonly string[]): string {
+export function joinAllWords(words: readonly string[]): string {
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 }
 
-export function count(n: number, one: string, many = `${one}s`): string {
+export function pluralize(n: number, one: string, many = `${one}s`): string {
   return `${n} ${n === 1 ? one : many}`;
 }
 

@@ -2,7 +2,7 @@ import { compareVersions } from '../../../model/version.ts';
 import type { MemberReport, StatusReport } from '../../../operations/report-types.ts';
 import { type Folded, fold } from './fold.ts';
 import { plainStyle, type Style } from './style.ts';
-import { count, list, moment, width, wrap } from './text.ts';
+import { joinAllWords, moment, pluralize, width, wrap } from './text.ts';
 
 /** The maximum number of machines that are listed by name. For more machines, only their count is shown. */
 const MOST_NAMES = 3;
@@ -29,7 +29,7 @@ export function versionText({ kubernetesVersion: wanted, kubernetes }: StatusRep
   const { servers = [], nodes = [] } = kubernetes ?? {};
   const all = [...servers.map(({ version }) => version), ...nodes.map(({ kubeletVersion }) => kubeletVersion)];
   const running = [...new Set(all.filter((version) => version !== null))].toSorted(compareVersions);
-  return running.every((version) => version === wanted) ? wanted : `${list(running)} (cluster.yaml: ${wanted})`;
+  return running.every((version) => version === wanted) ? wanted : `${joinAllWords(running)} (cluster.yaml: ${wanted})`;
 }
 
 /** Returns the first finding, which is the worst cause. Findings of severity `info` are ignored, unless they concern a machine that has not joined yet. */
@@ -43,7 +43,7 @@ function headlineOf({ findings, notJoined }: StatusReport): Folded | undefined {
 
 function messageOf({ finding: { host, message }, others }: Folded): string {
   const where = host === undefined || message.includes(host) ? '' : `${host}: `;
-  return `${where}${message}${others.length === 0 ? '' : `; the same on ${list(others)}`}`;
+  return `${where}${message}${others.length === 0 ? '' : `; the same on ${joinAllWords(others)}`}`;
 }
 
 /** Returns the lines below the verdict. They have the worst finding, unless the verdict has named it, then its effects and the next action. */
@@ -66,8 +66,8 @@ function remarkOf(report: StatusReport): string {
   const { held, voters, healthy, tolerates } = report.etcd.quorum;
   if (isDown(report)) return report.kubernetes === undefined ? '' : 'Pods that run keep running.';
   if (held !== true || healthy === voters) return '';
-  const next = tolerates === 0 ? 'one more failure stops it' : `it tolerates ${count(tolerates, 'more failure')}`;
-  return `etcd works with ${healthy} of ${count(voters, 'member')}; ${next}.`;
+  const next = tolerates === 0 ? 'one more failure stops it' : `it tolerates ${pluralize(tolerates, 'more failure')}`;
+  return `etcd works with ${healthy} of ${pluralize(voters, 'member')}; ${next}.`;
 }
 
 function isDown({ etcd, findings }: StatusReport): boolean {
@@ -121,11 +121,11 @@ function toleratedBy({ etcd, kubernetes }: StatusReport): number {
 }
 
 function toleratesText(failures: number): string {
-  return failures === 0 ? 'tolerates no failure' : `tolerates ${count(failures, 'failure')}`;
+  return failures === 0 ? 'tolerates no failure' : `tolerates ${pluralize(failures, 'failure')}`;
 }
 
 function joiningText({ notJoined }: StatusReport): string {
   if (notJoined.length === 0) return '';
-  const who = notJoined.length > MOST_NAMES ? `${notJoined.length} machines` : list(notJoined);
+  const who = notJoined.length > MOST_NAMES ? `${notJoined.length} machines` : joinAllWords(notJoined);
   return `; ${who} ${notJoined.length === 1 ? 'has' : 'have'} not joined yet`;
 }

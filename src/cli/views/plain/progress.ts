@@ -4,7 +4,7 @@ import { reporter, shownState } from '../../../operations/reports/run-report.ts'
 import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { PlannedStep } from '../../../plan/types.ts';
 import { nameOf } from '../human/live-frame.ts';
-import { count, duration, escapeControls, roughly } from '../human/text.ts';
+import { duration, escapeControls, pluralize, roughly } from '../human/text.ts';
 import type { Progress } from '../progress.ts';
 import { slowSteps } from './slow-steps.ts';
 
@@ -77,7 +77,7 @@ function tell(event: RunEvent, step: { on: HostId; title: string; startedAt: str
     case 'run.started':
       return [
         who,
-        `run ${event.run}: ${event.command} ${event.cluster}, ${count(event.plan.steps.length, 'step')}, by ${event.user}@${event.operator}`,
+        `run ${event.run}: ${event.command} ${event.cluster}, ${pluralize(event.plan.steps.length, 'step')}, by ${event.user}@${event.operator}`,
       ];
     case 'step.started':
       return [who, event.attempt === 1 ? `start: ${title}` : `again (attempt ${event.attempt}): ${title}`];

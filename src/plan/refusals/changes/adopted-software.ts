@@ -3,7 +3,7 @@ import { lacksBundle } from '../../../desired/operator-files.ts';
 import type { View } from '../../../facts/types.ts';
 import { finding } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { list } from '../../../model/text.ts';
+import { joinWords } from '../../../model/text.ts';
 import { hasOtherRuntime, isAdoptedMachine } from '../../../state/adoption/adopted.ts';
 import { keepsRuntime, uncopiedPrograms } from '../../../state/adoption/adopted-software.ts';
 import { convertsSoftware } from '../../../state/adoption/conversion.ts';
@@ -29,7 +29,7 @@ export const adoptedSoftware: PlanRefusal = (view) => {
     return what === null ? [] : [{ id, what }];
   });
   return [...Map.groupBy(found, ({ what }) => what)].map(([what, same]) => {
-    const message = `spec.software.source is ${source}, but ${what} on ${list(same.map(({ id }) => id))}`;
+    const message = `spec.software.source is ${source}, but ${what} on ${joinWords(same.map(({ id }) => id))}`;
     return finding('software.foreign', 'error', message, { action: ADVICE[source] });
   });
 };

@@ -1,5 +1,5 @@
 import { isSameCertificate } from '../../../desired/authority.ts';
-import { inventoryIn } from '../../../facts/inventory.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import type { Finding } from '../../../model/finding.ts';
 import { refusal } from '../../../model/finding.ts';
@@ -28,7 +28,7 @@ export const changes: PlanRefusal = (view) => {
     const message = `the CA that cluster.yaml names is not the one that the control plane ${late.host} was made with`;
     return [{ ...refusal('change.ca', message), action }];
   }
-  const inventory = inventoryIn(view);
+  const inventory = appliedInventory(view);
   if (inventory === undefined) return [];
   const { spec } = desired.config;
   const found: Finding[] = [];

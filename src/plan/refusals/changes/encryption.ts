@@ -1,20 +1,20 @@
 import { ENCRYPTION_FLAG, encryptionFile, serialOf } from '../../../desired/encryption.ts';
-import { inventoryIn } from '../../../facts/inventory.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import type { FilesFact, View } from '../../../facts/types.ts';
 import { type Finding, finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { encryptionFilesIn, hasEncryptionFile, namedFiles } from '../../../state/keys/encrypting-servers.ts';
 import { hasOwnKeys, noteIn } from '../../../state/keys/encryption.ts';
 import { versionChangeOf } from '../../../state/software/upgrade.ts';
 import type { IntentOf } from '../../types.ts';
-import { another, notNow, unready } from '../rotation/rotate-now.ts';
+import { notNow, otherChangesPending, rotationInProgress } from '../rotation/rotate-now.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /** Returns the files of the cluster's control planes, as far as they are known. */
 function filesOfServers(view: View): readonly { host: HostId; files: FilesFact }[] {
-  return (inventoryIn(view)?.hosts ?? []).flatMap(({ name: host, roles, replaced }) => {
+  return (appliedInventory(view)?.hosts ?? []).flatMap(({ name: host, roles, replaced }) => {
     const files = factIfKnown(view.facts, host, 'files');
     const counts = roles.includes('control-plane') && replaced !== true;
     return counts && files !== undefined ? [{ host, files }] : [];
@@ -80,13 +80,13 @@ export const rotateEncryption: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }
   }
   if ((encryption?.wanted ?? null) === null)
     return [notNow('the encryption is not switched on yet', 'Run keelson apply.')];
-  if (keyRotation !== undefined) return [another(keyRotation)];
+  if (keyRotation !== undefined) return [rotationInProgress(keyRotation)];
   if (rotation !== undefined)
     return [notNow('etcd’s CA is being replaced, and one rotation runs at a time', 'Run keelson rotate etcd-ca.')];
-  const pending = unready(view, 'the encryption key');
+  const pending = otherChangesPending(view, 'the encryption key');
   if (pending.length > 0) return pending;
   if (noteIn(view) === undefined) return [notNow('etcd does not answer', 'Run keelson status.')];
   // A key rotation that is in progress may continue without a ready API server, because an interrupted pass may have left the API servers down.
-  const isDown = clusterOf(view) === null && encryption?.rotation === undefined;
+  const isDown = liveCluster(view) === null && encryption?.rotation === undefined;
   return isDown ? [notNow('no API server is ready', 'Run keelson status.')] : [];
 };

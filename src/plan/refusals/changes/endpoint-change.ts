@@ -6,8 +6,8 @@ import { bypassesProxy } from '../../../desired/proxy.ts';
 import type { Leaving } from '../../../desired/types.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
-import { list } from '../../../model/text.ts';
-import { nodeFactOf } from '../../../state/cluster-view.ts';
+import { joinWords } from '../../../model/text.ts';
+import { liveNodeNamed } from '../../../state/cluster-view.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { droppedName, endpointChange, isOnMachines, runningEndpoint } from '../../../state/network/endpoint-change.ts';
@@ -28,7 +28,7 @@ export const endpointChanges: PlanRefusal = (view) => {
   const [change, running, wanted] = [endpointChange(view), runningEndpoint(view), controlPlaneEndpoint(config)];
   if (change === null)
     return running === undefined || running === null || running === wanted
-      ? [...otherFamily(view), ...ciliumStays(view)]
+      ? [...otherFamily(view), ...ciliumUsesOldEndpoint(view)]
       : [
           refusal(
             'change.endpoint',
@@ -39,16 +39,18 @@ export const endpointChanges: PlanRefusal = (view) => {
   if (going.length > 0)
     return [
       refused(
-        `nodes may still use the address of ${list(going.map(({ host }) => host))}, because not all have moved to ${wanted}`,
+        `nodes may still use the address of ${joinWords(going.map(({ host }) => host))}, because not all have moved to ${wanted}`,
         'Keep these machines in cluster.yaml until keelson apply has moved all nodes, and remove them afterwards.',
       ),
     ];
   // A restore may bring back an old endpoint at any time, also during a rotation.
   if (change === 'published' || (isOnMachines(view) && situationOf(view).goal !== 'upgrade'))
-    return [...proxied(view), ...ciliumStays(view)];
+    return [...endpointBehindProxy(view), ...ciliumUsesOldEndpoint(view)];
   const other = situationOf(view).goal === 'upgrade' ? 'an upgrade' : (rotation ?? keyRotation) && 'a rotation';
   if (other === undefined)
-    return [takenAddress, otherFamily, lostName, proxied, ciliumStays, nodesStay].flatMap((refuse) => refuse(view));
+    return [takenAddress, otherFamily, lostName, endpointBehindProxy, ciliumUsesOldEndpoint, nodesStay].flatMap(
+      (refuse) => refuse(view),
+    );
   const action = 'Finish it with the old spec.controlPlane, and set the endpoint afterwards.';
   return [refused(`a cluster cannot get an endpoint during ${other}`, action)];
 };
@@ -56,7 +58,7 @@ export const endpointChanges: PlanRefusal = (view) => {
 /** Whether nodes may reach the API through a leaving machine. The vault also records control planes that were about to join, and never did. */
 function mayServe(view: View, { host, role }: Leaving): boolean {
   if (isUnreachable(view, host)) return false;
-  if (role === 'control-plane') return isKnown(view, host) || nodeFactOf(view, host) !== undefined;
+  if (role === 'control-plane') return isKnown(view, host) || liveNodeNamed(view, host) !== undefined;
   return role === 'load-balancer';
 }
 
@@ -83,7 +85,7 @@ function otherFamily(view: View): readonly Finding[] {
 }
 
 /** Refuses to give up a name or address that cluster.yaml's own Cilium would keep using. */
-export function ciliumStays(view: View, places = retiredPlaces(view)): readonly Finding[] {
+export function ciliumUsesOldEndpoint(view: View, places = retiredPlaces(view)): readonly Finding[] {
   const { files, releases, config, endpoint, loadBalancer } = view.desired;
   const retired = places.map((place) => parseEndpoint(place)?.host);
   if (retired.length === 0) return [];
@@ -98,10 +100,12 @@ function nodesStay(view: View): readonly Finding[] {
   const { endpoint, loadBalancer } = view.desired;
   const hosts = retiredPlaces(view).map((place) => parseEndpoint(place)?.host);
   const old = hosts.find((host) => host !== endpoint?.host && host !== loadBalancer?.virtualIp);
-  const nodes = unmanagedNodes(view).filter((name) => nodeFactOf(view, name)?.ready === true);
+  const nodes = unmanagedNodes(view).filter((name) => liveNodeNamed(view, name)?.ready === true);
   if (old === undefined || nodes.length === 0) return [];
   const action = `Add ${old} to spec.controlPlane.apiServer.certSANs, and run keelson apply. Remove it again when the kubelet.conf of these Nodes has the new endpoint.`;
-  return [refused(`${list(nodes, 5)}, which cluster.yaml does not list, would lose the old endpoint ${old}`, action)];
+  return [
+    refused(`${joinWords(nodes, 5)}, which cluster.yaml does not list, would lose the old endpoint ${old}`, action),
+  ];
 }
 
 function lostName(view: View): readonly Finding[] {
@@ -127,7 +131,7 @@ export function takenAddress({ desired: { loadBalancer, endpoint }, facts }: Vie
 }
 
 /** Refuses an endpoint that a kubelet or kube-proxy would call through its HTTP proxy. keelson maintains NO_PROXY only with `spec.proxy`. */
-export function proxied(
+export function endpointBehindProxy(
   { desired: { config, endpoint, nodes }, facts }: View,
   withKubeProxy = true,
 ): readonly Finding[] {
@@ -140,6 +144,6 @@ export function proxied(
       .flatMap(([name, noProxy]) => (bypassesProxy(host, noProxy) ? [] : `${name} on ${on}`));
   });
   if (lacking.length === 0) return [];
-  const message = `requests to ${host} would go to an HTTP proxy, because NO_PROXY lacks it: ${list(lacking, 3)}`;
+  const message = `requests to ${host} would go to an HTTP proxy, because NO_PROXY lacks it: ${joinWords(lacking, 3)}`;
   return [refused(message, 'Add the endpoint to NO_PROXY in kubelet.service and in DaemonSet kube-system/kube-proxy.')];
 }

@@ -2,7 +2,7 @@ import { controlPlaneEndpoint, endpointOwner } from '../../../desired/kubeadm-cl
 import { refusal } from '../../../model/finding.ts';
 import { OPERATOR } from '../../../model/ids.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
@@ -12,7 +12,7 @@ import type { PlanRefusal } from '../types.ts';
 export const endpointOfOne: PlanRefusal = (view) => {
   const { config } = view.desired;
   const owner = endpointOwner(config);
-  if (owner === null || wasEverComplete(view) || clusterOf(view) !== null) return [];
+  if (owner === null || wasEverComplete(view) || liveCluster(view) !== null) return [];
   const message = `the endpoint ${controlPlaneEndpoint(config)} is ${owner}’s own address: without that machine nobody would reach the API`;
   return [refusal('endpoint.one-machine', message, OPERATOR)];
 };

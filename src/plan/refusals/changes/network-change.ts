@@ -3,9 +3,9 @@ import { networkManifests } from '../../../desired/network.ts';
 import { FLANNEL_FILE } from '../../../desired/pod-network.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, finding } from '../../../model/finding.ts';
-import { list, sanitizedLine } from '../../../model/text.ts';
+import { joinWords, sanitizedLine } from '../../../model/text.ts';
 import { hasOtherRuntime } from '../../../state/adoption/adopted.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { downMinority } from '../../../state/minority.ts';
 import { endpointChange } from '../../../state/network/endpoint-change.ts';
@@ -46,7 +46,11 @@ export const networkChanges: PlanRefusal = (view) => {
   const down = [...downMinority(view), ...(begun.length > 0 ? [] : view.desired.away.map(({ id }) => id))];
   if (down.length > 0)
     return [
-      refused(change, `keelson cannot reach ${list(down)}`, 'Bring each machine back, or remove it from the cluster.'),
+      refused(
+        change,
+        `keelson cannot reach ${joinWords(down)}`,
+        'Bring each machine back, or remove it from the cluster.',
+      ),
     ];
   if (situationOf(view).goal === 'upgrade') return [refused(change, 'an upgrade is pending', FIRST)];
   const busy = begun.length > 0 ? null : otherWork(view);
@@ -98,7 +102,7 @@ function unknownFiles(view: View, change: NetworkChange): readonly Finding[] {
 
 function ofNewNetwork(view: View, change: NetworkChange): readonly Finding[] {
   const { config, network, podNetwork, releases } = view.desired;
-  const cluster = clusterOf(view);
+  const cluster = liveCluster(view);
   if (!wantsCilium(view) && cluster?.kubeProxy === null)
     return [
       refused(

@@ -16,7 +16,7 @@ import {
 import { isSameAddress } from '../../../state/network/virtual-ip.ts';
 import type { Intent } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
-import { ciliumStays, proxied, takenAddress } from './endpoint-change.ts';
+import { ciliumUsesOldEndpoint, endpointBehindProxy, takenAddress } from './endpoint-change.ts';
 
 /** A relocation removes the causes of these refusals. The plan after it asks them again. */
 const CURED: readonly ErrorCode[] = ['change.address', 'change.endpoint'];
@@ -91,5 +91,8 @@ function endpointProblems(view: View): readonly Finding[] {
 function clientsLeft(view: View): readonly Finding[] {
   const old = adminPlaces(view).filter((place) => movedServer(view, `https://${place}`) !== `https://${place}`);
   if (old.length === 0) return [];
-  return [...ciliumStays(view, old), ...(view.desired.endpoint === null ? [] : proxied(view, false))];
+  return [
+    ...ciliumUsesOldEndpoint(view, old),
+    ...(view.desired.endpoint === null ? [] : endpointBehindProxy(view, false)),
+  ];
 }

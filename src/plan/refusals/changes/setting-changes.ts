@@ -12,13 +12,13 @@ import { settingIn } from '../../../render/cluster-configuration.ts';
 import { type FieldPath, sameValue } from '../../../render/fields.ts';
 import { manifestCommand } from '../../../render/manifest.ts';
 import { hasOtherRuntime, isAdopted } from '../../../state/adoption/adopted.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { lastApplied, possiblyApplied } from '../../../state/last-applied.ts';
 import { networkChange } from '../../../state/network/network-change.ts';
 import { isMarked } from '../../../state/owner.ts';
 import { withRunningSettings } from '../../../state/running-settings.ts';
-import { workedOut } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
+import { computedByKubeadm } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /** Refuses changed node settings that no step can apply to an existing cluster. Otherwise keelson would ignore them silently. */
@@ -129,7 +129,7 @@ function recorded(view: View): Finding[] {
 function ofKubeadmsOwn(view: View): Finding[] {
   const text = view.facts.kube.is === 'known' ? (view.facts.kube.value.cluster?.kubeletConfig ?? '') : '';
   const [before, perhaps] = [lastApplied(view)?.kubelet ?? {}, possiblyApplied(view).kubelet];
-  return [...workedOut].flatMap((name) => {
+  return [...computedByKubeadm].flatMap((name) => {
     const value = perhaps[name];
     if (value === undefined || view.desired.config.spec.kubelet[name] !== undefined) return [];
     const isTold = before[name] !== undefined || sameValue(settingIn(text, [name]), value);
@@ -174,7 +174,7 @@ function replacementKept(view: View): Finding[] {
   const wanted = ownManifests(config, files);
   const where = ciliumNeedsProxy(wanted);
   if (where === null) return [];
-  const { changes, releases } = clusterOf(view) ?? {};
+  const { changes, releases } = liveCluster(view) ?? {};
   const ofCharts = [...(releases?.values() ?? [])].flatMap(({ preview }) => preview?.changes ?? []);
   const live = new Map([...(changes?.values() ?? []), ...ofCharts].map((one) => [identityOf(one.sent), one.live]));
   const running = wanted.map((one) => ({ ...one, object: live.get(identityOf(one.object)) ?? one.object }));

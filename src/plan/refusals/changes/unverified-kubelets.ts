@@ -6,7 +6,7 @@ import type { View } from '../../../facts/types.ts';
 import { refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { parsedFields } from '../../../render/fields.ts';
-import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
+import { liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { factIfKnown, textOn } from '../../../state/fact.ts';
 import { hasMoved } from '../../../state/nodes/kubelet-flags.ts';
 import type { PlanRefusal } from '../types.ts';
@@ -16,7 +16,7 @@ export const unverifiedKubelets: PlanRefusal = (view) => {
   const { config, controlPlanes, nodes } = view.desired;
   if (!hardeningArguments(config, 'apiServer').some(({ name }) => name === KUBELET_CA_FLAG)) return [];
   const isOn = (on: HostId): boolean => textOf(view, on, paths.apiServerManifest).includes(`--${KUBELET_CA_FLAG}=`);
-  const cluster = clusterOf(view);
+  const cluster = liveCluster(view);
   if (cluster === null || [...controlPlanes.keys()].some(isOn)) return [];
   const listed = new Set<string>([
     ...config.spec.hosts.map(({ name }) => name),
@@ -43,7 +43,7 @@ function obstacleOn(view: View, { host, name, address }: Node): string | null {
   const argv = factIfKnown(view.facts, host, 'units')?.get(KUBELET)?.argv ?? [];
   const [flag] = OWN_CERTIFICATE.exec(argv.join(' ')) ?? [];
   if (flag !== undefined) return `${name} has its own ${flag}`;
-  const called = nodeFactOf(view, name)?.address ?? address;
+  const called = liveNodeNamed(view, name)?.address ?? address;
   if (called === address || hasMoved(view, host)) return null;
   return `${name} is called at ${called}, which is not its address in cluster.yaml`;
 }

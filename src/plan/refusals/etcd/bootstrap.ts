@@ -13,7 +13,7 @@ import type { PlanRefusal } from '../types.ts';
  * Refuses a bootstrap unless two things are certain: the vault records no cluster, and no machine has etcd data. Data from an interrupted bootstrap is
  * accepted. keelson recognises such data by its host record on the machine, and by the token in the machine's kubeadm configuration.
  */
-export const founding: PlanRefusal = (view) => {
+export const unsafeBootstrap: PlanRefusal = (view) => {
   if (isBootstrapped(view.desired.cluster.phase)) return [];
   return view.desired.members.flatMap(({ host }) => {
     const facts = view.facts.hosts.get(host);

@@ -1,12 +1,12 @@
 import { memberRole } from '../../../config/members.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { Member } from '../../../desired/types.ts';
-import { inventoryIn } from '../../../facts/inventory.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { quorumOf } from '../../../model/quorum.ts';
-import { list } from '../../../model/text.ts';
+import { joinWords } from '../../../model/text.ts';
 import { isBootstrapped, recordedHosts } from '../../../ports/vault.ts';
 import { kubeadmConfigOn } from '../../../state/etcd/kubeadm-config.ts';
 import { holdsData } from '../../../state/etcd/new-member.ts';
@@ -24,7 +24,7 @@ interface Initial {
  * missing from that list, and could form a second cluster with its own quorum.
  */
 export const initialMembers: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
-  if (intent.restartFounding === true || !isBeginning(view)) return [];
+  if (intent.restartFounding === true || !membersMayHaveStarted(view)) return [];
   const { members } = view.desired;
   const other = members
     .map(({ host }) => beganWith(view, host))
@@ -47,14 +47,14 @@ function unlistedQuorum(view: View): Finding[] {
   const first = recordedHosts(facts.vault.value).filter(({ roles }) => roles.includes(role));
   const unlisted = first.map(({ name }) => name).filter((name) => !desired.members.some(({ host }) => host === name));
   if (unlisted.length < quorumOf(first.length)) return [];
-  const message = `etcd may have been started on ${list(unlisted)}, which cluster.yaml no longer lists: the other members would form a second cluster`;
+  const message = `etcd may have been started on ${joinWords(unlisted)}, which cluster.yaml no longer lists: the other members would form a second cluster`;
   return [refusal('safety.founding-members', message)];
 }
 
 /** Whether members may have started, although the first apply has not finished. In this phase no inventory lists the members yet. */
-export function isBeginning(view: View): boolean {
+export function membersMayHaveStarted(view: View): boolean {
   const { phase } = view.desired.cluster;
-  return phase === 'founding' || (isBootstrapped(phase) && inventoryIn(view) === undefined);
+  return phase === 'founding' || (isBootstrapped(phase) && appliedInventory(view) === undefined);
 }
 
 /** Returns the member list with which a member has started, from the member itself or from its configuration; null when the member has not started yet. */

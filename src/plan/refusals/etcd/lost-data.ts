@@ -4,7 +4,7 @@ import type { ErrorCode } from '../../../model/codes.ts';
 import { type Finding, finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { quorumOf } from '../../../model/quorum.ts';
-import { list } from '../../../model/text.ts';
+import { joinWords } from '../../../model/text.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { lossOf } from '../../../state/etcd/lost-member.ts';
 import { memberHealth } from '../../../state/etcd/member-health.ts';
@@ -17,7 +17,7 @@ import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
-import { initialMembers, isBeginning } from './initial-members.ts';
+import { initialMembers, membersMayHaveStarted } from './initial-members.ts';
 
 /**
  * Refuses the plan when etcd members of a bootstrapped cluster have lost their data and cannot be replaced. keelson never starts or bootstraps a member again
@@ -74,9 +74,9 @@ function withoutQuorum(view: View, losses: Losses): Finding[] {
   const all = voters(view);
   const emptied = former.filter(({ host }) => isEmpty(view, host)).map(({ host }) => host);
   const able = all.filter(({ host }) => lossOf(view, host) !== 'data' && !emptied.includes(host));
-  if (able.length >= quorumOf(all.length) && !isBeginning(view)) return [];
+  if (able.length >= quorumOf(all.length) && !membersMayHaveStarted(view)) return [];
   if (aside.length > 0) return [unfinished('safety.data-gone', aside)];
-  if (isBeginning(view)) return gone.map(lostTooEarly);
+  if (membersMayHaveStarted(view)) return gone.map(lostTooEarly);
   // If no member in cluster.yaml has lost its data (`gone` is empty), the refusals name the leaving members that have lost theirs. Those members still count
   // towards the quorum.
   const lost = gone.length > 0 ? gone : all.filter(({ host }) => emptied.includes(host) && !isUnreachable(view, host));
@@ -95,7 +95,7 @@ function listAgain(view: View, { members, gone, former }: Losses): { action?: st
   const kept = members.length - gone.length;
   const isRestored = held.some(({ host }) => host === restoredOn(view));
   const helps = isRestored || (held.length > 0 && kept + held.length >= quorumOf(members.length + former.length));
-  const action = `Put ${list(held.map(({ host }) => host))} back into cluster.yaml, and run keelson apply. When etcd works, keelson apply can remove machines.`;
+  const action = `Put ${joinWords(held.map(({ host }) => host))} back into cluster.yaml, and run keelson apply. When etcd works, keelson apply can remove machines.`;
   return helps ? { action } : {};
 }
 

@@ -3,7 +3,7 @@ import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { quorumOf } from '../../../model/quorum.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { lossOf } from '../../../state/etcd/lost-member.ts';
 import { currentLists } from '../../../state/etcd/member-lists.ts';
 import { holdsData, presentMembers, voters } from '../../../state/etcd/new-member.ts';
@@ -38,7 +38,7 @@ export const lostQuorum: PlanRefusal<IntentOf<'apply'>> = (view) => {
 /** Refuses if the quorum needs leaving members whose machine answers while their etcd does not, as after their certificates have expired. */
 function needsRepair(view: View, able: readonly Member[], quorum: number): Finding[] {
   // API servers can keep a working etcd that keelson cannot reach.
-  if (clusterOf(view) !== null || view.facts.etcd.is !== 'known') return [];
+  if (liveCluster(view) !== null || view.facts.etcd.is !== 'known') return [];
   const { endpoints } = view.facts.etcd.value;
   const broken = able
     .map(({ host }) => host)

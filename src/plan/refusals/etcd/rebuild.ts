@@ -1,7 +1,7 @@
-import { inventoryIn } from '../../../facts/inventory.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import { refusal } from '../../../model/finding.ts';
 import { compareVersions, minorOf } from '../../../model/version.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { memberHealth } from '../../../state/etcd/member-health.ts';
 import { holdsData } from '../../../state/etcd/new-member.ts';
 import { hasOurRecord } from '../../../state/owner.ts';
@@ -27,7 +27,7 @@ const heldElsewhere: RestoreRefusal = (view, { destroyed }) => {
   const works = held.some(({ host, member }) => member !== null && memberHealth(view, host) === null);
   const names = held.map(({ host }) => host).join(', ');
   const action =
-    works && (nodes.length === 0 || clusterOf(view) !== null)
+    works && (nodes.length === 0 || liveCluster(view) !== null)
       ? 'Run keelson apply, which moves the data to the machines in cluster.yaml. After that you can restore a backup there.'
       : `Put ${names} back into cluster.yaml, then run the same command again. Afterwards keelson apply can remove them. If these machines never come back, switch them off instead, and name each with --destroyed.`;
   return held.map(({ host }) => {
@@ -40,7 +40,7 @@ const heldElsewhere: RestoreRefusal = (view, { destroyed }) => {
 
 /** Refuses to rebuild a lost cluster with an older minor version. Its workers still run, and a kubelet must not be newer than an API server. */
 const olderVersion: RestoreRefusal = (view) => {
-  const before = inventoryIn(view)?.kubernetesVersion;
+  const before = appliedInventory(view)?.kubernetesVersion;
   const { nodes, config } = view.desired;
   const now = config.spec.kubernetesVersion;
   if (before === undefined || minorOf(now) >= minorOf(before) || !nodes.some(({ role }) => role === 'worker'))

@@ -4,7 +4,7 @@ import { isBootstrapped } from '../../../ports/vault.ts';
 import { currentLists, memberLists } from '../../../state/etcd/member-lists.ts';
 import { isMember } from '../../../state/etcd/new-member.ts';
 import type { PlanRefusal } from '../types.ts';
-import { isBeginning } from './initial-members.ts';
+import { membersMayHaveStarted } from './initial-members.ts';
 
 /**
  * Refuses a restore while etcd has a voter that keelson does not know, for example because the vault is an old copy. The restore would neither stop that member
@@ -18,7 +18,7 @@ export const missedVoters: PlanRefusal = (view, intent) =>
  * machine was then removed from cluster.yaml.
  */
 export const unknownMembers: PlanRefusal = (view) => {
-  if (!isBootstrapped(view.desired.cluster.phase) || isBeginning(view)) return [];
+  if (!isBootstrapped(view.desired.cluster.phase) || membersMayHaveStarted(view)) return [];
   const { members, leaving } = view.desired;
   const known = [...members, ...leaving.flatMap(({ member }) => (member === null ? [] : [member]))];
   const [list = [], ...others] = memberLists(view);

@@ -1,10 +1,10 @@
-import { inventoryIn } from '../../../facts/inventory.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { list } from '../../../model/text.ts';
+import { joinWords } from '../../../model/text.ts';
 import { recordedHosts } from '../../../ports/vault.ts';
-import { balances } from '../../../steps/load-balancer/load-balancer-leave.ts';
+import { runsBalancer } from '../../../steps/load-balancer/load-balancer-leave.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
@@ -13,13 +13,13 @@ import type { PlanRefusal } from '../types.ts';
  */
 export const abandonedBalancer: PlanRefusal = (view) => {
   const { desired, facts } = view;
-  if (desired.loadBalancer === null || inventoryIn(view) !== undefined) return [];
-  const former = desired.machines.find(({ id }) => balances(view, id) && !isBalancer(view, id));
+  if (desired.loadBalancer === null || appliedInventory(view) !== undefined) return [];
+  const former = desired.machines.find(({ id }) => runsBalancer(view, id) && !isBalancer(view, id));
   if (former !== undefined) return [stillBalances(former.id)];
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : {};
   const begun = recordedHosts(vault).filter(({ roles }) => roles.includes('load-balancer'));
   if (begun.length === 0 || begun.some(({ name }) => desired.machines.some(({ id }) => id === name))) return [];
-  const names = list(begun.map(({ name }) => name));
+  const names = joinWords(begun.map(({ name }) => name));
   const message = `${names}, which cluster.yaml no longer lists, may hold the virtual IP, and cannot leave before an apply has finished`;
   const action = `Put ${names} back into cluster.yaml, and run keelson apply. Afterwards you can change the load balancer. If a machine is permanently lost, list a new one under its name.`;
   return [{ ...refusal('load-balancer.unknown-peer', message), action }];

@@ -6,7 +6,7 @@ import { refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { isDropped, keyIds } from '../../../ports/history.ts';
 import { kubeadmBegan } from '../../../state/cluster-complete.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { clustersAside } from '../../../state/etcd/set-aside-data.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { historyOf } from '../../../state/history.ts';
@@ -102,7 +102,7 @@ function joinedByHand(view: View, { host, name, role }: Node): Finding[] {
 function registeredAs(view: View, host: Node['host']): string | null {
   const machine = factIfKnown(view.facts, host, 'machine');
   if (machine === undefined) return null;
-  const nodes = [...(clusterOf(view)?.nodes ?? [])];
+  const nodes = [...(liveCluster(view)?.nodes ?? [])];
   return nodes.find(([, { machineId }]) => machineId === machine.machineId)?.[0] ?? null;
 }
 

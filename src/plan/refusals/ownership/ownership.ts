@@ -1,4 +1,4 @@
-import { inventoryIn } from '../../../facts/inventory.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import type { Finding } from '../../../model/finding.ts';
 import { refusal } from '../../../model/finding.ts';
@@ -69,7 +69,7 @@ export const formerOwnership: PlanRefusal<IntentOf<'restore'>> = (view, { destro
  * to somebody else.
  */
 function another(view: View, host: HostId): Finding[] {
-  const before = inventoryIn(view)?.hosts.find(({ name }) => name === host);
+  const before = appliedInventory(view)?.hosts.find(({ name }) => name === host);
   const machine = factIfKnown(view.facts, host, 'machine');
   if (before === undefined || machine === undefined || before.replaced === true) return [];
   const { machineId } = machine;

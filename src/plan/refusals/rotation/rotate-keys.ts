@@ -2,36 +2,37 @@ import { commandOf, keyTitles, signerOf } from '../../../desired/key-rotation.ts
 import type { View } from '../../../facts/types.ts';
 import { hasExpired } from '../../../model/authority.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
-import { list } from '../../../model/text.ts';
+import { joinWords } from '../../../model/text.ts';
 import type { KeyRotation } from '../../../ports/key-rotation.ts';
 import { formerSigns } from '../../../ports/rotation.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { keysLacking } from '../../../state/keys/key-rotation.ts';
 import { versionChangeOf } from '../../../state/software/upgrade.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
 import { unusableSuccessors } from '../vault/company-ca.ts';
-import { another, notNow, unready } from './rotate-now.ts';
+import { notNow, otherChangesPending, rotationInProgress } from './rotate-now.ts';
 
 /** Refuses to begin, continue or undo a rotation of Kubernetes' keys when the state of the cluster or of the rotation does not allow that. */
 export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, stolen, keys = [] }) => {
   const { rotation, keyRotation, nodes } = view.desired;
-  const what = list(keys.map((name) => keyTitles[name]));
+  const what = joinWords(keys.map((name) => keyTitles[name]));
   if (nodes.length === 0) return [notNow(`cluster.yaml lists no control plane, so there is no ${what.slice(4)}`, ETCD)];
   if (rotation !== undefined) return [notNow('etcd’s CA is being replaced, and one rotation runs at a time', ETCD)];
   if (keyRotation === undefined && undo === true)
     return [refusal('rotate.direction', `no rotation of ${what} is in progress, so nothing can be undone`)];
-  if (keyRotation !== undefined && keys.join() !== [...keyRotation.others.keys()].join()) return [another(keyRotation)];
+  if (keyRotation !== undefined && keys.join() !== [...keyRotation.others.keys()].join())
+    return [rotationInProgress(keyRotation)];
   const wrong =
     keyRotation === undefined
       ? unusableSuccessors(view, keys, stolen === true)
       : wrongDirection(view, keyRotation, undo === true);
   if (wrong.length > 0) return wrong;
-  const pending = [...unready(view, what), ...(keyRotation === undefined ? unprovable(view, keys) : [])];
+  const pending = [...otherChangesPending(view, what), ...(keyRotation === undefined ? unprovable(view, keys) : [])];
   if (pending.length > 0) return pending;
   // An interrupted rotation may have left the API servers down. So no API server has to be ready to undo the rotation, or to finish its current phase.
   const isRepair = keyRotation !== undefined && (undo === true || keysLacking(view).length > 0);
-  return clusterOf(view) === null && !isRepair ? [notNow('no API server is ready', 'Run keelson status.')] : [];
+  return liveCluster(view) === null && !isRepair ? [notNow('no API server is ready', 'Run keelson status.')] : [];
 };
 
 /** Refuses an upgrade during a rotation, because kubeadm would write only one of the two CAs into the files and objects that it renews. */

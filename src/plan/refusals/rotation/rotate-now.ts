@@ -1,15 +1,15 @@
 import { commandOf, keyTitles } from '../../../desired/key-rotation.ts';
-import { inventoryIn } from '../../../facts/inventory.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
-import { list } from '../../../model/text.ts';
+import { joinWords } from '../../../model/text.ts';
 import type { KeyRotation } from '../../../ports/key-rotation.ts';
 import { versionChangeOf } from '../../../state/software/upgrade.ts';
 
 /** Refuses a rotation while other changes to the cluster are pending. `what` tells the user what the rotation would replace, such as "the encryption key". */
-export function unready(view: View, what: string): Finding[] {
+export function otherChangesPending(view: View, what: string): Finding[] {
   const { desired } = view;
-  const known = inventoryIn(view)?.hosts.map(({ name }) => name) ?? [];
+  const known = appliedInventory(view)?.hosts.map(({ name }) => name) ?? [];
   const joining = desired.machines.find(({ id }) => !known.includes(id));
   const [leaving] = desired.leaving;
   const why =
@@ -26,8 +26,8 @@ export function unready(view: View, what: string): Finding[] {
 }
 
 /** Returns the refusal of a new rotation while `keyRotation`, a rotation of Kubernetes' keys, is in progress. */
-export function another(keyRotation: KeyRotation): Finding {
-  const what = list([...keyRotation.others.keys()].map((name) => keyTitles[name]));
+export function rotationInProgress(keyRotation: KeyRotation): Finding {
+  const what = joinWords([...keyRotation.others.keys()].map((name) => keyTitles[name]));
   return notNow(
     `a rotation of ${what} is in progress, and one rotation runs at a time`,
     `Run ${commandOf(keyRotation)} until it finishes.`,

@@ -5,7 +5,7 @@ import { type Finding, refusal } from '../../../model/finding.ts';
 import { formerSigns, type Rotation } from '../../../ports/rotation.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
-import { another, unready } from './rotate-now.ts';
+import { otherChangesPending, rotationInProgress } from './rotate-now.ts';
 
 /** Refuses to rotate etcd's CA while other changes to the cluster are pending. Also refuses to continue or undo a rotation when its state does not allow that. */
 export const rotate: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
@@ -13,7 +13,8 @@ export const rotate: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
   const { vault } = view.facts;
   // A rotation of Kubernetes' keys prevents a new rotation of etcd's CA. But a recovered vault may record both rotations as in progress. In that case the
   // rotation of etcd's CA may continue, because it must finish before the other.
-  if (view.desired.keyRotation !== undefined && rotation === undefined) return [another(view.desired.keyRotation)];
+  if (view.desired.keyRotation !== undefined && rotation === undefined)
+    return [rotationInProgress(view.desired.keyRotation)];
   const isHeld = configuredCa !== null && caCertificate !== null && isSameCertificate(configuredCa, caCertificate);
   if (isHeld && rotation === undefined)
     return [refusal('rotate.own-ca', `etcd has the CA in ${config.spec.pki.ca?.certificate} already`)];
@@ -24,7 +25,7 @@ export const rotate: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
     undo === true,
     vault.is === 'known' ? new Date(vault.at) : null,
   );
-  return wrong.length > 0 ? wrong : unready(view, 'etcd’s CA');
+  return wrong.length > 0 ? wrong : otherChangesPending(view, 'etcd’s CA');
 };
 
 /** Refuses to continue or to undo a rotation when its state does not allow that. */

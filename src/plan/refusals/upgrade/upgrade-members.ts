@@ -2,7 +2,7 @@ import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { OPERATOR } from '../../../model/ids.ts';
 import { compareVersions } from '../../../model/version.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { replacements } from '../../../state/control-plane/lost-control-plane.ts';
 import { votersLeft } from '../../../state/etcd/leaving-members.ts';
 import { restoredOn } from '../../../state/etcd/restored-on.ts';
@@ -20,7 +20,7 @@ import type { PlanRefusal } from '../types.ts';
 export const upgradeMembers: PlanRefusal = (view, intent) => {
   const change = versionChangeOf(view);
   if (change === null) return [];
-  const late = restoredOn(view) !== undefined && clusterOf(view) === null ? upgradeAfterRestore(view, intent) : [];
+  const late = restoredOn(view) !== undefined && liveCluster(view) === null ? upgradeAfterRestore(view, intent) : [];
   if (late.length > 0) return late;
   const joining = replacements(view);
   const [next] = intermediateMinors(view, change);

@@ -1,12 +1,12 @@
-import { components } from '../../../desired/components.ts';
-import { inventoryIn } from '../../../facts/inventory.ts';
+import { staticPodComponents } from '../../../desired/components.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import type { Finding } from '../../../model/finding.ts';
 import { refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { quote } from '../../../model/shell-word.ts';
 import { compareVersions, isSameMinor, minorOf } from '../../../model/version.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { lacksControlPlanes } from '../../../state/control-plane/control-plane.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
@@ -25,7 +25,7 @@ function leavingServers(view: View): readonly string[] {
   // before it ran any component.
   const hasNone = (host: HostId): boolean => {
     const node = factIfKnown(view.facts, host, 'node');
-    return node !== undefined && components.every((name) => node?.manifests.has(name) === false);
+    return node !== undefined && staticPodComponents.every((name) => node?.manifests.has(name) === false);
   };
   return view.desired.leaving
     .filter(({ host, role }) => role === 'control-plane' && !isUnreachable(view, host) && !hasNone(host))
@@ -43,7 +43,7 @@ function kubeletsBehind(view: View, to: string): readonly string[] {
   const dead = new Set<string>(
     view.desired.leaving.filter(({ host }) => isUnreachable(view, host)).map(({ host }) => host),
   );
-  return [...(clusterOf(view)?.nodes ?? [])]
+  return [...(liveCluster(view)?.nodes ?? [])]
     .filter(([name, { kubeletVersion }]) => !dead.has(name) && minorOf(to) - minorOf(kubeletVersion) > MOST_BEHIND)
     .map(([name, { kubeletVersion }]) => `${name} has ${kubeletVersion}`);
 }
@@ -67,7 +67,7 @@ export function versionPath(view: View): readonly Finding[] {
     return [{ ...refusal('change.kubernetes-version', message), action }];
   }
   const minors = minorOf(to) - minorOf(from);
-  const recorded = inventoryIn(view)?.kubernetesVersion ?? from;
+  const recorded = appliedInventory(view)?.kubernetesVersion ?? from;
   const way = intermediateMinors(view, change);
   if (minors > MOST_BEHIND) {
     const action = `Write a version of v1.${minorOf(from) + MOST_BEHIND} or older into spec.kubernetesVersion, apply it, and go on from there.`;

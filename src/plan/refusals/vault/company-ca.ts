@@ -19,7 +19,7 @@ import type { View } from '../../../facts/types.ts';
 import { excludedNames } from '../../../model/authority.ts';
 import { covers } from '../../../model/ca-chain.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
-import { list } from '../../../model/text.ts';
+import { joinWords } from '../../../model/text.ts';
 import { certificatesIn } from '../../../model/trusted.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import type { ClusterKeyName } from '../../../ports/vault.ts';
@@ -70,7 +70,7 @@ export function unusableSuccessors(view: View, keys: readonly ClusterKeyName[], 
   const fields = companyCaNames
     .filter((name) => keys.includes(name) && caFilesOf(desired.config, name) !== undefined)
     .map((name) => `spec.pki.${companyCaFields[name]}`);
-  const action = `To go on now, remove ${list(fields)} from cluster.yaml, and run the same command: keelson then creates its own CAs. Until then the thief can still use ${list(keys.map((name) => keyTitles[name]))}. You can change to a new CA of your company later.`;
+  const action = `To go on now, remove ${joinWords(fields)} from cluster.yaml, and run the same command: keelson then creates its own CAs. Until then the thief can still use ${joinWords(keys.map((name) => keyTitles[name]))}. You can change to a new CA of your company later.`;
   return found.map((one) => ({ ...one, action }));
 }
 

@@ -1,6 +1,6 @@
 import { memberRole } from '../../../config/members.ts';
 import type { Member } from '../../../desired/types.ts';
-import { inventoryIn } from '../../../facts/inventory.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
@@ -82,7 +82,7 @@ function knownMembers({ desired, facts }: View): readonly HostId[] {
 function votersAmong(view: View, known: readonly HostId[], alive: readonly HostId[]): readonly string[] {
   const on = restoredOn(view);
   if (on !== undefined) return [...new Set([...alive, on])];
-  const applied = new Set(inventoryIn(view)?.hosts.map(({ name }) => name));
+  const applied = new Set(appliedInventory(view)?.hosts.map(({ name }) => name));
   // A machine that somebody has cleared with `kubeadm reset` is no voter, because that command also removes the member from etcd.
   const counts = (host: HostId): boolean => applied.has(host) && !wasCleared(view, host);
   return known.filter((host) => alive.includes(host) || counts(host));

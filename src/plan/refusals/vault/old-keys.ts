@@ -1,5 +1,5 @@
 import { trustedPublicKeys } from '../../../desired/key-rotation.ts';
-import { inventoryIn } from '../../../facts/inventory.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
@@ -12,7 +12,7 @@ import { markOn, type RotationMark } from '../../../state/keys/key-files.ts';
  * keelson would give a control plane keys that the other control planes no longer trust.
  */
 export function oldKeys(view: View): Finding[] {
-  const applied = inventoryIn(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
+  const applied = appliedInventory(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
   for (const { name: host } of applied) {
     const mark = markOn(view, host);
     if (mark === null || !isLater(view, mark)) continue;
@@ -29,7 +29,7 @@ function isLater(view: View, mark: RotationMark): boolean {
   if (keyRotation !== undefined && mark.begunAt > keyRotation.begunAt) return true;
   // If the rotation began before the last apply, only the key that signs is compared. A vault that was recovered during a rotation lacks the second trusted
   // key, but must not count as outdated.
-  const isAfterApply = mark.begunAt > (inventoryIn(view)?.appliedAt ?? '');
+  const isAfterApply = mark.begunAt > (appliedInventory(view)?.appliedAt ?? '');
   return clusterKeyNames.some((name) => {
     const known: readonly (string | null)[] = trustedPublicKeys(desired, name).map(publicKeySha256);
     const trusted = Array.isArray(mark.keys[name]) ? mark.keys[name] : [];

@@ -1,9 +1,9 @@
 import { etcdCa } from '../../../desired/certificates.ts';
-import { inventoryIn } from '../../../facts/inventory.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { list } from '../../../model/text.ts';
+import { joinWords } from '../../../model/text.ts';
 import { BEFORE_RESTORE } from '../../../ports/commands/etcd/restore.ts';
 import { isStolen } from '../../../ports/history.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
@@ -16,8 +16,8 @@ import { hasLostRecord, isKnownMachine } from '../../../state/nodes/known-machin
 import { hasOurRecord } from '../../../state/owner.ts';
 import { oldEncryption } from '../changes/encryption.ts';
 import type { PlanRefusal } from '../types.ts';
-import { oldAuthority } from './old-authority.ts';
 import { oldKeys } from './old-keys.ts';
+import { outdatedEtcdCa } from './outdated-etcd-ca.ts';
 
 /**
  * Refuses an outdated copy of the vault: one that was made before the last restore, a key rotation or `keelson release`. For example, a restore gives the
@@ -29,7 +29,7 @@ export const oldVault: PlanRefusal = (view) => {
   if (!isBootstrapped(phase) || present === null) return [];
   const rotated = [
     ...beforeRelease(view),
-    ...oldAuthority(view),
+    ...outdatedEtcdCa(view),
     ...oldKeys(view),
     ...oldEncryption(view),
     ...oldHistory(view),
@@ -74,7 +74,7 @@ function restoredElsewhere(view: View, present: string): Finding[] {
   if (first === undefined || restoredOn(view) !== undefined) return [];
   if (!known.every((host) => isBetween(view, host) && !hasUnused(view, host))) return [];
   const { dataDir } = config.spec.etcd;
-  const message = `a restore has stopped etcd on ${list(known)}, and the restored data is on no machine that cluster.yaml or this copy of the vault knows`;
+  const message = `a restore has stopped etcd on ${joinWords(known)}, and the restored data is on no machine that cluster.yaml or this copy of the vault knows`;
   const action = `Use the newest cluster.yaml and vault directory. If these are the newest, somebody has deleted the restored data: on ${first}, move ${dataDir}/${BEFORE_RESTORE}${present}/member back to ${dataDir}, and then run keelson restore.`;
   return [{ ...refusal('safety.vault-old', message), action }];
 }
@@ -107,7 +107,7 @@ function servedInstead(
  */
 function oldHistory(view: View): Finding[] {
   const stolenOn = (host: HostId) => historyOn(view, host)?.thefts.flatMap(({ keys }) => keys) ?? [];
-  const applied = inventoryIn(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
+  const applied = appliedInventory(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
   const host = applied.find(({ name }) => stolenOn(name).some((id) => !isStolen(historyOf(view), id)))?.name;
   if (host === undefined) return [];
   return [

@@ -8,7 +8,7 @@ import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { workersBehind } from '../../../state/software/workers-behind.ts';
 import { clusterIdentity } from '../../../steps/etcd/cluster-identity.ts';
-import { kubeletFilesClosed } from '../../../steps/kubernetes/kubelet/kubelet-files-closed.ts';
+import { kubeletFilesClosed } from '../../../steps/kubernetes/kubelet/kubelet-file-modes.ts';
 import { dnsSized } from '../../../steps/kubernetes/node/dns-sized.ts';
 import { joinTokensRemoved } from '../../../steps/kubernetes/node/join-tokens-removed.ts';
 import { addonsApplied } from '../../../steps/objects/addons-applied.ts';
@@ -16,28 +16,28 @@ import { rightsGiven } from '../../../steps/objects/rights-given.ts';
 import { addonsReadable } from '../../../steps/objects/some-addons.ts';
 import { isUpgradeLeft, upgradeRemoved } from '../../../steps/upgrade/upgrade-removed.ts';
 import { inventory } from '../../../steps/vault/inventory.ts';
-import { keepersOfCopies, vaultCopied } from '../../../steps/vault/vault-copied.ts';
+import { vaultCopied, vaultCopyHosts } from '../../../steps/vault/vault-copied.ts';
 import { vaultReseal } from '../../../steps/vault/vault-reseal.ts';
-import { type Add, type Candidate, candidateList } from '../../candidate.ts';
-import { excludedNodes } from '../../held.ts';
-import { makeBackupKey, scheduleBackups } from './backups.ts';
-import { makeCluster } from './cluster.ts';
-import { convertLayout } from './conversion.ts';
-import { completePass } from './encryption.ts';
-import { retireEndpoint } from './endpoint.ts';
-import { defragment, letWrite, raiseQuota } from './etcd-space.ts';
-import { makeEtcd } from './external-etcd.ts';
-import { signKubelets } from './kubelet-serving.ts';
-import { leaveMachines } from './leaving.ts';
-import { checkObjects } from './lost-objects.ts';
-import { claims, repairCertificates } from './machines.ts';
-import { closeMetrics, openMetrics } from './monitoring.ts';
-import { replaceNetwork } from './network-change.ts';
-import { relocate } from './relocation.ts';
-import { revokeRights } from './revocation.ts';
-import { upgradeCluster } from './upgrade.ts';
-import { upgradeBehind } from './upgrade-workers.ts';
-import { scheduleUpkeep } from './upkeep-schedule.ts';
+import { type AddStep, type Candidate, candidateList } from '../../candidate.ts';
+import { excludedNodes } from '../../excluded-nodes.ts';
+import { changeAddresses } from './modes/change-addresses.ts';
+import { convertLayout } from './modes/convert-layout.ts';
+import { replaceCni } from './modes/replace-cni.ts';
+import { upgradeCluster } from './modes/upgrade.ts';
+import { setUpExternalEtcd } from './phases/external-etcd.ts';
+import { makeCluster } from './phases/init-control-plane.ts';
+import { removeMachines } from './phases/remove-machines.ts';
+import { makeBackupKey, scheduleBackups } from './tasks/backups.ts';
+import { completePass } from './tasks/encryption.ts';
+import { retireEndpoint } from './tasks/endpoint.ts';
+import { clearEtcdAlarms, defragment, raiseEtcdQuota } from './tasks/etcd-space.ts';
+import { signKubelets } from './tasks/kubelet-serving.ts';
+import { checkObjects } from './tasks/lost-objects.ts';
+import { claims, repairCertificates } from './tasks/machines.ts';
+import { scheduleMaintenance } from './tasks/maintenance-schedule.ts';
+import { closeMetrics, openMetrics } from './tasks/monitoring.ts';
+import { revokeRights } from './tasks/revocation.ts';
+import { upgradeOutdatedWorkers } from './tasks/upgrade-workers.ts';
 
 /**
  * Lists, in order, all steps that create a cluster or update it to match cluster.yaml. The listed steps wait for the steps whose keys are in `after`. The nodes
@@ -53,33 +53,35 @@ export function applyCandidates(
   const network = api === 'answers' ? networkChange(view) : null;
   const members = view.desired.members.map(({ host }) => host);
   if (layout === 'installer') convertLayout(view, after, add);
-  else if (isRelocating(view)) relocate(view, after, add);
+  else if (isRelocating(view)) changeAddresses(view, after, add);
   else if (etcd === 'needs-certificates') repairCertificates(view, members, claims(after, add), add);
-  else if (awaitingQuota(view).length > 0) raiseQuota(view, after, add);
+  else if (awaitingQuota(view).length > 0) raiseEtcdQuota(view, after, add);
   else if (change !== null) upgradeCluster(view, change, held, add);
-  else if (network !== null) replaceNetwork(view, network, after, add);
-  else upgradeBehind(view, held, [converge(view, after, add, found)], add);
+  else if (network !== null) replaceCni(view, network, after, add);
+  else upgradeOutdatedWorkers(view, held, [converge(view, after, add, found)], add);
   checkObjects(found, add);
   return found;
 }
 
 /** Lists the steps that bootstrap a new cluster or maintain an existing one. Returns the key of the step that writes the inventory. */
-function converge(view: View, after: readonly string[], add: Add, found: readonly Candidate[]): string {
+function converge(view: View, after: readonly string[], add: AddStep, found: readonly Candidate[]): string {
   const identified = add(clusterIdentity, OPERATOR, after, 'everything else refers to the cluster’s identity');
-  const [identity = identified] = letWrite(view, [identified], add);
+  const [identity = identified] = clearEtcdAlarms(view, [identified], add);
   revokeRights(view, [identity], add);
   if (resealNeeded(view)) add(vaultReseal, OPERATOR, [identity], 'spec.vault.recipients says who can open it');
   const { members, nodes, config } = view.desired;
   const external = members.length > 0 && config.spec.etcd.topology === 'external';
-  const etcd = external ? makeEtcd(view, identity, add) : [];
+  const etcd = external ? setUpExternalEtcd(view, identity, add) : [];
   if (awaitsRestoredData(view)) return etcd.at(-1) ?? identity;
   const before = [...etcd, ...closeMetrics(view, [identity], add)];
-  // If there are nodes, `makeCluster` calls `leaveMachines` later, because the API servers must know etcd's new members before the old ones leave.
+  // If there are nodes, `makeCluster` calls `removeMachines` later, because the API servers must know etcd's new members before the old ones leave.
   const done =
-    nodes.length === 0 ? leaveMachines(view, before, add) : closeCluster(makeCluster(view, identity, before, add), add);
+    nodes.length === 0
+      ? removeMachines(view, before, add)
+      : closeCluster(makeCluster(view, identity, before, add), add);
   const last = defragment(view, done, add);
   const access = members.length === 0 ? [] : makeBackupKey(view, last, add);
-  const kept = scheduleUpkeep(view, last, add, found);
+  const kept = scheduleMaintenance(view, last, add, found);
   // Upgrade files remain on a node if an apply was interrupted after the upgrade, or if the upgrade was abandoned.
   for (const { host } of nodes)
     if (isUpgradeLeft(view, host) && !workersBehind(view).has(host))
@@ -95,7 +97,7 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
   });
   completePass(view, [recorded], add);
   // Enabling scheduled backups starts the first backup at once. That backup must include the new inventory, so the vault is copied to the machines first.
-  const copied = keepersOfCopies(view).map((on) =>
+  const copied = vaultCopyHosts(view).map((on) =>
     add(vaultCopied, on, [recorded], 'the vault may be lost, or an old copy of it used', { after: 'inventory' }),
   );
   scheduleBackups(view, [recorded, ...copied], add);
@@ -112,7 +114,7 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
   return recorded;
 }
 
-function addExtras(view: View, after: readonly string[], add: Add): void {
+function addExtras(view: View, after: readonly string[], add: AddStep): void {
   const { config, nodes } = view.desired;
   openMetrics(view, after, add);
   signKubelets(view, 'last', after, add);
@@ -120,7 +122,7 @@ function addExtras(view: View, after: readonly string[], add: Add): void {
     for (const { host } of nodes) add(kubeletFilesClosed, host, after, 'spec.hardening asks for it');
 }
 
-function closeCluster(made: readonly string[], add: Add): readonly string[] {
+function closeCluster(made: readonly string[], add: AddStep): readonly string[] {
   return [add(joinTokensRemoved, OPERATOR, made, 'whoever has one may join')];
 }
 

@@ -9,15 +9,15 @@ import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-serv
 import { kubeletConfig } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
 import { joinTokensRemoved } from '../../../steps/kubernetes/node/join-tokens-removed.ts';
 import { rightsGiven } from '../../../steps/objects/rights-given.ts';
-import { type Add, type Candidate, candidateList } from '../../candidate.ts';
+import { type AddStep, type Candidate, candidateList } from '../../candidate.ts';
 import { withoutUnreachable } from '../../unreachable.ts';
-import { signKubelets } from './kubelet-serving.ts';
-import { forgetDead, leaveMachines } from './leaving.ts';
-import { checkObjects, putBackObjects } from './lost-objects.ts';
-import { claims, prepareNode, repairCertificates } from './machines.ts';
-import { joinNodes, seeNodes } from './nodes.ts';
-import { renewals } from './renewals.ts';
-import { revokeRights } from './revocation.ts';
+import { joinNodes, verifyNodes } from './phases/configure-nodes.ts';
+import { removeDeadMachines, removeMachines } from './phases/remove-machines.ts';
+import { signKubelets } from './tasks/kubelet-serving.ts';
+import { checkObjects, putBackObjects } from './tasks/lost-objects.ts';
+import { claims, prepareNode, repairCertificates } from './tasks/machines.ts';
+import { renewals } from './tasks/renewals.ts';
+import { revokeRights } from './tasks/revocation.ts';
 
 /** Lists the steps of `apply` that do not need the machines in `down`. None stops an etcd member or an API server. */
 export function candidatesWithout(view: View, down: readonly HostId[]): readonly Candidate[] {
@@ -37,25 +37,25 @@ export function candidatesWithout(view: View, down: readonly HostId[]): readonly
   if (!isPending(view)) {
     const whole = putBackObjects(view, renewed, add);
     const signed = signKubelets(withoutUnreachable(view, down), 'first', whole, add);
-    const kept = keepWorkers(view, [...forgetDead(view, whole, add), ...signed], add);
+    const kept = reconcileWorkers(view, [...removeDeadMachines(view, whole, add), ...signed], add);
     signKubelets(withoutUnreachable(view, down), 'last', kept, add);
-    leaveMachines(view, kept, add);
+    removeMachines(view, kept, add);
   }
   add(rightsGiven, OPERATOR, renewed, 'users need their permissions to work with the cluster');
   checkObjects(found, add);
   return found;
 }
 
-function keepWorkers(all: View, after: readonly string[], add: Add): readonly string[] {
+function reconcileWorkers(all: View, after: readonly string[], add: AddStep): readonly string[] {
   const others = [...all.desired.controlPlanes.keys()];
   const view = withoutUnreachable(all, others);
   const claimOf = claims(after, add);
   const prepared = new Map(
     view.desired.nodes.map(({ host }) => [host, prepareNode(all, host, [claimOf(host)], claimOf(host), add).ready]),
   );
-  const site = { view, add, made: true, standing: [], ready: (on: HostId) => prepared.get(on) ?? [] };
+  const context = { view, add, made: true, standing: [], ready: (on: HostId) => prepared.get(on) ?? [] };
   const told = [add(kubeletConfig, OPERATOR, after, 'machines that join later read these settings')];
-  const { settings, kept } = joinNodes(site, { reached: told, upkept: true }, { joined: told, hardened: [] });
-  const { ready, reached } = seeNodes(site, [...told, ...settings, ...kept], others);
+  const { settings, kept } = joinNodes(context, { reached: told, upkept: true }, { joined: told, hardened: [] });
+  const { ready, reached } = verifyNodes(context, [...told, ...settings, ...kept], others);
   return [add(joinTokensRemoved, OPERATOR, [ready, ...reached], 'whoever has one may join')];
 }

@@ -11,8 +11,8 @@ import { foreignSecurityFlags } from '../../refusals/changes/security-flags.ts';
 import { settingChanges } from '../../refusals/changes/setting-changes.ts';
 import { unverifiedKubelets } from '../../refusals/changes/unverified-kubelets.ts';
 import { allMoved } from '../../refusals/etcd/all-moved.ts';
-import { founding } from '../../refusals/etcd/bootstrap.ts';
-import { expiredRemains } from '../../refusals/etcd/expired-remains.ts';
+import { unsafeBootstrap } from '../../refusals/etcd/bootstrap.ts';
+import { expiredKubeadmCertificates } from '../../refusals/etcd/expired-kubeadm-certificates.ts';
 import { initialMembers } from '../../refusals/etcd/initial-members.ts';
 import { joiningData } from '../../refusals/etcd/joining-data.ts';
 import { lostData } from '../../refusals/etcd/lost-data.ts';
@@ -20,43 +20,43 @@ import { lostQuorum } from '../../refusals/etcd/lost-quorum.ts';
 import { removedMembers } from '../../refusals/etcd/removed-members.ts';
 import { restartFounding } from '../../refusals/etcd/restart-founding.ts';
 import { unknownMembers } from '../../refusals/etcd/unknown-members.ts';
-import { leaving } from '../../refusals/leaving.ts';
+import { machineRemoval } from '../../refusals/machine-removal.ts';
 import { abandonedBalancer } from '../../refusals/ownership/abandoned-balancer.ts';
+import { duplicateHosts } from '../../refusals/ownership/duplicate-hosts.ts';
 import { foreignNodes } from '../../refusals/ownership/foreign-nodes.ts';
 import { ownership } from '../../refusals/ownership/ownership.ts';
 import { replaced } from '../../refusals/ownership/replaced.ts';
-import { twins } from '../../refusals/ownership/twins.ts';
 import { unknownPeers } from '../../refusals/ownership/unknown-peers.ts';
 import { upgradeInRotation } from '../../refusals/rotation/rotate-keys.ts';
-import { silentServers } from '../../refusals/silent-servers.ts';
 import type { PlanRefusal } from '../../refusals/types.ts';
-import { unreached } from '../../refusals/unreached.ts';
+import { unreachableControlPlanes } from '../../refusals/unreachable-control-planes.ts';
+import { unreachableHosts } from '../../refusals/unreachable-hosts.ts';
 import { etcdVersion } from '../../refusals/upgrade/etcd-version.ts';
 import { upgradeMembers } from '../../refusals/upgrade/upgrade-members.ts';
-import { authority } from '../../refusals/vault/authority.ts';
 import { companyCas } from '../../refusals/vault/company-ca.ts';
 import { oldVault } from '../../refusals/vault/old-vault.ts';
+import { unusableEtcdCa } from '../../refusals/vault/unusable-etcd-ca.ts';
 import type { IntentOf } from '../../types.ts';
 
 /** The refusals of `apply`. `unreached` comes first, because only the first finding about an unreachable machine is shown. */
 export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
-  unreached,
+  unreachableHosts,
   newMistakes,
-  twins,
+  duplicateHosts,
   ownership,
   oldVault,
   replaced,
   foreignNodes,
-  authority,
+  unusableEtcdCa,
   companyCas,
-  founding,
+  unsafeBootstrap,
   initialMembers,
-  expiredRemains,
+  expiredKubeadmCertificates,
   endpointOfOne,
   restartFounding,
   lostData,
   lostQuorum,
-  silentServers,
+  unreachableControlPlanes,
   allMoved,
   joiningData,
   removedMembers,
@@ -68,7 +68,7 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   clusterChanges,
   endpointChanges,
   adoptedSoftware,
-  leaving,
+  machineRemoval,
   upgradeMembers,
   upgradeInRotation,
   settingChanges,

@@ -8,10 +8,10 @@ import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import { ISSUED, kubeadmCertificates } from '../../../ports/commands/kubeadm/kubeadm.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import type { ClusterKeyName } from '../../../ports/vault.ts';
-import type { World } from '../../../ports/world.ts';
 import { withFields } from '../../../render/fields.ts';
-import { nodeOf } from '../../../state/cluster-view.ts';
+import { desiredNode } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
 import { readAt } from '../../../state/keys/certificates.ts';
@@ -20,10 +20,10 @@ import { expiryIfRenewalDue } from '../../../state/keys/renewal.ts';
 import { lastApplied } from '../../../state/last-applied.ts';
 import { certifiedNames, endpointChange } from '../../../state/network/endpoint-change.ts';
 import { formerNames } from '../../../state/network/former-endpoint.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { type FormerParams, formerParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
-import { runPhase } from '../kubeadm/kubeadm.ts';
+import { runPhase } from '../kubeadm/run-kubeadm.ts';
 import { issuingConfig } from './company-ca.ts';
 
 /**
@@ -42,12 +42,14 @@ export const apiServerCertificate = defineStep<FormerParams, FormerParams>({
       : `issue the API server’s certificates on ${on} for the names in cluster.yaml`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, 'kube', 'vault'],
   judge: ({ former }, view, on) =>
-    needed(former === 'drop' ? keptNames(view, on).map(without) : toIssue(view, on).flatMap(({ changes }) => changes)),
-  apply: ({ former }, world, view, on) =>
+    verdictFor(
+      former === 'drop' ? keptNames(view, on).map(without) : toIssue(view, on).flatMap(({ changes }) => changes),
+    ),
+  apply: ({ former }, ctx, view, on) =>
     former === 'drop'
-      ? issueCertificates(world, view, on, ['apiserver'], [])
+      ? issueCertificates(ctx, view, on, ['apiserver'], [])
       : issueCertificates(
-          world,
+          ctx,
           view,
           on,
           toIssue(view, on).map(({ name }) => name),
@@ -56,7 +58,7 @@ export const apiServerCertificate = defineStep<FormerParams, FormerParams>({
 
 /** Runs kubeadm to issue certificates. `names` has kubeadm's name for each certificate, such as `apiserver`. */
 export async function issueCertificates(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   names: readonly string[],
@@ -64,14 +66,14 @@ export async function issueCertificates(
 ): Promise<void> {
   const { desired } = view;
   const byConfig = Map.groupBy(names, (name) =>
-    issuingConfig(world, desired, on, name === 'front-proxy-client' ? 'front-proxy-ca' : 'kubernetes-ca'),
+    issuingConfig(ctx, desired, on, name === 'front-proxy-client' ? 'front-proxy-ca' : 'kubernetes-ca'),
   );
   for (const [text, some] of byConfig) {
     const config = withNames(view, text, kept).replace(
       'kind: ClusterConfiguration\n',
       `$&certificatesDir: ${ISSUED}\n`,
     );
-    await runPhase(world, 'init phase certs', kubeadmCertificates(some, config, servedChain(desired)));
+    await runPhase(ctx, 'init phase certs', kubeadmCertificates(some, config, servedChain(desired)));
   }
 }
 
@@ -153,7 +155,7 @@ function nameChanges(view: View, on: HostId, text: string): Change[] {
 
 /** Returns the names and addresses that kubeadm always adds to the API server's certificate. cluster.yaml may list them as well. */
 function kubeadmsOwn(view: View, on: HostId): ReadonlySet<string> {
-  const { name, address } = nodeOf(view, on);
+  const { name, address } = desiredNode(view, on);
   const { dnsDomain } = view.desired.config.spec.network;
   const service = ['kubernetes', 'kubernetes.default', 'kubernetes.default.svc', `kubernetes.default.svc.${dnsDomain}`];
   const endpoint = parseEndpoint(controlPlaneEndpoint(view.desired.config))?.host ?? '';

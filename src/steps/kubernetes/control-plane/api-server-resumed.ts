@@ -1,6 +1,6 @@
 import { paths } from '../../../desired/paths.ts';
 import { factOf } from '../../../state/fact.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { textParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { defineStep } from '../../lib/types.ts';
@@ -19,12 +19,12 @@ export const apiServerResumed = defineStep<{ from: string }, { from: string }>({
   judge: ({ from }, view, on) => {
     const isBack =
       view.desired.cluster.etcdClusterId !== from && factOf(view, on, 'files').text.has(paths.apiServerManifest);
-    return needed(isBack ? [] : [{ summary: `create ${paths.apiServerManifest} again` }]);
+    return verdictFor(isBack ? [] : [{ summary: `create ${paths.apiServerManifest} again` }]);
   },
   // The step does not wait for the API server to become ready. The API server may lack the encryption keys for the restored data, and only `keelson apply`
   // provides those keys.
-  apply: async (_params, world, view, on) => {
-    const { texts } = await makeComponents(world, view, on);
-    await placeFiles(world, view, on, [manifestFile('kube-apiserver', texts['kube-apiserver'])]);
+  apply: async (_params, ctx, view, on) => {
+    const { texts } = await makeComponents(ctx, view, on);
+    await placeFiles(ctx, view, on, [manifestFile('kube-apiserver', texts['kube-apiserver'])]);
   },
 });

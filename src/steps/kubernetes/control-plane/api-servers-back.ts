@@ -1,12 +1,12 @@
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { wasCleared } from '../../../state/control-plane/control-plane.ts';
 import { isKnown } from '../../../state/last-applied.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
-import { apiServerBack } from './api-server.ts';
+import { awaitApiServer } from './api-server.ts';
 
 /**
  * Waits until an API server of an existing cluster is ready. Until then keelson cannot read the cluster's state, and plans no changes to it. Earlier steps have
@@ -22,10 +22,10 @@ export const apiServersBack = defineStep({
   title: () => 'wait until an API server is ready',
   reads: () => ['kube'],
   judge: (_params, view) => {
-    if (clusterOf(view) !== null) return { is: 'satisfied' };
+    if (liveCluster(view) !== null) return { is: 'satisfied' };
     const { kube } = view.facts;
     const servers = kube.is === 'known' ? [...kube.value.servers] : [];
-    return needed([
+    return verdictFor([
       ...servers.map(([host, server]) => ({
         summary:
           server.is === 'failed'
@@ -35,8 +35,8 @@ export const apiServersBack = defineStep({
       { summary: 'changes to the cluster’s objects are planned after this step' },
     ]);
   },
-  apply: async (_params, world, view) => {
-    if (await apiServerBack(world, view)) return;
+  apply: async (_params, ctx, view) => {
+    if (await awaitApiServer(ctx, view)) return;
     throw new KeelsonError('kube.unreachable', 'no API server of the cluster has become ready', formerAdvice(view));
   },
 });

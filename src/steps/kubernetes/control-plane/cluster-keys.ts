@@ -9,11 +9,11 @@ import type { HostId } from '../../../model/ids.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
 import { factOf } from '../../../state/fact.ts';
 import { keepsOneCa, readersOfChangedKeys, rotationFiles } from '../../../state/keys/key-files.ts';
-import { attributeChanges, fileChanges, needed } from '../../lib/compare.ts';
+import { attributeChanges, fileChanges, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
-import { storeChain, takeCa, takingOf } from './company-ca.ts';
+import { companyCaChange, storeChain, takeCa } from './company-ca.ts';
 import { prepareRestart } from './control-plane-component.ts';
 
 /** Creates the keys that all control planes share. kubeadm uses existing keys, so a repeated init keeps the same CA. */
@@ -28,35 +28,35 @@ export const clusterKeys = defineStep({
   judge: (_params, { desired }) => {
     const { algorithm, caValidity } = desired.config.spec.pki;
     const chain = hasNewChain(desired) ? [{ summary: 'store the Kubernetes CA’s chain to the company’s root' }] : [];
-    return needed(
+    return verdictFor(
       clusterKeyFiles
         .filter(({ name }) => !desired.clusterKeys.has(name))
         .map(({ name, commonName }) => ({
           summary:
             commonName === null
               ? `create the key pair ${name} (${serviceAccountAlgorithm(desired)}), its private half sealed`
-              : (takingOf(desired, name) ??
+              : (companyCaChange(desired, name) ??
                 `create CA ${commonName} (${algorithm}, valid for ${caValidity}), its key sealed`),
         }))
         .concat(chain),
     );
   },
-  apply: async (_params, world, { desired }) => {
+  apply: async (_params, ctx, { desired }) => {
     const { algorithm, caValidity } = desired.config.spec.pki;
-    if (hasNewChain(desired)) await storeChain(world, desired, (await world.vault.clusterKey('kubernetes-ca')).key);
+    if (hasNewChain(desired)) await storeChain(ctx, desired, (await ctx.vault.clusterKey('kubernetes-ca')).key);
     for (const { name, commonName } of clusterKeyFiles) {
       if (desired.clusterKeys.has(name)) continue;
       if (commonName === null) {
-        await world.vault.storeClusterKey(name, await world.pki.createKeyPair(serviceAccountAlgorithm(desired)));
+        await ctx.vault.storeClusterKey(name, await ctx.pki.createKeyPair(serviceAccountAlgorithm(desired)));
         continue;
       }
-      const own = await takeCa(world, desired, name);
+      const own = await takeCa(ctx, desired, name);
       if (own !== null) {
-        await world.vault.storeClusterKey(name, own);
+        await ctx.vault.storeClusterKey(name, own);
         continue;
       }
-      const ca = await world.pki.createCa({ commonName, algorithm, validitySeconds: goDurationSeconds(caValidity) });
-      await world.vault.storeClusterKey(name, { public: ca.certificate, key: ca.key });
+      const ca = await ctx.pki.createCa({ commonName, algorithm, validitySeconds: goDurationSeconds(caValidity) });
+      await ctx.vault.storeClusterKey(name, { public: ca.certificate, key: ca.key });
     }
   },
 });
@@ -76,22 +76,22 @@ export const controlPlaneKeys = defineStep({
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => {
     const files = factOf(view, on, 'files');
-    return needed([
+    return verdictFor([
       ...rotationFiles(view, on).flatMap((file) => fileChanges(files, file).map(({ summary }) => ({ summary }))),
       ...keysOn(view, on).flatMap((pair) => pairChanges(files, pair)),
     ]);
   },
-  apply: async (_params, world, view, on) => {
-    for (const component of readersOfChangedKeys(view, on)) await prepareRestart(world, view, on, component);
+  apply: async (_params, ctx, view, on) => {
+    for (const component of readersOfChangedKeys(view, on)) await prepareRestart(ctx, view, on, component);
     const put: FileSpec[] = [...rotationFiles(view, on)];
     for (const pair of keysOn(view, on)) {
       const { public: half, key } =
-        pair.name === 'etcd-ca' ? await etcdPair(world.vault) : await world.vault.clusterKey(pair.name);
+        pair.name === 'etcd-ca' ? await etcdPair(ctx.vault) : await ctx.vault.clusterKey(pair.name);
       const isKept = pair.name === 'kubernetes-ca' && keepsOneCa(view, on);
       put.push({ path: pair.public, content: isKept ? (pair.half ?? half) : half, mode: CERTIFICATE_MODE });
       put.push({ path: pair.key, content: key, mode: KEY_MODE });
     }
-    await placeFiles(world, view, on, put);
+    await placeFiles(ctx, view, on, put);
   },
 });
 

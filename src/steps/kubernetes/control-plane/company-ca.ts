@@ -6,29 +6,29 @@ import { isIntermediate } from '../../../model/ca-chain.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { parseCertificate, tryParseCertificate } from '../../../model/x509.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import type { ClusterKey, ClusterKeyName } from '../../../ports/vault.ts';
-import type { World } from '../../../ports/world.ts';
 
 /** Returns the plan's line for a CA that cluster.yaml names; null if keelson creates this key. */
-export function takingOf(desired: Desired, name: ClusterKeyName): string | null {
+export function companyCaChange(desired: Desired, name: ClusterKeyName): string | null {
   const ca = tryParseCertificate(namedCa(desired, name) ?? '');
   if (ca === null) return null;
   return `use ${ca.subject.text} as ${keyTitles[name]}, its key sealed; it expires on ${ca.notAfter.slice(0, 10)}`;
 }
 
 /** Reads the CA that cluster.yaml names; null if it names none. The chain is stored at once, so that the vault never has the CA without it. */
-export async function takeCa(world: World, desired: Desired, name: ClusterKeyName): Promise<ClusterKey | null> {
+export async function takeCa(ctx: StepContext, desired: Desired, name: ClusterKeyName): Promise<ClusterKey | null> {
   const files = caFilesOf(desired.config, name);
   if (files === undefined) return null;
-  const { certificate, key } = await world.pki.loadCa(files);
+  const { certificate, key } = await ctx.pki.loadCa(files);
   if (certificate !== namedCa(desired, name))
     throw new KeelsonError('plan.stale', `${files.certificate} has changed since the plan was made`);
-  if (name === 'kubernetes-ca') await storeChain(world, desired, key);
+  if (name === 'kubernetes-ca') await storeChain(ctx, desired, key);
   return { public: certificate, key };
 }
 
 /** Stores the chain of the Kubernetes CA that cluster.yaml names. An existing anchor is kept, because pods and kubeconfigs have it. */
-export async function storeChain({ pki, vault }: World, desired: Desired, key: ClusterKey['key']): Promise<void> {
+export async function storeChain({ pki, vault }: StepContext, desired: Desired, key: ClusterKey['key']): Promise<void> {
   const certificate = namedCa(desired, 'kubernetes-ca') ?? '';
   const { chains = [], files } = desired;
   const known = chains.find(({ chain }) => chain.startsWith(certificate));
@@ -41,20 +41,20 @@ export async function storeChain({ pki, vault }: World, desired: Desired, key: C
 const MARGIN_SECONDS = 600;
 
 /** Returns the validity of a leaf that expires with a company's CA; null if the CA outlives a usual leaf. */
-export function shortValidity(world: World, desired: Desired, issuer: ClusterKeyName): number | null {
+export function shortValidity(ctx: StepContext, desired: Desired, issuer: ClusterKeyName): number | null {
   const ca = signerOf(desired, issuer);
-  return isIntermediate(ca) ? validityUnder(world, desired, ca) : null;
+  return isIntermediate(ca) ? validityUnder(ctx, desired, ca) : null;
 }
 
 /** Returns the validity of a leaf that expires with this CA; null if the CA outlives a usual leaf. */
-export function validityUnder({ clock }: World, desired: Desired, ca: string): number | null {
+export function validityUnder({ clock }: StepContext, desired: Desired, ca: string): number | null {
   const left = Math.floor((Date.parse(parseCertificate(ca).notAfter) - clock.now().getTime()) / 1000) - MARGIN_SECONDS;
   return left > 0 && left < goDurationSeconds(desired.config.spec.pki.leafValidity) ? left : null;
 }
 
 /** Returns kubeadm's configuration for issuing certificates. By itself, kubeadm lets a leaf outlive its issuer. */
-export function issuingConfig(world: World, desired: Desired, on: HostId, issuer: ClusterKeyName): string {
-  const [config = '', seconds] = [desired.controlPlanes.get(on), shortValidity(world, desired, issuer)];
+export function issuingConfig(ctx: StepContext, desired: Desired, on: HostId, issuer: ClusterKeyName): string {
+  const [config = '', seconds] = [desired.controlPlanes.get(on), shortValidity(ctx, desired, issuer)];
   return seconds === null
     ? config
     : config.replace(/^certificateValidityPeriod: .*$/m, `certificateValidityPeriod: ${seconds}s`);

@@ -1,20 +1,20 @@
 import { AUDIT_VOLUME, FILES_VOLUME } from '../../../config/fields/component-files.ts';
 import { type FileSet, fileSetsOf } from '../../../desired/component-files.ts';
-import { componentManifests, components, nextManifest } from '../../../desired/components.ts';
+import { componentManifests, nextManifest, staticPodComponents } from '../../../desired/components.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { FilesFact, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { makeDirectory, removePaths } from '../../../ports/commands/files/files.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { manifestImage } from '../../../render/manifest.ts';
 import { factIfKnown, factOf } from '../../../state/fact.ts';
-import { attributeChanges, folderChanges, needed } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { attributeChanges, folderChanges, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
-import { mustAccept } from './must-accept.ts';
+import { tryManifest } from './try-manifest.ts';
 
 /**
  * Writes the files of `controlPlane.files`, the audit policy and the OIDC settings to a control plane. The files that the components currently use are not
@@ -33,15 +33,17 @@ export const componentFiles = defineStep({
     { on, fact: 'files' },
     { on, fact: 'node' },
   ],
-  judge: (_params, view, on) => needed(setsOf(view, on).flatMap((set) => changesOf(factOf(view, on, 'files'), set))),
-  apply: async (_params, world, view, on) => {
-    if (view.desired.config.spec.audit !== undefined) await must(world, makeDirectory(AUDIT_VOLUME.mountPath, '700'));
-    for (const set of setsOf(view, on)) {
+  judge: (_params, view, on) =>
+    verdictFor(fileSetsOn(view, on).flatMap((set) => changesOf(factOf(view, on, 'files'), set))),
+  apply: async (_params, ctx, view, on) => {
+    if (view.desired.config.spec.audit !== undefined)
+      await runOrThrow(ctx, makeDirectory(AUDIT_VOLUME.mountPath, '700'));
+    for (const set of fileSetsOn(view, on)) {
       if (changesOf(factOf(view, on, 'files'), set).length === 0) continue;
-      await must(world, makeDirectory(set.folder, '700'));
+      await runOrThrow(ctx, makeDirectory(set.folder, '700'));
       const files = set.files.map(({ name, content }) => ({ path: `${set.folder}/${name}`, content, mode: '600' }));
-      await placeFiles(world, view, on, files);
-      if (set.of === 'apiServer') await tryFiles(world, view, on, set);
+      await placeFiles(ctx, view, on, files);
+      if (set.of === 'apiServer') await tryFiles(ctx, view, on, set);
     }
   },
 });
@@ -56,9 +58,9 @@ export const componentFilesRemoved = defineStep({
   parse: noParams,
   title: (_params, on) => `remove the old files of the control plane’s components on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }],
-  judge: (_params, view, on) => needed(formerSets(view, on).map((path) => ({ summary: `remove ${path}` }))),
-  apply: async (_params, world, view, on) => {
-    const folders = formerSets(view, on);
+  judge: (_params, view, on) => verdictFor(unusedFileSets(view, on).map((path) => ({ summary: `remove ${path}` }))),
+  apply: async (_params, ctx, view, on) => {
+    const folders = unusedFileSets(view, on);
     const used = folders.find((folder) => isMounted(factOf(view, on, 'files'), folder));
     if (used !== undefined)
       throw new KeelsonError(
@@ -66,19 +68,19 @@ export const componentFilesRemoved = defineStep({
         `keelson cannot remove the old directory ${used} on ${on}, because a static pod manifest still mounts it`,
         { host: on },
       );
-    await must(world, removePaths(folders));
+    await runOrThrow(ctx, removePaths(folders));
   },
 });
 
 /** Returns the extra files that the control plane components need on the machine, one set for each component. Empty on other machines. */
-export function setsOf({ desired }: View, on: HostId): readonly FileSet[] {
+export function fileSetsOn({ desired }: View, on: HostId): readonly FileSet[] {
   return desired.controlPlanes.has(on) ? fileSetsOf(desired.config, desired.files) : [];
 }
 
 /** Returns the machine's directories with component files that cluster.yaml no longer needs. */
-export function formerSets(view: View, on: HostId): readonly string[] {
+export function unusedFileSets(view: View, on: HostId): readonly string[] {
   const there = factIfKnown(view.facts, on, 'files')?.fileSets ?? [];
-  return there.filter((path) => !setsOf(view, on).some(({ folder }) => folder === path));
+  return there.filter((path) => !fileSetsOn(view, on).some(({ folder }) => folder === path));
 }
 
 /** Returns the changes to one component's files. Only digests are compared, so that no content is read from the machine or shown in a plan. */
@@ -97,11 +99,11 @@ function changesOf(files: FilesFact, set: FileSet): readonly Change[] {
 
 /** Whether a component's manifest mounts this directory. A manifest also counts if it is waiting to be put in place after an interrupted restart. */
 function isMounted({ text }: FilesFact, folder: string): boolean {
-  const manifests = components.flatMap((name) => [componentManifests[name], nextManifest(name)]);
+  const manifests = staticPodComponents.flatMap((name) => [componentManifests[name], nextManifest(name)]);
   return [...manifests, paths.heldApiServer].some((path) => text.get(path)?.includes(folder) === true);
 }
 
-async function tryFiles(world: World, view: View, on: HostId, { folder }: FileSet): Promise<void> {
+async function tryFiles(ctx: StepContext, view: View, on: HostId, { folder }: FileSet): Promise<void> {
   const files = factOf(view, on, 'files');
   const made = factIfKnown(view.facts, on, 'components');
   const manifest = made?.is === 'made' ? made.texts['kube-apiserver'] : null;
@@ -109,15 +111,15 @@ async function tryFiles(world: World, view: View, on: HostId, { folder }: FileSe
   if (manifest === null || !runs || isMounted(files, folder)) return;
   // If the new manifest has a different image from the current one, an upgrade is pending. The upgrade tests the files itself, with the new version.
   if (manifestImage(manifest) !== manifestImage(files.text.get(paths.apiServerManifest) ?? '')) return;
-  world.note('trying the files with a second API server');
+  ctx.note('trying the files with a second API server');
   try {
-    await mustAccept(world, view, on, 'kube-apiserver', manifest);
+    await tryManifest(ctx, view, on, 'kube-apiserver', manifest);
   } catch (error) {
     if (!(error instanceof KeelsonError) || error.code !== 'kube.component-down') throw error;
     // The test API server may fail because a file is missing. This is tolerated if the file is outside keelson's volume (`FILES_VOLUME`), because a later step
     // may write it. The API server is tested again before its restart.
     if (error.message.includes('no such file') && !error.message.includes(FILES_VOLUME.mountPath)) return;
-    await must(world, removePaths([folder]));
+    await runOrThrow(ctx, removePaths([folder]));
     const action =
       'Correct the file of spec.controlPlane.files or spec.audit.policy, or the setting in cluster.yaml, then run keelson apply again.';
     throw new KeelsonError(error.code, error.message, { ...error.details, action });

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { type Component, componentManifests, components, nextManifest } from '../../../desired/components.ts';
+import { type Component, componentManifests, nextManifest, staticPodComponents } from '../../../desired/components.ts';
 import type { ComponentsFact, KubeServerFact, NodeFact, View } from '../../../facts/types.ts';
 import { hostId } from '../../../model/ids.ts';
 import { othersServe } from '../../../plan/rules/others-serve.ts';
@@ -11,7 +11,7 @@ import { plannedStep } from '../../../testing/views/plan.ts';
 import { openVault } from '../../../testing/views/scene.ts';
 import { nodesView, stackedConfig } from '../../../testing/views/stacked.ts';
 import { done, worldWith } from '../../../testing/world.ts';
-import { controlPlaneComponent, started } from './control-plane-component.ts';
+import { awaitComponent, controlPlaneComponent } from './control-plane-component.ts';
 
 const on = hostId('cp-1');
 const MARK = { 'node-role.kubernetes.io/control-plane': '' };
@@ -27,18 +27,18 @@ const digestOf = (...argv: string[]): string =>
 
 const made: ComponentsFact = {
   is: 'made',
-  texts: Object.fromEntries(components.map((name) => [name, textOf(name)])) as Record<Component, string>,
+  texts: Object.fromEntries(staticPodComponents.map((name) => [name, textOf(name)])) as Record<Component, string>,
   config: '',
   stamp: 's',
 };
 const whole: Partial<NodeFact> = {
-  manifests: new Set(['etcd', ...components]),
+  manifests: new Set(['etcd', ...staticPodComponents]),
   kubeconfigs: new Set(['admin', 'kubelet', 'scheduler']),
   kubeletConfigured: true,
-  componentArguments: new Map(components.map((name) => [name, [digestOf(name)]])),
+  componentArguments: new Map(staticPodComponents.map((name) => [name, [digestOf(name)]])),
 };
 
-const onDisk = Object.fromEntries(components.map((name) => [componentManifests[name], textOf(name)]));
+const onDisk = Object.fromEntries(staticPodComponents.map((name) => [componentManifests[name], textOf(name)]));
 
 interface Seen {
   files?: Readonly<Record<string, string>>;
@@ -201,7 +201,7 @@ describe('an API server that has been restarted four times before', () => {
       host: { id: on, run, runAll: (commands) => Promise.all(commands.map(run)) },
       kube: { readyz: async () => ({ is: 'ok', status: 200, ready: true, passing: [], failing: [] }) },
     });
-    return clock.drive(started(world, viewOf(seen), on, API, digestOf(API)));
+    return clock.drive(awaitComponent(world, viewOf(seen), on, API, digestOf(API)));
   }
 
   it('may take its time while it runs', async () => {

@@ -1,4 +1,4 @@
-import { type Component, componentManifests, components, nextManifest } from '../../../desired/components.ts';
+import { type Component, componentManifests, nextManifest, staticPodComponents } from '../../../desired/components.ts';
 import { changedByPass } from '../../../desired/key-rotation.ts';
 import {
   backOffNote,
@@ -17,10 +17,10 @@ import type { ComponentsFact, View } from '../../../facts/types.ts';
 import { rememberedOf } from '../../../facts/version-cache.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { ask, ifAnswered } from '../../../ports/answer.ts';
+import { ifAnswered, runRead } from '../../../ports/answer.ts';
 import { removePaths } from '../../../ports/commands/files/files.ts';
 import { exchangeComponent } from '../../../ports/commands/kubeadm/replace-static-pod.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { keptManifest } from '../../../render/manifest-difference.ts';
 import { isInUse } from '../../../state/cluster-complete.ts';
 import { argumentsDigest } from '../../../state/control-plane/arguments-digest.ts';
@@ -30,15 +30,15 @@ import { factOf, fileExists } from '../../../state/fact.ts';
 import { getsOtherKeys } from '../../../state/keys/key-files.ts';
 import { serverLags } from '../../../state/keys/rotation.ts';
 import { fileChanges } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
 import { wordParam } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
-import { type Change, type Check, defineStep } from '../../lib/types.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
+import { type Change, defineStep, type StepVerdict } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
-import { wordsOf } from '../kubeadm/kubeadm.ts';
-import { balancerNotices } from './balancer-notices.ts';
-import { kubeletsHeard } from './kubelets-heard.ts';
-import { mustAccept } from './must-accept.ts';
+import { readNodeLogs } from '../kubeadm/run-kubeadm.ts';
+import { awaitHealthCheck } from './await-health-check.ts';
+import { awaitNodeLeases } from './await-node-leases.ts';
+import { tryManifest } from './try-manifest.ts';
 
 /** This time is enough for a slow machine to start a container, and for an API server to become ready. The kubelet's back-off does not count for it. */
 const START_MS = 180_000;
@@ -62,11 +62,11 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
   // component does not work.
   attempts: 1,
   settleMs: 10_000,
-  parse: (params) => ({ component: wordParam(params, 'component', components) }),
+  parse: (params) => ({ component: wordParam(params, 'component', staticPodComponents) }),
   stops: ({ component }) => [component],
   title: ({ component }, on) => `run ${component} on ${on} as configured`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, { on, fact: 'components' }, 'kube', 'vault'],
-  judge: ({ component }, view, on): Check => {
+  judge: ({ component }, view, on): StepVerdict => {
     const made = factOf(view, on, 'components');
     if (made === null || made.is === 'no-kubeadm' || !isControlPlane(view, on)) return { is: 'satisfied' };
     if (made.is === 'failed') return { is: 'blocked', finding: kubeadmRefuses(on, made.output) };
@@ -105,8 +105,8 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
       ...(effect === undefined ? {} : { effect }),
     };
   },
-  apply: async ({ component }, world, view, on) => {
-    const made = await makeComponents(world, view, on);
+  apply: async ({ component }, ctx, view, on) => {
+    const made = await makeComponents(ctx, view, on);
     const files = factOf(view, on, 'files');
     const old = files.text.get(componentManifests[component]);
     const manifest = manifestFile(component, keptManifest(old, made.texts[component]));
@@ -114,13 +114,13 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const next = nextManifest(component);
     const lags = component === 'kube-apiserver' && serverLags(view, on);
     if (!runs || old === undefined || (old === manifest.content && !fileExists(files, next) && !lags)) {
-      await placeFiles(world, view, on, [manifest]);
-      if (fileExists(files, next)) await must(world, removePaths([next]));
-      await started(world, view, on, component, argumentsDigest(manifest.content));
+      await placeFiles(ctx, view, on, [manifest]);
+      if (fileExists(files, next)) await runOrThrow(ctx, removePaths([next]));
+      await awaitComponent(ctx, view, on, component, argumentsDigest(manifest.content));
     } else {
-      await mustAccept(world, view, on, component, manifest.content);
-      await placeFiles(world, view, on, [{ ...manifest, path: next }]);
-      await restart(world, view, on, component, manifest);
+      await tryManifest(ctx, view, on, component, manifest.content);
+      await placeFiles(ctx, view, on, [{ ...manifest, path: next }]);
+      await restart(ctx, view, on, component, manifest);
     }
   },
 });
@@ -129,30 +129,30 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
  * Marks a component as due for a restart, by copying its manifest to the path `nextManifest(component)`. As long as this copy exists, each run treats the
  * restart as unfinished.
  */
-export async function prepareRestart(world: World, view: View, on: HostId, component: Component): Promise<void> {
+export async function prepareRestart(ctx: StepContext, view: View, on: HostId, component: Component): Promise<void> {
   const content = factOf(view, on, 'files').text.get(componentManifests[component]);
   if (content !== undefined)
-    await placeFiles(world, view, on, [{ ...manifestFile(component, content), path: nextManifest(component) }]);
+    await placeFiles(ctx, view, on, [{ ...manifestFile(component, content), path: nextManifest(component) }]);
 }
 
 /** Restarts a control plane component with the copy of its manifest that `prepareRestart` has written. */
-export async function restartPrepared(world: World, view: View, on: HostId, component: Component): Promise<void> {
+export async function restartPrepared(ctx: StepContext, view: View, on: HostId, component: Component): Promise<void> {
   const content = factOf(view, on, 'files').text.get(componentManifests[component]);
-  if (content !== undefined) await restart(world, view, on, component, manifestFile(component, content));
+  if (content !== undefined) await restart(ctx, view, on, component, manifestFile(component, content));
 }
 
 async function restart(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   component: Component,
   { path, content }: ReturnType<typeof manifestFile>,
 ): Promise<void> {
   const delayMs = component === 'kube-apiserver' ? longShutdownDelayMs(view, on) : null;
-  if (component === 'kube-apiserver') await kubeletsHeard(world, view, on);
-  await must(world, exchangeComponent(component, nextManifest(component), path, undefined, delayMs));
-  await started(world, view, on, component, argumentsDigest(content));
-  if (component === 'kube-apiserver') await balancerNotices(world, view, on);
+  if (component === 'kube-apiserver') await awaitNodeLeases(ctx, view, on);
+  await runOrThrow(ctx, exchangeComponent(component, nextManifest(component), path, undefined, delayMs));
+  await awaitComponent(ctx, view, on, component, argumentsDigest(content));
+  if (component === 'kube-apiserver') await awaitHealthCheck(ctx, view, on);
 }
 
 export function manifestFile(component: Component, content: string) {
@@ -181,7 +181,7 @@ function kubeadmRefuses(on: HostId, output: string) {
 
 /** Generates the manifests with the machine's kubeadm, because the manifests in the facts may come from an older kubeadm. */
 export async function makeComponents(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
 ): Promise<Extract<ComponentsFact, { is: 'made' }>> {
@@ -189,7 +189,7 @@ export async function makeComponents(
   const facts = view.facts.hosts.get(on);
   if (config === undefined || facts === undefined) throw new Error(`${on} is no control plane`);
   const known = rememberedOf(facts).components;
-  const answer = await ask(world.host, askComponents(config, known), world.signal);
+  const answer = await runRead(ctx.host, askComponents(config, known), ctx.signal);
   const made = componentsOf(answer, config, known);
   if (made.is === 'made') return made;
   throw new KeelsonError('kubeadm.refuses', `kubeadm on ${on} made no manifests (exit code ${answer.exitCode})`, {
@@ -199,34 +199,34 @@ export async function makeComponents(
 }
 
 /** Waits until a process with the new manifest's arguments runs. For the API server, also waits until it is ready. */
-export async function started(
-  world: World,
+export async function awaitComponent(
+  ctx: StepContext,
   view: View,
   on: HostId,
   component: Component,
   digest: string,
 ): Promise<void> {
-  const begun = world.clock.monotonicMs();
+  const begun = ctx.clock.monotonicMs();
   let looked = begun;
   let delayedAt: number | null = null;
-  world.note(`waiting for ${component}`);
+  ctx.note(`waiting for ${component}`);
   const wait = { withinMs: LONGEST_BACK_OFF_MS + START_MS, everyMs: POLL_MS, mayStop: false };
-  const late = await waitUntil(world, wait, async () => {
-    const state = await stateOf(world, view, on, component, digest);
-    const now = world.clock.monotonicMs();
-    const isLate = now >= (delayedAt ?? begun) + START_MS * (world.patience ?? 1);
+  const late = await waitUntil(ctx, wait, async () => {
+    const state = await stateOf(ctx, view, on, component, digest);
+    const now = ctx.clock.monotonicMs();
+    const isLate = now >= (delayedAt ?? begun) + START_MS * (ctx.patience ?? 1);
     if (state === null || (!isLate && now < looked + LOOK_MS)) return state;
     looked = now;
-    const words = await wordsOf(world, (text) => text);
+    const words = await readNodeLogs(ctx, (text) => text);
     if (isLate || (words !== null && failsToStart(words, component, now - begun)))
       throw down(on, component, state, words);
     if (words !== null && isInBackOff(words, component)) {
-      if (delayedAt === null) world.note(backOffNote(component));
+      if (delayedAt === null) ctx.note(backOffNote(component));
       delayedAt = now;
     }
     return state;
   });
-  if (late !== null) throw down(on, component, late, await wordsOf(world, (text) => text));
+  if (late !== null) throw down(on, component, late, await readNodeLogs(ctx, (text) => text));
 }
 
 /**
@@ -248,20 +248,20 @@ function down(on: HostId, component: Component, state: string, words: NodeLogs |
 
 /** Returns null when the component is up; otherwise what is still wrong. */
 async function stateOf(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   component: Component,
   digest: string,
 ): Promise<string | null> {
-  const node = await ifAnswered(askFact(world.host, nodeProbe, view.desired, world.signal));
+  const node = await ifAnswered(askFact(ctx.host, nodeProbe, view.desired, ctx.signal));
   if (node === null) return 'the machine does not report whether it runs';
   const running = node.componentArguments.get(component) ?? [];
   if (running.length === 0) return 'its process does not run';
   if (!running.includes(digest)) return 'its process still has the old arguments';
   if (component !== 'kube-apiserver') return null;
-  const readiness = await world.kube.readyz({ on, signal: world.signal }).catch(() => null);
-  world.signal.throwIfAborted();
+  const readiness = await ctx.kube.readyz({ on, signal: ctx.signal }).catch(() => null);
+  ctx.signal.throwIfAborted();
   if (readiness === null) return 'it gives no answer';
   if (readiness.is === 'refused') return readiness.message;
   return readiness.ready ? null : `it is not ready: ${readiness.failing.map(({ name }) => name).join(', ')}`;

@@ -4,15 +4,15 @@ import { CA_FILE, endpointAnswer } from '../../../facts/load-balancer.ts';
 import type { EndpointFact, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { ask } from '../../../ports/answer.ts';
+import { runRead } from '../../../ports/answer.ts';
 import { probeEndpoint } from '../../../ports/commands/load-balancer/load-balancer.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { apiPortOf } from '../../../state/adoption/own-proxies.ts';
-import { clusterOf, nodeOf } from '../../../state/cluster-view.ts';
+import { desiredNode, liveCluster } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
 import { endpointFault, endpointText, endpointWord, mayWake } from '../../../state/network/endpoint.ts';
 import { wordParam } from '../../lib/params.ts';
-import { type Check, defineStep } from '../../lib/types.ts';
+import { defineStep, type StepVerdict } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 
 /**
@@ -45,24 +45,24 @@ export const controlPlaneEndpoint = defineStep<Params, Params>({
       ? `check from ${on} that the endpoint can be reached`
       : `check from ${on} that the API answers at the endpoint`,
   reads: (_params, on) => [{ on, fact: 'endpoint' }, 'kube'],
-  judge: ({ state }, view, on): Check => {
+  judge: ({ state }, view, on): StepVerdict => {
     const fact = factOf(view, on, 'endpoint');
     if (state === 'open' && joined(view, on)) return { is: 'satisfied' };
     if (fact !== null && (right(state, fact) || (state === 'open' && mayWake(view, fact)))) return { is: 'satisfied' };
     const seen = fact === null ? '' : `: ${endpointWord(fact)}`;
     return { is: 'needed', changes: [{ summary: `connect to ${endpointText(view)} from ${on}${seen}` }] };
   },
-  apply: ({ state }, world, view, on) => awaitEndpoint(world, view, on, state),
+  apply: ({ state }, ctx, view, on) => awaitEndpoint(ctx, view, on, state),
 });
 
 /** Probes the control plane endpoint from machine `on` until it responds as `state` requires. Rejects with the reason if the wait times out. */
-export async function awaitEndpoint(world: World, view: View, on: HostId, state: Params['state']): Promise<void> {
+export async function awaitEndpoint(ctx: StepContext, view: View, on: HostId, state: Params['state']): Promise<void> {
   const own = { host: parseEndpoint(endpointText(view))?.host ?? '', port: apiPortOf(view), by: 'user' };
   const endpoint = view.desired.endpoint ?? own;
   const withinMs = endpoint.by === 'user' ? USERS_WAIT_MS[state] : OWN_WAIT_MS + takeoverMs(view.desired.loadBalancer);
   let fact: EndpointFact | null = null;
-  const late = await waitUntil(world, { withinMs, everyMs: PAUSE_MS, mayStop: true, tells: true }, async () => {
-    fact = await probe(world, endpoint);
+  const late = await waitUntil(ctx, { withinMs, everyMs: PAUSE_MS, mayStop: true, tells: true }, async () => {
+    fact = await probe(ctx, endpoint);
     return right(state, fact) || (state === 'open' && mayWake(view, fact))
       ? null
       : `${endpointText(view)}: ${endpointWord(fact)}`;
@@ -70,8 +70,8 @@ export async function awaitEndpoint(world: World, view: View, on: HostId, state:
   if (late !== null && fact !== null) throw failure(view, on, fact);
 }
 
-async function probe(world: World, { host, port }: { host: string; port: number }): Promise<EndpointFact> {
-  const { stdout } = await ask(world.host, probeEndpoint(host, port, CA_FILE), world.signal);
+async function probe(ctx: StepContext, { host, port }: { host: string; port: number }): Promise<EndpointFact> {
+  const { stdout } = await runRead(ctx.host, probeEndpoint(host, port, CA_FILE), ctx.signal);
   return endpointAnswer(stdout);
 }
 
@@ -84,8 +84,8 @@ function right(state: 'open' | 'answers', { is }: EndpointFact): boolean {
  * connection. Only the stricter check `answers` applies, in which an API server must respond.
  */
 function joined(view: View, on: HostId): boolean {
-  const cluster = clusterOf(view);
-  return cluster?.lacking.length === 0 && cluster.nodes.has(nodeOf(view, on).name);
+  const cluster = liveCluster(view);
+  return cluster?.lacking.length === 0 && cluster.nodes.has(desiredNode(view, on).name);
 }
 
 function failure(view: View, on: HostId, fact: EndpointFact): KeelsonError {

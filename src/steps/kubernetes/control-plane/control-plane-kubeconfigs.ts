@@ -1,18 +1,18 @@
-import { type Component, componentKubeconfigs, components } from '../../../desired/components.ts';
+import { type Component, componentKubeconfigs, staticPodComponents } from '../../../desired/components.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { removePaths } from '../../../ports/commands/files/files.ts';
 import { kubeadmKubeconfigs } from '../../../ports/commands/kubeadm/kubeadm.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
 import { isRotated, oldKubeconfigs } from '../../../state/keys/key-files.ts';
-import { needed } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { isRestartLeft, kubeVipConfig, withKubeVipRestart } from '../../load-balancer/kube-vip.ts';
-import { runPhase } from '../kubeadm/kubeadm.ts';
+import { runPhase } from '../kubeadm/run-kubeadm.ts';
 import { issuingConfig } from './company-ca.ts';
 import { prepareRestart } from './control-plane-component.ts';
 
@@ -31,7 +31,7 @@ export const controlPlaneKubeconfigs = defineStep({
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, 'kube', 'vault'],
   judge: (_params, view, on) => {
     const others = old(view, on).map((name) => ({ summary: `make ${kubeconfigPath(name)} again` }));
-    const check = needed([
+    const check = verdictFor([
       ...missing(view, on).map((name) => ({ summary: `create ${kubeconfigPath(name)} (600)` })),
       ...others,
       ...kubeVipRestart(view, on, old(view, on)),
@@ -40,8 +40,8 @@ export const controlPlaneKubeconfigs = defineStep({
       ? { ...check, title: `regenerate the kubeconfigs on ${on} for the current CAs` }
       : check;
   },
-  apply: async (_params, world, view, on) => {
-    await makeKubeconfigs(world, view, on, { missing: missing(view, on), replaced: old(view, on) });
+  apply: async (_params, ctx, view, on) => {
+    await makeKubeconfigs(ctx, view, on, { missing: missing(view, on), replaced: old(view, on) });
   },
 });
 
@@ -50,21 +50,21 @@ export const controlPlaneKubeconfigs = defineStep({
  * of the component's manifest is written first. If the run is interrupted, the next run finds that copy and restarts the component.
  */
 export async function makeKubeconfigs(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   names: { missing: readonly string[]; replaced: readonly string[] },
 ): Promise<void> {
   const { clusterKeys } = view.desired;
-  for (const user of names.replaced.map(userOf)) if (user !== null) await prepareRestart(world, view, on, user);
+  for (const user of names.replaced.map(userOf)) if (user !== null) await prepareRestart(ctx, view, on, user);
   const trusted = isRotated(view, on) ? clusterKeys.get('kubernetes-ca') : undefined;
-  const config = issuingConfig(world, view.desired, on, 'kubernetes-ca');
+  const config = issuingConfig(ctx, view.desired, on, 'kubernetes-ca');
   const command = kubeadmKubeconfigs([...names.missing, ...names.replaced], config, trusted);
   const make = async (): Promise<void> => {
-    if (names.replaced.length > 0) await must(world, removePaths(names.replaced.map(kubeconfigPath)));
-    await runPhase(world, 'init phase kubeconfig', command);
+    if (names.replaced.length > 0) await runOrThrow(ctx, removePaths(names.replaced.map(kubeconfigPath)));
+    await runPhase(ctx, 'init phase kubeconfig', command);
   };
-  await (kubeVipRestart(view, on, names.replaced).length > 0 ? withKubeVipRestart(world, view, on, make) : make());
+  await (kubeVipRestart(view, on, names.replaced).length > 0 ? withKubeVipRestart(ctx, view, on, make) : make());
 }
 
 /** Returns the plan entry "restart kube-vip" if kube-vip reads one of the `replaced` kubeconfigs, or if an earlier restart is still due. */
@@ -77,7 +77,7 @@ export function kubeVipRestart(view: View, on: HostId, replaced: readonly string
 
 /** Returns the component of the control plane that uses a kubeconfig; null for the kubeconfigs of administrators. */
 export function userOf(name: string): Component | null {
-  return components.find((component) => component === `kube-${name}`) ?? null;
+  return staticPodComponents.find((component) => component === `kube-${name}`) ?? null;
 }
 
 export function kubeconfigPath(name: string): string {

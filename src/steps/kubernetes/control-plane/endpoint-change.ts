@@ -7,7 +7,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { setServer } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import { withFields } from '../../../render/fields.ts';
 import { kubeletUsesProxy } from '../../../state/adoption/own-proxies.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { endpointText } from '../../../state/network/endpoint.ts';
 import {
@@ -21,15 +21,15 @@ import {
 import { retiredPlaces } from '../../../state/network/former-endpoint.ts';
 import { isRelocating } from '../../../state/network/relocation.ts';
 import { blockedRestart } from '../../drain/displaced-pods.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
-import { must } from '../../lib/must.ts';
 import { type ClientParams, clientParams, noParams } from '../../lib/params.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep } from '../../lib/types.ts';
 import { mustPatch } from '../../rotation/restart-pods.ts';
 import { runningConfig } from '../kubelet/node-kubelet.ts';
 import { restartKubelet } from '../kubelet/restart-kubelet.ts';
-import { noApiServer } from './api-server.ts';
+import { retryWhenApiReady } from './api-server.ts';
 import { awaitEndpoint } from './control-plane-endpoint.ts';
 import { kubeconfigPath } from './control-plane-kubeconfigs.ts';
 
@@ -49,12 +49,12 @@ export const endpointReached = defineStep<ClientParams, ClientParams>({
       : `check from ${on} that the endpoint can replace localhost`,
   reads: () => ['kube'],
   judge: ({ from }, view) =>
-    needed(
+    verdictFor(
       from !== undefined || isRelocating(view) || endpointChange(view) === 'wanted'
         ? [{ summary: `connect to ${endpointText(view)}` }]
         : [],
     ),
-  apply: (_params, world, view, on) => awaitEndpoint(world, view, on, 'answers'),
+  apply: (_params, ctx, view, on) => awaitEndpoint(ctx, view, on, 'answers'),
 });
 
 /**
@@ -71,7 +71,7 @@ export const endpointPublished = defineStep({
   title: () => 'give the cluster its new endpoint',
   reads: () => ['kube'],
   judge: (_params, view) => {
-    if (endpointChange(view) !== 'wanted' && clusterOf(view)?.joinServer === endpointUrl(view))
+    if (endpointChange(view) !== 'wanted' && liveCluster(view)?.joinServer === endpointUrl(view))
       return { is: 'satisfied' };
     return {
       is: 'needed',
@@ -85,17 +85,17 @@ export const endpointPublished = defineStep({
       }),
     };
   },
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
     const former = formerPlaces(view).map((place) => `https://${place}`);
     const metadata = { annotations: { [FORMER_SERVER]: former.join(' ') } };
-    await mustPatch(world, { on: cluster.through, signal: world.signal }, CLUSTER_INFO, { metadata });
+    await mustPatch(ctx, { on: cluster.through, signal: ctx.signal }, CLUSTER_INFO, { metadata });
     const wanted = controlPlaneEndpoint(view.desired.config);
-    await changeConfigMap(world, cluster.through, { ...KUBEADM_CONFIG, key: 'ClusterConfiguration' }, (text) => ({
+    await changeConfigMap(ctx, cluster.through, { ...KUBEADM_CONFIG, key: 'ClusterConfiguration' }, (text) => ({
       text: withFields(text, [{ path: ['controlPlaneEndpoint'], wanted }]),
     }));
-    await changeConfigMap(world, cluster.through, { ...CLUSTER_INFO, key: 'kubeconfig' }, (text) => ({
+    await changeConfigMap(ctx, cluster.through, { ...CLUSTER_INFO, key: 'kubeconfig' }, (text) => ({
       text: text.replace(SERVER_LINE, `$1${endpointUrl(view)}`),
     }));
   },
@@ -116,17 +116,17 @@ export const endpointUsed = defineStep<ClientParams, ClientParams>({
     const { files, restart } = toMove(params, view, on);
     const blocked = restart ? blockedRestart(view, on) : null;
     if (blocked !== null) return blocked;
-    return needed([
+    return verdictFor([
       ...files.map((path) => ({ summary: `set the server in ${path} to ${endpointUrl(view)}` })),
       ...(restart ? [{ summary: `restart ${KUBELET} (containers keep running)` }] : []),
     ]);
   },
-  apply: async (params, world, view, on) => {
+  apply: async (params, ctx, view, on) => {
     const { files, restart } = toMove(params, view, on);
     // Tests the endpoint again, because `endpointReached` has skipped workers that were down.
-    await awaitEndpoint(world, view, on, 'answers');
-    if (files.length > 0) await must(world, setServer(endpointUrl(view), files));
-    if (restart) await restartKubelet(world, view, on, runningConfig(view, on));
+    await awaitEndpoint(ctx, view, on, 'answers');
+    if (files.length > 0) await runOrThrow(ctx, setServer(endpointUrl(view), files));
+    if (restart) await restartKubelet(ctx, view, on, runningConfig(view, on));
   },
 });
 
@@ -160,15 +160,15 @@ export const endpointChangeEnded = defineStep({
   title: () => 'record that all nodes use the new endpoint',
   reads: () => ['kube'],
   judge: (_params, view) =>
-    needed(
+    verdictFor(
       endpointChange(view) === null
         ? []
         : [{ summary: `remove the annotation ${FORMER_SERVER} from ConfigMap kube-public/cluster-info` }],
     ),
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
     const patch = { metadata: { annotations: { [FORMER_SERVER]: null } } };
-    await mustPatch(world, { on: cluster.through, signal: world.signal }, CLUSTER_INFO, patch);
+    await mustPatch(ctx, { on: cluster.through, signal: ctx.signal }, CLUSTER_INFO, patch);
   },
 });

@@ -2,10 +2,10 @@ import { readApiPods, readApiUsers } from '../../../facts/kube-localhost.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import { urlHost } from '../../../model/ip.ts';
-import { list } from '../../../model/text.ts';
-import { ask, ifAnswered } from '../../../ports/answer.ts';
+import { joinWords } from '../../../model/text.ts';
+import { ifAnswered, runRead } from '../../../ports/answer.ts';
 import { resolveName } from '../../../ports/commands/load-balancer/load-balancer.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { endpointUrl, placeOf } from '../../../state/network/endpoint-change.ts';
 import {
@@ -20,7 +20,7 @@ import { isSameAddress } from '../../../state/network/virtual-ip.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
-import { noApiServer } from './api-server.ts';
+import { retryWhenApiReady } from './api-server.ts';
 
 // These checks run before an old endpoint loses its SAN, its virtual IP or its port. If one fails, both endpoints keep working.
 
@@ -34,10 +34,10 @@ export const endpointResolved = defineStep({
   parse: noParams,
   title: (_params, on) => `check on ${on} that the API’s DNS names have left the old virtual IP`,
   reads: () => ['kube'],
-  judge: (_params, view) => ({ is: 'needed', changes: [{ summary: `look up ${list(keptNames(view))}` }] }),
-  apply: async (_params, world, view, on) => {
+  judge: (_params, view) => ({ is: 'needed', changes: [{ summary: `look up ${joinWords(keptNames(view))}` }] }),
+  apply: async (_params, ctx, view, on) => {
     for (const name of keptNames(view)) {
-      const lookup = ask(world.host, resolveName(name), world.signal);
+      const lookup = runRead(ctx.host, resolveName(name), ctx.signal);
       // Only the endpoint's name has to resolve on a node.
       const answer = await (name === view.desired.endpoint?.host ? lookup : ifAnswered(lookup));
       const words = answer?.stdout.split(/\s+/) ?? [];
@@ -63,7 +63,8 @@ export const endpointLeft = defineStep({
   reads: () => ['kube'],
   judge: (_params, view) => {
     const unlisted = unmanagedNodes(view);
-    const others = unlisted.length === 0 ? '' : ` keelson does not change the kubelet.conf of ${list(unlisted, 5)}.`;
+    const others =
+      unlisted.length === 0 ? '' : ` keelson does not change the kubelet.conf of ${joinWords(unlisted, 5)}.`;
     const old = retiredPlaces(view).map((place) => `https://${place}`);
     return {
       is: 'needed',
@@ -71,20 +72,20 @@ export const endpointLeft = defineStep({
       effect: `Afterwards, kubeconfigs with the server ${old.join(' or ')} stop working. Set their server to ${endpointUrl(view)}, or make new ones with keelson kubeconfig.${others} To keep an old name or virtual IP for now, add it to spec.controlPlane.apiServer.certSANs.`,
     };
   },
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
     const ports = balancerShrinks(view) ? formerPorts(view) : [];
     const old = [...retiredPlaces(view), ...keptNames(view).flatMap((name) => ports.map((port) => `${name}:${port}`))];
-    const call = { on: cluster.through, signal: world.signal };
+    const call = { on: cluster.through, signal: ctx.signal };
     const isOld = (host: string, port: string): boolean => old.includes(`${urlHost(host)}:${port}`);
-    const workloads = await readApiUsers(world.kube, call, isOld);
+    const workloads = await readApiUsers(ctx.kube, call, isOld);
     const users = [...new Set(workloads.map(({ name }) => name)), ...componentsAt(view, old)];
     // A rollout may still be replacing pods.
     const wait = { within: view.desired.config.spec.timeouts.nodeReady, everyMs: 5_000, mayStop: true, tells: true };
     const left =
       stillNamed(users) ??
-      (await waitUntil(world, wait, async () => stillNamed(await readApiPods(world.kube, call, isOld))));
+      (await waitUntil(ctx, wait, async () => stillNamed(await readApiPods(ctx.kube, call, isOld))));
     if (left === null) return;
     throw new KeelsonError('change.endpoint', left, {
       action: `Replace it there with the host and port of ${endpointUrl(view)}, restart what reads it, and run keelson apply again. Until then keelson keeps the old endpoint.`,
@@ -93,7 +94,7 @@ export const endpointLeft = defineStep({
 });
 
 function stillNamed(users: readonly string[]): string | null {
-  return users.length === 0 ? null : `the old endpoint is still named in ${list(users, 5)}`;
+  return users.length === 0 ? null : `the old endpoint is still named in ${joinWords(users, 5)}`;
 }
 
 /** Finds kubeconfigs that somebody has pointed at an old address, and that no step has moved. */

@@ -9,10 +9,10 @@ import {
 import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { nodeOf } from '../../../state/cluster-view.ts';
+import { desiredNode } from '../../../state/cluster-view.ts';
 import { factOf, fileExists } from '../../../state/fact.ts';
 import { leafProblems } from '../../../state/keys/certificates.ts';
-import { attributeChanges, fileChanges, needed } from '../../lib/compare.ts';
+import { attributeChanges, fileChanges, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
@@ -33,14 +33,14 @@ export const etcdClientCertificate = defineStep({
     const files = factOf(view, on, 'files');
     const spec = specOf(view, on);
     const verb = fileExists(files, spec.certPath) ? 'replace' : 'issue';
-    return needed([
+    return verdictFor([
       ...leafProblems(view, on, spec).map(({ why }) => ({ summary: `${verb} ${spec.certPath}: ${why}` })),
       ...attributeChanges(files, spec.certPath, CERTIFICATE_MODE),
       ...caChanges(view, on),
     ]);
   },
-  apply: async (_params, world, view, on) => {
-    const ca = await world.vault.etcdCa();
+  apply: async (_params, ctx, view, on) => {
+    const ca = await ctx.vault.etcdCa();
     const put: FileSpec[] = [{ path: etcdCa.certPath, content: ca.certificate, mode: CERTIFICATE_MODE }];
     const { certPath, keyPath, commonName, ekus, dns, ips } = specOf(view, on);
     if (leafProblems(view, on, specOf(view, on)).length === 0) {
@@ -49,16 +49,16 @@ export const etcdClientCertificate = defineStep({
     } else {
       const { algorithm, leafValidity } = view.desired.config.spec.pki;
       const validitySeconds = goDurationSeconds(leafValidity);
-      const leaf = await world.pki.issue({ commonName, ekus, dns, ips, algorithm, validitySeconds }, ca);
+      const leaf = await ctx.pki.issue({ commonName, ekus, dns, ips, algorithm, validitySeconds }, ca);
       put.push({ path: keyPath, content: leaf.key, mode: KEY_MODE });
       put.push({ path: certPath, content: leaf.certificate, mode: CERTIFICATE_MODE });
     }
-    await placeFiles(world, view, on, put);
+    await placeFiles(ctx, view, on, put);
   },
 });
 
 function specOf(view: View, on: HostId): CertificateSpec {
-  return etcdClientCertificateOf(nodeOf(view, on));
+  return etcdClientCertificateOf(desiredNode(view, on));
 }
 
 function caChanges(view: View, on: HostId): Change[] {

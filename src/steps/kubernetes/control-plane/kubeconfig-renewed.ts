@@ -9,7 +9,7 @@ import { readAt } from '../../../state/keys/certificates.ts';
 import { expiryIfRenewalDue } from '../../../state/keys/renewal.ts';
 import { downMinority } from '../../../state/minority.ts';
 import { wordParam } from '../../lib/params.ts';
-import { type Check, defineStep } from '../../lib/types.ts';
+import { defineStep, type StepVerdict } from '../../lib/types.ts';
 import { restartPrepared } from './control-plane-component.ts';
 import { kubeconfigPath, kubeVipRestart, makeKubeconfigs, userOf } from './control-plane-kubeconfigs.ts';
 
@@ -26,7 +26,7 @@ export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
   stops: ({ name }) => [userOf(name) ?? []].flat(),
   title: ({ name }, on) => `renew the certificate in ${name}.conf on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, { on, fact: 'components' }, 'kube', 'vault'],
-  judge: ({ name }, view, on): Check => {
+  judge: ({ name }, view, on): StepVerdict => {
     const ends = endOf(view, on, name);
     const component = userOf(name);
     // `controlPlaneComponent` finishes an interrupted restart, but does not run while a machine is down.
@@ -46,10 +46,10 @@ export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
       risk: component !== null && isInUse(view) ? 'disruptive' : 'safe',
     };
   },
-  apply: async ({ name }, world, view, on) => {
+  apply: async ({ name }, ctx, view, on) => {
     const component = userOf(name);
-    await makeKubeconfigs(world, view, on, { missing: [], replaced: [name] });
-    if (component !== null) await restartPrepared(world, view, on, component);
+    await makeKubeconfigs(ctx, view, on, { missing: [], replaced: [name] });
+    if (component !== null) await restartPrepared(ctx, view, on, component);
   },
 });
 

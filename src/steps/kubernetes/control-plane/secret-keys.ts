@@ -9,17 +9,17 @@ import { KeelsonError } from '../../../model/errors.ts';
 import { finding } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { Secret } from '../../../model/secret.ts';
-import { ask } from '../../../ports/answer.ts';
+import { runRead } from '../../../ports/answer.ts';
 import { makeDirectory, readSecretFiles } from '../../../ports/commands/files/files.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { memberHealth } from '../../../state/etcd/member-health.ts';
 import { factIfKnown, factOf, fileExists } from '../../../state/fact.ts';
 import { replyOrThrow } from '../../etcd/member-reply.ts';
-import { needed } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep } from '../../lib/types.ts';
 
 /**
@@ -42,49 +42,46 @@ export const secretKeys = defineStep({
     if (file !== undefined && file.is !== 'absent') {
       // A link or a directory at this path was set up by somebody on purpose, so keelson leaves it alone.
       const { sha256 } = file.is === 'file' ? file : {};
-      if (sha256 === undefined || keeperOfKeys(view) !== on || kept === digestFor(view, sha256))
+      if (sha256 === undefined || secretKeysHost(view) !== on || kept === digestFor(view, sha256))
         return { is: 'satisfied' };
       const changes = [{ summary: `store ${path} in etcd, encrypted so that only the vault’s recipients can read it` }];
       return { is: 'needed', changes, title: 'include the keys that encrypt Secrets in backups, sealed' };
     }
-    if (kept !== undefined || keeperOfKeys(view) !== null || comesFromBackup(view))
-      return needed([{ summary: `create ${path} (600)` }]);
+    if (kept !== undefined || secretKeysHost(view) !== null || comesFromBackup(view))
+      return verdictFor([{ summary: `create ${path} (600)` }]);
     // The missing file is no error on an existing control plane, because its API server may use another key file.
     if (isControlPlane(view, on)) return { is: 'satisfied' };
     return { is: 'blocked', finding: finding('kube.secret-keys', 'error', lacks(on, path), { host: on }) };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const path = secretKeysFile(view.desired.config);
     const member =
       view.desired.members.find(({ host }) => memberHealth(view, host) === null) ?? view.desired.members[0];
     if (path === null || member === undefined) throw new Error('there are no keys, or there is no etcd');
-    if (fileExists(factOf(view, on, 'files'), path)) await save(world, view, member, path);
-    else await place(world, view, member, path);
+    if (fileExists(factOf(view, on, 'files'), path)) await save(ctx, view, member, path);
+    else await place(ctx, view, member, path);
   },
 });
 
-async function save(world: World, view: View, member: Member, path: string): Promise<void> {
-  const { stdout } = await ask(world.host, readSecretFiles([path]), world.signal);
+async function save(ctx: StepContext, view: View, member: Member, path: string): Promise<void> {
+  const { stdout } = await runRead(ctx.host, readSecretFiles([path]), ctx.signal);
   const text = parseTexts(stdout).get(path);
-  const sha256 = factOf(view, world.host.id, 'files').at.get(path);
+  const sha256 = factOf(view, ctx.host.id, 'files').at.get(path);
   if (text === undefined || sha256?.is !== 'file') throw new Error(`${path} has gone`);
-  const sealed = await world.vault.seal(new Secret(text));
+  const sealed = await ctx.vault.seal(new Secret(text));
   const value = `${digestFor(view, sha256.sha256 ?? '')}\n${sealed}`;
-  replyOrThrow(member, await world.etcd.put(clientEndpoint(view.desired, member), SECRET_KEYS, value, world.signal));
+  replyOrThrow(member, await ctx.etcd.put(clientEndpoint(view.desired, member), SECRET_KEYS, value, ctx.signal));
 }
 
-async function place(world: World, view: View, member: Member, path: string): Promise<void> {
-  const on = world.host.id;
+async function place(ctx: StepContext, view: View, member: Member, path: string): Promise<void> {
+  const on = ctx.host.id;
   const endpoint = clientEndpoint(view.desired, member);
-  const { value } = replyOrThrow(
-    member,
-    await world.etcd.get(endpoint, SECRET_KEYS, world.signal, { linearizable: true }),
-  );
+  const { value } = replyOrThrow(member, await ctx.etcd.get(endpoint, SECRET_KEYS, ctx.signal, { linearizable: true }));
   if (value === null) throw new KeelsonError('kube.secret-keys', lacks(on, path), { host: on });
   const folder = posix.dirname(path);
-  if (!fileExists(factOf(view, on, 'files'), folder)) await must(world, makeDirectory(folder, '700'));
-  const content = await world.vault.unseal(value.slice(value.indexOf('\n') + 1));
-  await placeFiles(world, view, on, [{ path, content, mode: '600' }]);
+  if (!fileExists(factOf(view, on, 'files'), folder)) await runOrThrow(ctx, makeDirectory(folder, '700'));
+  const content = await ctx.vault.unseal(value.slice(value.indexOf('\n') + 1));
+  await placeFiles(ctx, view, on, [{ path, content, mode: '600' }]);
 }
 
 function lacks(on: HostId, path: string): string {
@@ -95,7 +92,7 @@ function lacks(on: HostId, path: string): string {
  * Returns the first control plane that has the file with the Secret encryption keys. Only this machine's file is compared with the copy in etcd, because the
  * control planes' files differ during a key rotation.
  */
-export function keeperOfKeys({ desired, facts }: View): HostId | null {
+export function secretKeysHost({ desired, facts }: View): HostId | null {
   const path = secretKeysFile(desired.config);
   const has = (on: HostId): boolean => {
     return path !== null && factIfKnown(facts, on, 'files')?.at.get(path)?.is === 'file';

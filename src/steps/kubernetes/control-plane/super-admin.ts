@@ -1,10 +1,10 @@
 import { removePaths } from '../../../ports/commands/files/files.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
-import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
-import { type Check, defineStep } from '../../lib/types.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
+import { defineStep, type StepVerdict } from '../../lib/types.ts';
 
 const FILE = '/etc/kubernetes/super-admin.conf';
 
@@ -21,18 +21,18 @@ export const superAdminRemoved = defineStep({
   parse: noParams,
   title: (_params, on) => `remove super-admin.conf from ${on}`,
   reads: (_params, on) => [{ on, fact: 'node' }, 'kube', 'vault'],
-  judge: (_params, view, on): Check => {
+  judge: (_params, view, on): StepVerdict => {
     const state = factOf(view, on, 'node');
     // super-admin.conf must not be removed while `kubeadm init` is unfinished, because the file is needed to repeat the init. The removal can still be planned
     // in that state, because an earlier step of the plan finishes the init.
-    const cluster = clusterOf(view);
+    const cluster = liveCluster(view);
     const isWhole = cluster !== null && (cluster.lacking.length === 0 || wasEverComplete(view));
     if (isWhole && state?.kubeconfigs.has('super-admin') !== true) return { is: 'satisfied' };
     // The file stays if somebody else's static pod reads it, because that pod could not restart without it.
     if (isWhole && (state?.superAdminUsers.size ?? 0) > 0) return { is: 'satisfied' };
     return { is: 'needed', changes: [{ summary: `remove ${FILE}` }] };
   },
-  apply: async (_params, world) => {
-    await must(world, removePaths([FILE]));
+  apply: async (_params, ctx) => {
+    await runOrThrow(ctx, removePaths([FILE]));
   },
 });

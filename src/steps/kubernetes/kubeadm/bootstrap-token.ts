@@ -4,7 +4,7 @@ import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { Secret } from '../../../model/secret.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 
 export interface BootstrapToken {
   /** The full token, for example `abcdef.0123456789abcdef`. */
@@ -24,16 +24,16 @@ const LIFE_MS = 30 * 60_000;
  * `join-tokens-removed` removes it. The token belongs to the group that may read kubeadm's Secrets. Source: "Authenticating with Bootstrap Tokens".
  */
 export async function withBootstrapToken(
-  world: World,
+  ctx: StepContext,
   through: HostId,
   purpose: string,
   use: (token: BootstrapToken) => Promise<void>,
 ): Promise<void> {
-  const id = world.random.hex(3);
-  const secret = world.random.hex(8);
+  const id = ctx.random.hex(3);
+  const secret = ctx.random.hex(8);
   const ref = { apiVersion: 'v1', kind: 'Secret', namespace: 'kube-system', name: `bootstrap-token-${id}` };
-  const call = { on: through, signal: world.signal };
-  const made = await world.kube.create(call, {
+  const call = { on: through, signal: ctx.signal };
+  const made = await ctx.kube.create(call, {
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: ref.name, namespace: ref.namespace, labels: { [JOIN_LABEL]: '' } },
@@ -41,7 +41,7 @@ export async function withBootstrapToken(
     stringData: {
       'token-id': id,
       'token-secret': new Secret(secret),
-      expiration: new Date(world.clock.now().getTime() + LIFE_MS).toISOString(),
+      expiration: new Date(ctx.clock.now().getTime() + LIFE_MS).toISOString(),
       'usage-bootstrap-authentication': 'true',
       'usage-bootstrap-signing': 'true',
       'auth-extra-groups': 'system:bootstrappers:kubeadm:default-node-token',
@@ -57,11 +57,11 @@ export async function withBootstrapToken(
     });
   }
   try {
-    await signClusterInfo(world, call, id, secret);
+    await signClusterInfo(ctx, call, id, secret);
     await use({ token: `${id}.${secret}`, secret, name: ref.name, uid: made.object.metadata.uid ?? '' });
   } finally {
     // Errors are ignored: if the token cannot be removed now, a later step removes it after all joins.
-    await world.kube.remove({ ...call, signal: new AbortController().signal }, ref).catch(() => undefined);
+    await ctx.kube.remove({ ...call, signal: new AbortController().signal }, ref).catch(() => undefined);
   }
 }
 
@@ -72,12 +72,12 @@ const CLUSTER_INFO = { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-pub
  * controller manager signs the ConfigMap too, but only some seconds after an init, so a join would have to wait. A failure here is harmless, because the
  * controller manager's signature is enough.
  */
-async function signClusterInfo(world: World, call: KubeCall, id: string, secret: string): Promise<void> {
-  const info = await world.kube.get(call, CLUSTER_INFO);
+async function signClusterInfo(ctx: StepContext, call: KubeCall, id: string, secret: string): Promise<void> {
+  const info = await ctx.kube.get(call, CLUSTER_INFO);
   const data = info.is === 'ok' ? (info.object.data as Readonly<Record<string, string>> | undefined) : undefined;
   if (data?.kubeconfig === undefined) return;
   const signature = detachedSignature(data.kubeconfig, id, secret);
-  await world.kube.mergePatch(call, CLUSTER_INFO, { data: { [`jws-kubeconfig-${id}`]: signature } });
+  await ctx.kube.mergePatch(call, CLUSTER_INFO, { data: { [`jws-kubeconfig-${id}`]: signature } });
 }
 
 /**

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { KubeServerFact, NodeFact, View } from '../../../facts/types.ts';
 import { hostId } from '../../../model/ids.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { nodeFact } from '../../../testing/views/facts.ts';
 import { answering } from '../../../testing/views/members.ts';
 import { goodServer, kubeNode } from '../../../testing/views/nodes.ts';
@@ -105,7 +105,7 @@ describe('the verdict', () => {
 });
 
 it('joins nothing again that has joined', async () => {
-  const touched = new Proxy({}, { get: (_, name) => expect.fail(`it uses ${String(name)}`) }) as World;
+  const touched = new Proxy({}, { get: (_, name) => expect.fail(`it uses ${String(name)}`) }) as StepContext;
   await step.apply(touched, viewOf({ server: { is: 'failed', message: 'connection refused' } }));
 });
 

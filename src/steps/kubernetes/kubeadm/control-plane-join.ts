@@ -1,5 +1,5 @@
 import { goDurationSeconds } from '../../../config/fields/duration.ts';
-import { components } from '../../../desired/components.ts';
+import { staticPodComponents } from '../../../desired/components.ts';
 import { API_SERVER_PORT, controlPlaneEndpoint, registrationOf } from '../../../desired/kubeadm-cluster.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
@@ -7,31 +7,31 @@ import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
 import { makeDirectory } from '../../../ports/commands/files/files.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
-import type { World } from '../../../ports/world.ts';
 import { kubeadmJoinConfig } from '../../../render/kubeadm-cluster.ts';
 import { kubeadmBegan } from '../../../state/cluster-complete.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { isBootstrapping, isMarked } from '../../../state/control-plane/control-plane.ts';
 import { countsInVain } from '../../../state/etcd/lost-member.ts';
 import { memberHealth } from '../../../state/etcd/member-health.ts';
 import { factOf } from '../../../state/fact.ts';
 import { joinMember } from '../../etcd/join-member.ts';
-import { needed } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { waitParam } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
-import { type Check, defineStep } from '../../lib/types.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
+import { defineStep, type StepVerdict } from '../../lib/types.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 import { makeComponents, manifestFile } from '../control-plane/control-plane-component.ts';
-import { mark } from '../control-plane/mark-control-plane.ts';
+import { markControlPlane } from '../control-plane/mark-control-plane.ts';
 import { placeOwnSettings } from '../kubelet/own-settings.ts';
 import { withBootstrapToken } from './bootstrap-token.ts';
 import { awaitFormerKubelet } from './former-kubelet.ts';
-import { issueAhead } from './issue-ahead.ts';
+import { issueBeforeKubeadm } from './issue-before-kubeadm.ts';
 import { joinRemains, removeJoinRemains } from './join-remains.ts';
-import { runJoinControlPlane } from './kubeadm.ts';
 import { leftByBootstrap, leftByInit, leftByJoin, ownDataDirectory } from './left-by-kubeadm.ts';
+import { runJoinControlPlane } from './run-kubeadm.ts';
 import { uploadKeys } from './upload-keys.ts';
 
 /** Joins an additional control plane. Control planes join one at a time, because each join adds a learner to etcd, and etcd allows only one learner. */
@@ -52,43 +52,43 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     'etcd',
     'vault',
   ],
-  judge: (_params, view, on): Check => {
-    const { name } = nodeOf(view, on);
+  judge: (_params, view, on): StepVerdict => {
+    const { name } = desiredNode(view, on);
     if (!joined(view, on)) {
       const stacked = view.desired.config.spec.etcd.topology === 'stacked';
       const summaries = [`kubeadm join --control-plane, node ${name}`, ...(stacked ? memberChanges(view, on) : [])];
       return { is: 'needed', changes: summaries.map((summary) => ({ summary })) };
     }
     const ill = [apiProblem(view, on), memberProblem(view, on)].filter((why) => why !== null);
-    return needed([...joinRemains(view, on), ...ill.map((why) => ({ summary: `wait for ${name}: ${why}` }))]);
+    return verdictFor([...joinRemains(view, on), ...ill.map((why) => ({ summary: `wait for ${name}: ${why}` }))]);
   },
-  apply: async (_params, world, view, on) => {
-    await removeJoinRemains(world, view, on);
+  apply: async (_params, ctx, view, on) => {
+    await removeJoinRemains(ctx, view, on);
     // kubeadm has finished on this machine, and another join would disturb the running control plane.
     if (joined(view, on)) return;
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
     if (unmarked(view, on)) {
-      await placeMissingManifests(world, view, on);
-      return mark(world, cluster.through, nodeOf(view, on).name);
+      await placeMissingManifests(ctx, view, on);
+      return markControlPlane(ctx, cluster.through, desiredNode(view, on).name);
     }
     const { config, clusterKeys } = view.desired;
     const { controlPlane } = config.spec;
     const sha256 = publicKeySha256(clusterKeys.get('kubernetes-ca') ?? '');
     if (sha256 === null) throw new KeelsonError('vault.absent', 'the vault holds no Kubernetes CA');
-    const node = nodeOf(view, on);
+    const node = desiredNode(view, on);
     const registration = registrationOf(view.desired, node);
     const state = factOf(view, on, 'node');
     // Whether an earlier join has begun here. The static pod manifests alone do not show this, because kubeadm configures the kubelet before it writes them.
     const begun = kubeadmBegan(state) || state?.kubeletConfigured === true || state?.kubeconfigs.has('admin') === true;
     const stacked = config.spec.etcd.topology === 'stacked';
     const uploads = controlPlane?.certificates !== 'manual' && stacked;
-    await awaitFormerKubelet(world, view, on);
-    await placeOwnSettings(world, view, on);
-    await issueAhead(world, view, on, 'join');
-    await withBootstrapToken(world, cluster.through, `keelson joins ${on}`, async (token) => {
-      const certificateKey = uploads ? await uploadKeys(world, cluster.through, token) : undefined;
-      world.note('kubeadm join: preparing the machine and starting its kubelet');
+    await awaitFormerKubelet(ctx, view, on);
+    await placeOwnSettings(ctx, view, on);
+    await issueBeforeKubeadm(ctx, view, on, 'join');
+    await withBootstrapToken(ctx, cluster.through, `keelson joins ${on}`, async (token) => {
+      const certificateKey = uploads ? await uploadKeys(ctx, cluster.through, token) : undefined;
+      ctx.note('kubeadm join: preparing the machine and starting its kubelet');
       const text = kubeadmJoinConfig({
         node: {
           ...registration,
@@ -108,12 +108,12 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
         },
       });
       // The manifest directory must exist first. If the kubelet does not find the directory at its start, it checks again only after 20 s.
-      await must(world, makeDirectory(paths.manifestDirectory, '700'));
+      await runOrThrow(ctx, makeDirectory(paths.manifestDirectory, '700'));
       const port = controlPlane?.apiServerPort ?? API_SERVER_PORT;
       const apiServer = { address: node.address, port, version: config.spec.kubernetesVersion };
       const secrets = [token.token, token.secret, ...(certificateKey === undefined ? [] : [certificateKey])];
-      await runJoinControlPlane(world, text, apiServer, secrets, async () => {
-        if (stacked) await joinMember(world, view, on);
+      await runJoinControlPlane(ctx, text, apiServer, secrets, async () => {
+        if (stacked) await joinMember(ctx, view, on);
       });
     });
   },
@@ -123,12 +123,12 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
  * Writes the missing static pod manifests of a control plane whose join was interrupted. They can be missing because an etcd restore removes the manifests,
  * even from such a half-joined machine.
  */
-async function placeMissingManifests(world: World, view: View, on: HostId): Promise<void> {
-  const missing = components.filter((name) => factOf(view, on, 'node')?.manifests.has(name) !== true);
+async function placeMissingManifests(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  const missing = staticPodComponents.filter((name) => factOf(view, on, 'node')?.manifests.has(name) !== true);
   if (missing.length === 0) return;
-  const { texts } = await makeComponents(world, view, on);
+  const { texts } = await makeComponents(ctx, view, on);
   await placeFiles(
-    world,
+    ctx,
     view,
     on,
     missing.map((name) => manifestFile(name, texts[name])),
@@ -137,7 +137,7 @@ async function placeMissingManifests(world: World, view: View, on: HostId): Prom
 
 /** Describes what the join changes in etcd. In a new cluster the members exist before the join. */
 function memberChanges(view: View, on: HostId): readonly string[] {
-  const { name } = nodeOf(view, on);
+  const { name } = desiredNode(view, on);
   if (!isBootstrapped(view.desired.cluster.phase))
     return [`let the kubelet take over the etcd member that was bootstrapped on ${name}`];
   return [
@@ -152,7 +152,7 @@ function memberChanges(view: View, on: HostId): readonly string[] {
 function joined(view: View, on: HostId): boolean {
   const state = factOf(view, on, 'node');
   if (!isMarked(view, on) || state?.kubeletConfigured !== true || isBootstrapping(state)) return false;
-  const begun = components.some((name) => state.manifests.has(name));
+  const begun = staticPodComponents.some((name) => state.manifests.has(name));
   return begun || (state.kubeconfigs.has('kubelet') && memberProblem(view, on) === null);
 }
 
@@ -163,9 +163,9 @@ function joined(view: View, on: HostId): boolean {
 function unmarked(view: View, on: HostId): boolean {
   const state = factOf(view, on, 'node');
   return (
-    nodeFactOf(view, nodeOf(view, on).name)?.ready === true &&
+    liveNodeNamed(view, desiredNode(view, on).name)?.ready === true &&
     state?.kubeletConfigured === true &&
-    components.some((component) => state.manifests.has(component)) &&
+    staticPodComponents.some((component) => state.manifests.has(component)) &&
     memberProblem(view, on) === null
   );
 }

@@ -3,10 +3,10 @@ import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { systemctl } from '../../../ports/commands/services.ts';
-import type { World } from '../../../ports/world.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
-import { must } from '../../lib/must.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { kubeletReports } from '../kubelet/kubelet-reports.ts';
 
@@ -19,15 +19,15 @@ const POLL_MS = 1_000;
  * under the name of a Ready Node. If the old kubelet still runs although its files are gone, this function stops it. The Node object is kept,
  * also in a restore on new machines, because pods and volumes depend on its labels.
  */
-export async function awaitFormerKubelet(world: World, view: View, on: HostId): Promise<void> {
-  const { name } = nodeOf(view, on);
-  const cluster = clusterOf(view);
+export async function awaitFormerKubelet(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  const { name } = desiredNode(view, on);
+  const cluster = liveCluster(view);
   const isCleared = factOf(view, on, 'node')?.kubeletConfigured !== true;
-  if (cluster === null || !isCleared || nodeFactOf(view, name)?.ready !== true) return;
-  await must(world, systemctl('stop', [KUBELET]));
+  if (cluster === null || !isCleared || liveNodeNamed(view, name)?.ready !== true) return;
+  await runOrThrow(ctx, systemctl('stop', [KUBELET]));
   const wait = { withinMs: MISSED_MS, everyMs: POLL_MS, mayStop: true, tells: true };
-  const late = await waitUntil(world, wait, async () =>
-    (await kubeletReports(world.kube, { on: cluster.through, signal: world.signal }, name)) === 'ready'
+  const late = await waitUntil(ctx, wait, async () =>
+    (await kubeletReports(ctx.kube, { on: cluster.through, signal: ctx.signal }, name)) === 'ready'
       ? `waiting: the cluster still counts ${name} as Ready, from before the machine was cleared`
       : null,
   );

@@ -2,9 +2,9 @@ import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { removePaths } from '../../../ports/commands/files/files.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { factOf } from '../../../state/fact.ts';
-import { must } from '../../lib/must.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import type { Change } from '../../lib/types.ts';
 
 /**
@@ -19,6 +19,6 @@ export function joinRemains(view: View, on: HostId): readonly Change[] {
   return [{ summary: `remove ${paths.bootstrapKubeconfig}, which is left over from an interrupted join` }];
 }
 
-export async function removeJoinRemains(world: World, view: View, on: HostId): Promise<void> {
-  if (joinRemains(view, on).length > 0) await must(world, removePaths([paths.bootstrapKubeconfig]));
+export async function removeJoinRemains(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  if (joinRemains(view, on).length > 0) await runOrThrow(ctx, removePaths([paths.bootstrapKubeconfig]));
 }

@@ -1,11 +1,11 @@
 import { EXISTING } from '../../../desired/kubeadm-cluster.ts';
 import { withEtcdArguments } from '../../../render/cluster-configuration.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
-import { needed } from '../../lib/compare.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 
 /**
  * Sets etcd's `initial-cluster-state: existing` in the cluster's ClusterConfiguration. kubeadm generates etcd's manifest from it at each join or upgrade of a
@@ -22,17 +22,17 @@ export const kubeadmConfigExisting = defineStep({
   title: () => 'tell kubeadm that etcd exists, in its ConfigMap',
   reads: () => ['kube'],
   judge: (_params, view) => {
-    const text = clusterOf(view)?.kubeadmConfig ?? null;
+    const text = liveCluster(view)?.kubeadmConfig ?? null;
     const right = text !== null && names(text);
-    return needed(
+    return verdictFor(
       right ? [] : [{ summary: 'set etcd’s initial-cluster-state: existing in ConfigMap kube-system/kubeadm-config' }],
     );
   },
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
     const place = { name: 'kubeadm-config', key: 'ClusterConfiguration' };
-    await changeConfigMap(world, cluster.through, place, (text) => ({ text: withEtcdArguments(text, EXISTING) }));
+    await changeConfigMap(ctx, cluster.through, place, (text) => ({ text: withEtcdArguments(text, EXISTING) }));
   },
 });
 

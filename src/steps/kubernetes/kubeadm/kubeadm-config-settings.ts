@@ -1,14 +1,14 @@
 import { kubeadmClusterOf, withExistingEtcd } from '../../../desired/kubeadm-cluster.ts';
 import type { View } from '../../../facts/types.ts';
 import { withSettings } from '../../../render/cluster-configuration.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { withRunningSettings } from '../../../state/running-settings.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
 import { diffLines } from '../../lib/diff.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 
 /**
  * Writes the control plane's settings to kubeadm's ConfigMap before any manifest is generated from it. Otherwise the next join or upgrade of a control plane
@@ -25,18 +25,18 @@ export const kubeadmConfigSettings = defineStep({
   reads: () => ['kube'],
   judge: (_params, view) => {
     // During a restore, the backup's ConfigMap cannot be read before an API server answers, so the step stays in the plan.
-    if (clusterOf(view) === null && view.desired.cluster.seed !== null)
-      return needed([{ summary: 'change ConfigMap kube-system/kubeadm-config, if the backup has other settings' }]);
-    const text = clusterOf(view)?.kubeadmConfig ?? null;
+    if (liveCluster(view) === null && view.desired.cluster.seed !== null)
+      return verdictFor([{ summary: 'change ConfigMap kube-system/kubeadm-config, if the backup has other settings' }]);
+    const text = liveCluster(view)?.kubeadmConfig ?? null;
     const wanted = text === null ? null : wantedKubeadmConfig(view, text);
     if (text === null || wanted === null || wanted === text) return { is: 'satisfied' };
-    return needed([{ summary: 'change ConfigMap kube-system/kubeadm-config', diff: diffLines(text, wanted) }]);
+    return verdictFor([{ summary: 'change ConfigMap kube-system/kubeadm-config', diff: diffLines(text, wanted) }]);
   },
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
     const place = { name: 'kubeadm-config', key: 'ClusterConfiguration' };
-    await changeConfigMap(world, cluster.through, place, (text) => ({ text: wantedKubeadmConfig(view, text) }));
+    await changeConfigMap(ctx, cluster.through, place, (text) => ({ text: wantedKubeadmConfig(view, text) }));
   },
 });
 

@@ -13,26 +13,26 @@ import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { endComponent } from '../../../ports/commands/kubeadm/replace-static-pod.ts';
 import { endStaticPod } from '../../../ports/commands/reset/reset.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { kubeadmInitConfig } from '../../../render/kubeadm-cluster.ts';
 import { kubeadmBegan, wasEverComplete } from '../../../state/cluster-complete.ts';
-import { nodeOf } from '../../../state/cluster-view.ts';
+import { desiredNode } from '../../../state/cluster-view.ts';
 import { lacksControlPlanes } from '../../../state/control-plane/control-plane.ts';
 import { founds } from '../../../state/etcd/member-health.ts';
 import { factOf } from '../../../state/fact.ts';
 import { serverLags } from '../../../state/keys/rotation.ts';
 import { memberConfigChanges, recordMemberConfig } from '../../etcd/etcd-member.ts';
-import { needed } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
-import { type Check, defineStep } from '../../lib/types.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
+import { defineStep, type StepVerdict } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
-import { apiServerBack } from '../control-plane/api-server.ts';
+import { awaitApiServer } from '../control-plane/api-server.ts';
 import { placeOwnSettings } from '../kubelet/own-settings.ts';
-import { issueAhead } from './issue-ahead.ts';
-import { runKubeadm, wordsOf } from './kubeadm.ts';
+import { issueBeforeKubeadm } from './issue-before-kubeadm.ts';
 import { leftByBootstrap, leftByInit } from './left-by-kubeadm.ts';
+import { readNodeLogs, runKubeadm } from './run-kubeadm.ts';
 
 /** The lifetime of the bootstrap token of `kubeadm init`. kubeadm needs the token only to sign the `cluster-info` ConfigMap. */
 const TOKEN_SECONDS = 60;
@@ -56,11 +56,11 @@ export const kubeadmInit = defineStep({
     'kube',
     'vault',
   ],
-  judge: (_params, view, on): Check => {
+  judge: (_params, view, on): StepVerdict => {
     const lacking = lackingOf(view);
     // In an existing cluster, `objectsPutBack` creates missing objects, and overwrites nothing.
     if (lacking !== null && wasEverComplete(view)) return { is: 'satisfied' };
-    if (lacking?.length === 0) return needed(memberConfigChanges(view, on));
+    if (lacking?.length === 0) return verdictFor(memberConfigChanges(view, on));
     const state = factOf(view, on, 'node');
     const begun = state?.manifests.has('kube-apiserver') === true;
     // A wiped machine blocks the init only with a stacked etcd, because the cluster's data was lost with the machine. An external etcd still has the data, so a
@@ -77,40 +77,40 @@ export const kubeadmInit = defineStep({
       changes: [{ summary: what }, ...(lacking ?? []).map((name) => ({ summary: `create ${name}` }))],
     };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     // kubeadm was interrupted after it had created its last object, so the init does not have to be repeated.
-    if (lackingOf(view)?.length === 0) return recordMemberConfig(world, view, on);
+    if (lackingOf(view)?.length === 0) return recordMemberConfig(ctx, view, on);
     const state = factOf(view, on, 'node');
     const begun = kubeadmBegan(state);
     // The init may have finished, and the API server may only be restarting.
     const mayBeWhole = state?.kubeletConfigured === true && state.manifests.has('kube-scheduler');
-    const silent = mayBeWhole && lackingOf(view) === null && !(await needsInit(world));
-    if (silent && (await apiServerBack(world, view, { withinMs: RESTART_MS })))
+    const silent = mayBeWhole && lackingOf(view) === null && !(await needsInit(ctx));
+    if (silent && (await awaitApiServer(ctx, view, { withinMs: RESTART_MS })))
       throw new KeelsonError(
         'kube.unreachable',
         'the API server has only just become ready, so keelson must check the cluster again',
         { host: on, action: 'Run the same command again.' },
       );
     const { config } = view.desired;
-    const node = nodeOf(view, on);
+    const node = desiredNode(view, on);
     const registration = registrationOf(view.desired, node);
     const runtime = factOf(view, on, 'runtime');
     const { spec } = config;
     // keelson gives `kubeadm init` this short-lived bootstrap token only to stop kubeadm from creating its own, which would be valid for a day. No machine uses
     // the token to join.
-    const token = `${world.random.hex(3)}.${world.random.hex(8)}`;
+    const token = `${ctx.random.hex(3)}.${ctx.random.hex(8)}`;
 
-    if (founds(factOf(view, on, 'etcdProcess'))) await endBootstrap(world, view, on);
+    if (founds(factOf(view, on, 'etcdProcess'))) await endBootstrap(ctx, view, on);
     // After a rebuild from a backup, etcd may have a new CA, and the API server reads that CA only when it starts. So the API server is stopped here. kubeadm
     // would not restart it, because kubeadm writes the same manifest again.
     if (begun && view.desired.cluster.seed !== null && serverLags(view, on))
-      await must(world, endComponent('kube-apiserver', paths.apiServerManifest));
-    await recordLastApplied(world, view);
-    await placeOwnSettings(world, view, on);
-    await issueAhead(world, view, on, 'init');
-    world.note('kubeadm init');
+      await runOrThrow(ctx, endComponent('kube-apiserver', paths.apiServerManifest));
+    await recordLastApplied(ctx, view);
+    await placeOwnSettings(ctx, view, on);
+    await issueBeforeKubeadm(ctx, view, on, 'init');
+    ctx.note('kubeadm init');
     await runKubeadm(
-      world,
+      ctx,
       'init',
       kubeadmInitConfig({
         node: {
@@ -133,7 +133,7 @@ export const kubeadmInit = defineStep({
       }),
       [token, token.slice(token.indexOf('.') + 1)],
     );
-    await recordMemberConfig(world, view, on);
+    await recordMemberConfig(ctx, view, on);
   },
 });
 
@@ -141,8 +141,8 @@ export const kubeadmInit = defineStep({
  * Whether `kubeadm init` must be repeated to start the API server. This is the case when the API server crash-loops with the settings of the last init, or when
  * the kubelet is stopped. kubeadm stops the kubelet to configure it, so an interrupted init may leave it stopped.
  */
-async function needsInit(world: World): Promise<boolean> {
-  const words = await wordsOf(world, (text) => text);
+async function needsInit(ctx: StepContext): Promise<boolean> {
+  const words = await readNodeLogs(ctx, (text) => text);
   return words !== null && (words.kubelet === 'inactive' || endsAgainAndAgain(words, 'kube-apiserver'));
 }
 
@@ -158,18 +158,18 @@ const POLL_MS = 100;
  * Stops the standalone container in which the bootstrap has started this etcd member. First waits until the member accepts a test write. That write proves that
  * etcd can continue from the member's data after the container has stopped.
  */
-async function endBootstrap(world: World, view: View, on: HostId): Promise<void> {
+async function endBootstrap(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const { desired } = view;
   const member = desired.members.find((m) => m.host === on);
   if (member === undefined) throw new Error(`${on} is no member of etcd`);
   const endpoint = clientEndpoint(desired, member);
-  const late = await waitUntil(world, { withinMs: BOOTSTRAP_MS, everyMs: POLL_MS, mayStop: false }, async () => {
-    const removed = await world.etcd.remove(endpoint, FOUNDED_KEY, world.signal);
+  const late = await waitUntil(ctx, { withinMs: BOOTSTRAP_MS, everyMs: POLL_MS, mayStop: false }, async () => {
+    const removed = await ctx.etcd.remove(endpoint, FOUNDED_KEY, ctx.signal);
     return removed.is === 'ok' ? null : removed.message;
   });
   if (late !== null)
     throw new KeelsonError('etcd.not-healthy', `the member ${on} does not become healthy: ${late}`, { host: on });
-  await must(world, endStaticPod(paths.manifest, desired.config.spec.etcd.dataDir));
+  await runOrThrow(ctx, endStaticPod(paths.manifest, desired.config.spec.etcd.dataDir));
 }
 
 /**

@@ -4,10 +4,10 @@ import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { makeDirectory, removePaths } from '../../../ports/commands/files/files.ts';
 import { factIfKnown, factOf } from '../../../state/fact.ts';
-import { fileChanges, folderChanges, needed } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { fileChanges, folderChanges, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep } from '../../lib/types.ts';
 
 /**
@@ -24,20 +24,20 @@ export const kubeadmPatches = defineStep({
   judge: (_params, view, on) => {
     const files = factOf(view, on, 'files');
     const wanted = patchFiles(view, on);
-    return needed([
+    return verdictFor([
       ...(wanted.length === 0 ? [] : folderChanges(files, paths.patchDirectory, '700')),
       ...wanted.flatMap((spec) => fileChanges(files, spec)),
       ...stale(view, on).map((path) => ({ summary: `remove ${path}` })),
     ]);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const wanted = patchFiles(view, on);
     if (wanted.length > 0) {
-      await must(world, makeDirectory(paths.patchDirectory, '700'));
-      await placeFiles(world, view, on, wanted);
+      await runOrThrow(ctx, makeDirectory(paths.patchDirectory, '700'));
+      await placeFiles(ctx, view, on, wanted);
     }
     const others = stale(view, on);
-    if (others.length > 0) await must(world, removePaths(others));
+    if (others.length > 0) await runOrThrow(ctx, removePaths(others));
   },
 });
 

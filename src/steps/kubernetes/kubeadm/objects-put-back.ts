@@ -6,23 +6,23 @@ import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import type { KubeObject } from '../../../model/kube-object.ts';
-import { ask } from '../../../ports/answer.ts';
+import { runRead } from '../../../ports/answer.ts';
 import { kubeadmObjects } from '../../../ports/commands/kubeadm/kubeadm.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { asV1beta4 } from '../../../render/cluster-configuration.ts';
 import { parsedFields } from '../../../render/fields.ts';
 import { clusterConfiguration, kubeadmInitConfig } from '../../../render/kubeadm-cluster.ts';
 import { KUBEADM_RBAC } from '../../../render/kubeadm-rbac.ts';
 import { yamlText } from '../../../render/yaml.ts';
-import { clusterOf, nodeOf } from '../../../state/cluster-view.ts';
+import { desiredNode, liveCluster } from '../../../state/cluster-view.ts';
 import { effectOf, type LostObject, lostObjects, nameOfObject } from '../../../state/control-plane/lost-objects.ts';
 import { factOf } from '../../../state/fact.ts';
 import { endpointUrl } from '../../../state/network/endpoint-change.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 
 /** kubeadm's number of CoreDNS pods. A further plan scales them with the cluster. */
 const REPLICAS = 2;
@@ -43,7 +43,7 @@ export const objectsPutBack = defineStep({
   stops: () => [],
   judge: (_params, view) => {
     const lost = lostObjects(view);
-    const check = needed(
+    const check = verdictFor(
       lost.map(({ ref, isScaledDown }): Change => {
         if (isScaledDown) return { summary: `scale ${nameOfObject(ref)} from 0 to ${REPLICAS} pods` };
         return { summary: `create ${nameOfObject(ref)}`, ...(ref.kind.endsWith('Binding') && { rights: true }) };
@@ -52,8 +52,8 @@ export const objectsPutBack = defineStep({
     const effect = [...new Set(lost.flatMap((one) => effectOf(view, one) ?? []))].join('; ');
     return check.is === 'needed' && effect !== '' ? { ...check, risk: 'disruptive', effect } : check;
   },
-  apply: async (_params, world, view, on) => {
-    for (const refusal of await putBack(world, view, on)) world.note(refusal, 'important');
+  apply: async (_params, ctx, view, on) => {
+    for (const refusal of await putBack(ctx, view, on)) ctx.note(refusal, 'important');
   },
 });
 
@@ -68,8 +68,8 @@ export const objectsChecked = defineStep({
   title: () => 'check that the missing objects are back',
   reads: (_params, on) => [{ on, fact: 'runtime' }, 'kube', 'vault'],
   judge: (_params, view) => (lostObjects(view).length === 0 ? { is: 'satisfied' } : { is: 'needed', changes: [] }),
-  apply: async (_params, world, view, on) => {
-    const refusals = await putBack(world, view, on);
+  apply: async (_params, ctx, view, on) => {
+    const refusals = await putBack(ctx, view, on);
     if (refusals.length > 0)
       throw new KeelsonError('kube.refused', refusals.join('; '), {
         action: 'If a policy refuses the object, add an exception for it. Then run keelson apply.',
@@ -78,14 +78,14 @@ export const objectsChecked = defineStep({
 });
 
 /** Tries to put back every lost object, and returns the refusals. */
-async function putBack(world: World, view: View, on: HostId): Promise<readonly string[]> {
-  const cluster = clusterOf(view);
-  if (cluster === null) return noApiServer(world, view);
-  const call = { on: cluster.through, signal: world.signal };
-  await recordLastApplied(world, view);
+async function putBack(ctx: StepContext, view: View, on: HostId): Promise<readonly string[]> {
+  const cluster = liveCluster(view);
+  if (cluster === null) return retryWhenApiReady(ctx, view);
+  const call = { on: cluster.through, signal: ctx.signal };
+  await recordLastApplied(ctx, view);
   const printed = new Map<Installed, readonly KubeObject[]>();
   const objectOf = async ({ of, ref }: LostObject): Promise<KubeObject> => {
-    const objects = printed.get(of) ?? (await objectsOf(of, world, view, on));
+    const objects = printed.get(of) ?? (await objectsOf(of, ctx, view, on));
     printed.set(of, objects);
     const object = objects.find(({ kind, metadata }) => kind === ref.kind && metadata.name === ref.name);
     if (object !== undefined) return object;
@@ -94,19 +94,19 @@ async function putBack(world: World, view: View, on: HostId): Promise<readonly s
   const refusals: string[] = [];
   for (const lost of lostObjects(view)) {
     const answer = lost.isScaledDown
-      ? await world.kube.mergePatch(call, lost.ref, { spec: { replicas: REPLICAS } })
-      : await world.kube.create(call, await objectOf(lost));
+      ? await ctx.kube.mergePatch(call, lost.ref, { spec: { replicas: REPLICAS } })
+      : await ctx.kube.create(call, await objectOf(lost));
     if ('message' in answer)
       refusals.push(`the API server refused to put back ${nameOfObject(lost.ref)}: ${answer.message}`);
   }
   return refusals;
 }
 
-async function objectsOf(of: Installed, world: World, view: View, on: HostId): Promise<readonly KubeObject[]> {
+async function objectsOf(of: Installed, ctx: StepContext, view: View, on: HostId): Promise<readonly KubeObject[]> {
   const print = async (what: Parameters<typeof kubeadmObjects>[0]) =>
-    (await ask(world.host, kubeadmObjects(what, configOf(view, on)), world.signal)).stdout;
+    (await runRead(ctx.host, kubeadmObjects(what, configOf(view, on)), ctx.signal)).stdout;
   if (of !== 'kubeadm') return parseAllDocuments(await print(of)).flatMap((one) => (one.toJS() as KubeObject) ?? []);
-  const kubelet = clusterOf(view)?.kubeletConfig ?? (await print('kubelet'));
+  const kubelet = liveCluster(view)?.kubeletConfig ?? (await print('kubelet'));
   return [
     ...KUBEADM_RBAC,
     configMap('kube-system', 'kubeadm-config', { ClusterConfiguration: yamlText(settingsOf(view)) }),
@@ -118,7 +118,7 @@ async function objectsOf(of: Installed, world: World, view: View, on: HostId): P
 /** Returns the ClusterConfiguration. The stored one comes first, because it may name images that cluster.yaml does not know. */
 function settingsOf(view: View): Readonly<Record<string, unknown>> {
   const { desired } = view;
-  const stored = clusterOf(view)?.kubeadmConfig ?? null;
+  const stored = liveCluster(view)?.kubeadmConfig ?? null;
   return (
     (stored === null ? null : parsedFields(asV1beta4(stored))) ?? {
       ...clusterConfiguration(withExistingEtcd(kubeadmClusterOf(desired.config, desired))),
@@ -130,7 +130,7 @@ function settingsOf(view: View): Readonly<Record<string, unknown>> {
 function configOf(view: View, on: HostId): string {
   const { config, criSocket } = view.desired;
   const { spec } = config;
-  const [node, runtime] = [nodeOf(view, on), factOf(view, on, 'runtime')];
+  const [node, runtime] = [desiredNode(view, on), factOf(view, on, 'runtime')];
   return kubeadmInitConfig(
     {
       // The node has no patches here, because the objects are those of all nodes.

@@ -3,8 +3,8 @@ import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { minorOf, parseVersion } from '../../../model/version.ts';
-import type { World } from '../../../ports/world.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
 import type { Change } from '../../lib/types.ts';
 
 // Up to v1.33, kubeadm records the runtime's socket in an annotation of the Node, in a late phase of `init` and `join`. The
@@ -15,25 +15,25 @@ export const SOCKET_ANNOTATION = 'kubeadm.alpha.kubernetes.io/cri-socket';
 
 /** Returns a change when the Node of an older kubelet lacks kubeadm's CRI socket annotation. */
 export function socketAnnotationChanges(view: View, on: HostId): readonly Change[] {
-  const { name } = nodeOf(view, on);
-  const node = nodeFactOf(view, name);
+  const { name } = desiredNode(view, on);
+  const node = liveNodeNamed(view, name);
   if (node === undefined || node.annotations[SOCKET_ANNOTATION] !== undefined) return [];
   const isOld = parseVersion(node.kubeletVersion) !== null && minorOf(node.kubeletVersion) < FIRST_WITH_LOCAL_SOCKET;
   return isOld ? [{ summary: `annotate Node ${name} with ${SOCKET_ANNOTATION}, which kubeadm needs` }] : [];
 }
 
 /** Adds kubeadm's CRI socket annotation to the Node if {@link socketAnnotationChanges} says that the Node needs it. */
-export async function completeSocketAnnotation(world: World, view: View, on: HostId): Promise<void> {
-  if (socketAnnotationChanges(view, on).length > 0) await annotateSocket(world, view, on);
+export async function completeSocketAnnotation(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  if (socketAnnotationChanges(view, on).length > 0) await annotateSocket(ctx, view, on);
 }
 
 /** Adds kubeadm's CRI socket annotation to the Node, if the annotation is missing. */
-export async function annotateSocket(world: World, view: View, on: HostId): Promise<void> {
-  const { name } = nodeOf(view, on);
-  const [cluster, node] = [clusterOf(view), nodeFactOf(view, name)];
+export async function annotateSocket(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  const { name } = desiredNode(view, on);
+  const [cluster, node] = [liveCluster(view), liveNodeNamed(view, name)];
   if (cluster === null || node === undefined || node.annotations[SOCKET_ANNOTATION] !== undefined) return;
-  const patched = await world.kube.mergePatch(
-    { on: cluster.through, signal: world.signal },
+  const patched = await ctx.kube.mergePatch(
+    { on: cluster.through, signal: ctx.signal },
     { apiVersion: 'v1', kind: 'Node', name },
     { metadata: { annotations: { [SOCKET_ANNOTATION]: view.desired.criSocket } } },
   );

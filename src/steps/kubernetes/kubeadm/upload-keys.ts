@@ -2,8 +2,8 @@ import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import type { KubeObject } from '../../../model/kube-object.ts';
 import { Secret } from '../../../model/secret.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { clusterKeyNames } from '../../../ports/vault.ts';
-import type { World } from '../../../ports/world.ts';
 import type { BootstrapToken } from './bootstrap-token.ts';
 
 const NAMESPACE = 'kube-system';
@@ -22,20 +22,20 @@ const FILES = {
  * encrypted with a certificate key. Only the joining machine gets the certificate key. Anyone with the bootstrap token `token` may read the Secret, and
  * Kubernetes deletes the Secret when the token is deleted. Returns the certificate key.
  */
-export async function uploadKeys(world: World, through: HostId, token: BootstrapToken): Promise<string> {
-  const certificateKey = world.random.hex(32);
+export async function uploadKeys(ctx: StepContext, through: HostId, token: BootstrapToken): Promise<string> {
+  const certificateKey = ctx.random.hex(32);
   const key = new Secret(certificateKey);
   const data: Record<string, string> = {};
   for (const name of clusterKeyNames) {
-    const pair = await world.vault.clusterKey(name);
-    data[FILES[name].public] = world.pki.encryptForUpload(pair.public, key);
-    data[FILES[name].key] = world.pki.encryptForUpload(pair.key, key);
+    const pair = await ctx.vault.clusterKey(name);
+    data[FILES[name].public] = ctx.pki.encryptForUpload(pair.public, key);
+    data[FILES[name].key] = ctx.pki.encryptForUpload(pair.key, key);
   }
-  const ca = await world.vault.etcdCa();
-  data['etcd-ca.crt'] = world.pki.encryptForUpload(ca.certificate, key);
-  data['etcd-ca.key'] = world.pki.encryptForUpload(ca.key, key);
+  const ca = await ctx.vault.etcdCa();
+  data['etcd-ca.crt'] = ctx.pki.encryptForUpload(ca.certificate, key);
+  data['etcd-ca.key'] = ctx.pki.encryptForUpload(ca.key, key);
   for (const object of objects(data, token)) {
-    const applied = await world.kube.apply({ on: through, signal: world.signal }, object, { force: true });
+    const applied = await ctx.kube.apply({ on: through, signal: ctx.signal }, object, { force: true });
     if (applied.is === 'ok') continue;
     throw new KeelsonError('kube.refused', `${object.kind} ${object.metadata.name}: ${applied.message}`, {
       host: through,

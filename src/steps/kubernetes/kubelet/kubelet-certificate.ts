@@ -4,16 +4,16 @@ import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import { useKubeletCertificate } from '../../../ports/commands/kubeadm/kubeadm.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
-import { nodeOf } from '../../../state/cluster-view.ts';
+import { desiredNode } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
 import { readAt } from '../../../state/keys/certificates.ts';
 import { hasLostKubeletCertificate } from '../../../state/keys/lost-kubelet-certificate.ts';
 import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
-import { needed, restartRisk } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { restartRisk, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep } from '../../lib/types.ts';
 import { runningConfig } from './node-kubelet.ts';
 import { restartKubelet } from './restart-kubelet.ts';
@@ -36,25 +36,25 @@ export const kubeletCertificate = defineStep({
     const fault = faultOf(view, on);
     if (fault === null) return { is: 'satisfied' };
     const changes = [{ summary: `issue a client certificate for the kubelet: its own ${fault}` }];
-    if (!runs(view, on)) return needed(changes);
+    if (!runs(view, on)) return verdictFor(changes);
     const replaces = restartReplacesPods(view, on, runningConfig(view, on));
     changes.push({ summary: `restart ${KUBELET}${replaces ? ', which replaces the containers of its pods' : ''}` });
-    return needed(changes, replaces ? restartRisk(view, on) : 'safe');
+    return verdictFor(changes, replaces ? restartRisk(view, on) : 'safe');
   },
-  apply: async (_params, world, view, on) => {
-    await issueKubeletCertificate(world, view, on);
+  apply: async (_params, ctx, view, on) => {
+    await issueKubeletCertificate(ctx, view, on);
     // If the kubelet does not run, another step starts it.
-    if (runs(view, on)) await restartKubelet(world, view, on, runningConfig(view, on));
+    if (runs(view, on)) await restartKubelet(ctx, view, on, runningConfig(view, on));
   },
 });
 
 /** Gives a kubelet a client certificate from the Kubernetes CA that currently signs. The kubelet uses it from its next start on. */
-export async function issueKubeletCertificate(world: World, view: View, on: HostId): Promise<void> {
+export async function issueKubeletCertificate(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const { algorithm, leafValidity } = view.desired.config.spec.pki;
-  const ca = await world.vault.clusterKey('kubernetes-ca');
-  const leaf = await world.pki.issue(
+  const ca = await ctx.vault.clusterKey('kubernetes-ca');
+  const leaf = await ctx.pki.issue(
     {
-      commonName: `system:node:${nodeOf(view, on).name}`,
+      commonName: `system:node:${desiredNode(view, on).name}`,
       organizations: ['system:nodes'],
       ekus: ['clientAuth'],
       dns: [],
@@ -65,10 +65,10 @@ export async function issueKubeletCertificate(world: World, view: View, on: Host
     { certificate: ca.public, key: ca.key },
   );
   // The file name contains a timestamp, like the names that the kubelet gives to its own certificates.
-  const stamp = world.clock.now().toISOString().slice(0, 19).replaceAll(/[T:]/g, '-');
+  const stamp = ctx.clock.now().toISOString().slice(0, 19).replaceAll(/[T:]/g, '-');
   const path = `/var/lib/kubelet/pki/kubelet-client-${stamp}.pem`;
-  await world.host.putFiles([{ path, content: leaf.key.after(leaf.certificate), mode: '600' }], world.signal);
-  await must(world, useKubeletCertificate(path));
+  await ctx.host.putFiles([{ path, content: leaf.key.after(leaf.certificate), mode: '600' }], ctx.signal);
+  await runOrThrow(ctx, useKubeletCertificate(path));
 }
 
 function runs(view: View, on: HostId): boolean {

@@ -6,22 +6,22 @@ import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { at, type FieldPath, fieldDifferences, parsedFields, sameValue, withFields } from '../../../render/fields.ts';
 import { isAdopted } from '../../../state/adoption/adopted.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { possiblyApplied, wasApplied } from '../../../state/last-applied.ts';
 import { recordedKubelet } from '../../../state/nodes/own-kubelet.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
 import { diffLines } from '../../lib/diff.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 
 /**
  * Fields that kubeadm computes on the machine if cluster.yaml does not set them. When such a field is later removed from cluster.yaml, keelson cannot restore
  * the computed value.
  */
-export const workedOut: ReadonlySet<string> = new Set(['clusterDNS', 'resolvConf']);
+export const computedByKubeadm: ReadonlySet<string> = new Set(['clusterDNS', 'resolvConf']);
 
 /** Writes the kubelet settings of cluster.yaml to the cluster's KubeletConfiguration, which kubeadm gives to the kubelets of joining machines. */
 export const kubeletConfig = defineStep({
@@ -34,17 +34,17 @@ export const kubeletConfig = defineStep({
   title: () => 'write the kubelets’ settings to kubeadm’s ConfigMap',
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {
-    const text = clusterOf(view)?.kubeletConfig ?? null;
+    const text = liveCluster(view)?.kubeletConfig ?? null;
     const wanted = text === null ? null : forNewNodes(view, text);
     if (text === null || wanted === null || wanted === text) return { is: 'satisfied' };
-    return needed([{ summary: 'change ConfigMap kube-system/kubelet-config', diff: diffLines(text, wanted) }]);
+    return verdictFor([{ summary: 'change ConfigMap kube-system/kubelet-config', diff: diffLines(text, wanted) }]);
   },
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
     const place = { name: 'kubelet-config', key: 'kubelet' };
-    await recordLastApplied(world, view);
-    await changeConfigMap(world, cluster.through, place, (text) => ({ text: forNewNodes(view, text) }));
+    await recordLastApplied(ctx, view);
+    await changeConfigMap(ctx, cluster.through, place, (text) => ({ text: forNewNodes(view, text) }));
   },
 });
 
@@ -72,12 +72,13 @@ export function withKubeletSettings(
   const leftOut = (path: FieldPath, value: unknown) =>
     isLeftOut(path, value) && (wasApplied(view, 'kubelet', path, value) || sameValue(at(own, path), value));
   // When a setting for only this node is removed from cluster.yaml, the field gets the value from the cluster's kubelet ConfigMap, as on a newly joined node.
-  const common = Object.keys(own).length === 0 ? null : parsedFields(clusterOf(view)?.kubeletConfig ?? '');
+  const common = Object.keys(own).length === 0 ? null : parsedFields(liveCluster(view)?.kubeletConfig ?? '');
   const formerOwn = fieldDifferences(text, wanted, own, leftOut, common ?? KUBEADM_GIVES).filter(
     ({ path }) => at(wanted, path) === undefined && at(told, path) === undefined,
   );
   const differences = [...fieldDifferences(text, wanted, told, leftOut, KUBEADM_GIVES), ...formerOwn];
-  const isKnown = (field: string): boolean => !workedOut.has(field) || (common !== null && told[field] === undefined);
+  const isKnown = (field: string): boolean =>
+    !computedByKubeadm.has(field) || (common !== null && told[field] === undefined);
   return withFields(
     text,
     differences.filter(

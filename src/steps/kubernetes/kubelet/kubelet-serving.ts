@@ -10,15 +10,15 @@ import { certificatesIn } from '../../../model/trusted.ts';
 import { minorOf } from '../../../model/version.ts';
 import { chainsTo, tryParseCertificate } from '../../../model/x509.ts';
 import type { LeafSpec } from '../../../ports/issuer.ts';
-import type { World } from '../../../ports/world.ts';
-import { nodeOf } from '../../../state/cluster-view.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
+import { desiredNode } from '../../../state/cluster-view.ts';
 import { factIfKnown, factOf, isUp, newerThan } from '../../../state/fact.ts';
 import { readAt } from '../../../state/keys/certificates.ts';
 import { expiryIfRenewalDue } from '../../../state/keys/renewal.ts';
 import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
 import { workersBehind } from '../../../state/software/workers-behind.ts';
 import { blockedRestart, mustKeepPods } from '../../drain/displaced-pods.ts';
-import { needed, restartRisk } from '../../lib/compare.ts';
+import { restartRisk, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { defineStep } from '../../lib/types.ts';
@@ -47,18 +47,18 @@ export const kubeletServing = defineStep({
     const issued = why === null ? [] : [{ summary: `issue ${certPath}: ${why}` }];
     const unit = factOf(view, on, 'units').get(KUBELET);
     const isUnread = unit !== undefined && isUp(unit) && newerThan(factOf(view, on, 'files'), certPath, unit.startedAt);
-    if (!needsRestart(view, on) || (why === null && !isUnread)) return needed(issued);
+    if (!needsRestart(view, on) || (why === null && !isUnread)) return verdictFor(issued);
     const summary = `restart ${KUBELET}, which reads its serving certificate only when it starts`;
     return (
       blockedRestart(view, on) ??
-      needed([...issued, { summary }], replacesPods(view, on) ? restartRisk(view, on) : 'safe')
+      verdictFor([...issued, { summary }], replacesPods(view, on) ? restartRisk(view, on) : 'safe')
     );
   },
-  apply: async (_params, world, view, on) => {
-    if (problemOf(view, on) !== null) await issue(world, view, on);
+  apply: async (_params, ctx, view, on) => {
+    if (problemOf(view, on) !== null) await issue(ctx, view, on);
     if (!needsRestart(view, on) || !isUp(factOf(view, on, 'units').get(KUBELET))) return;
-    await mustKeepPods(world, view, on);
-    await restartKubelet(world, view, on, configOn(view, on));
+    await mustKeepPods(ctx, view, on);
+    await restartKubelet(ctx, view, on, configOn(view, on));
   },
 });
 
@@ -84,25 +84,25 @@ function replacesPods(view: View, on: HostId): boolean {
   return configOn(view, on) !== '' && restartReplacesPods(view, on, configOn(view, on));
 }
 
-async function issue(world: World, view: View, on: HostId): Promise<void> {
-  const { public: certificate, key } = await world.vault.clusterKey('kubernetes-ca');
+async function issue(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  const { public: certificate, key } = await ctx.vault.clusterKey('kubernetes-ca');
   const [ca, spec] = [{ certificate, key }, specOf(view, on)];
   const present = factOf(view, on, 'files').text.get(certPath) ?? '';
   const chain = chainOf(view.desired);
   const { keyRotation, renewal } = view.desired;
   if (tryParseCertificate(present) !== null && keyRotation?.stolen !== true && renewal === undefined) {
-    const content = `${await world.pki.certify(spec, present, ca)}${chain}`;
-    return placeFiles(world, view, on, [{ path: certPath, content, mode: CERTIFICATE_MODE }]);
+    const content = `${await ctx.pki.certify(spec, present, ca)}${chain}`;
+    return placeFiles(ctx, view, on, [{ path: certPath, content, mode: CERTIFICATE_MODE }]);
   }
-  const leaf = await world.pki.issue(spec, ca);
-  await placeFiles(world, view, on, [
+  const leaf = await ctx.pki.issue(spec, ca);
+  await placeFiles(ctx, view, on, [
     { path: keyPath, content: leaf.key, mode: KEY_MODE },
     { path: certPath, content: `${leaf.certificate}${chain}`, mode: CERTIFICATE_MODE },
   ]);
 }
 
 function specOf(view: View, on: HostId): LeafSpec {
-  const { name, address } = nodeOf(view, on);
+  const { name, address } = desiredNode(view, on);
   const { algorithm, autoRenew, leafValidity, caValidity } = view.desired.config.spec.pki;
   // `autoRenew` promises that no certificate expires between two runs of keelson. A worker cannot renew this certificate itself, so the certificate is valid as
   // long as the CA.
@@ -118,7 +118,7 @@ function problemOf(view: View, on: HostId): string | null {
   if (!pem.includes(chainOf(view.desired))) return 'clients of the old CA would refuse it';
   if (chainOf(view.desired) === '' && certificatesIn(pem).length > 1)
     return 'it no longer needs the chain to the old CA';
-  const { name, address } = nodeOf(view, on);
+  const { name, address } = desiredNode(view, on);
   if (!certificate.dns.includes(name) || !certificate.ips.includes(address))
     return `it is not for ${name} at ${address}`;
   const ends = expiryIfRenewalDue(view, on, certificate, ca, readAt(view, on));

@@ -6,20 +6,20 @@ import type { HostId } from '../../../model/ids.ts';
 import { setServer } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import { restartNetworkPods } from '../../../ports/commands/relocation/relocation.ts';
 import { listAll } from '../../../ports/kube-list.ts';
-import type { World } from '../../../ports/world.ts';
-import { clusterOf, nodeOf } from '../../../state/cluster-view.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
+import { desiredNode, liveCluster } from '../../../state/cluster-view.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { endpointChange, endpointUrl, isToMove } from '../../../state/network/endpoint-change.ts';
 import { flannelAddress } from '../../../state/network/flannel-address.ts';
 import { flagsWithAddress } from '../../../state/nodes/kubelet-flags.ts';
-import { fileChanges, needed } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { fileChanges, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { awaitNode } from '../../relocation/await-node.ts';
 import { flannelPeerChanges, notifyFlannelPeers } from '../../relocation/flannel-peers.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 import { runningConfig } from './node-kubelet.ts';
 import { restartKubelet } from './restart-kubelet.ts';
 
@@ -46,26 +46,26 @@ export const nodeAddress = defineStep({
     ];
     if (changes.length === 0) return { is: 'satisfied' };
     if (hasProxy(view)) changes.push({ summary: 'restart the node’s kube-proxy' });
-    if (view.desired.podNetwork.isFlannel) return needed([...flannelPeerChanges(view, on), ...changes]);
+    if (view.desired.podNetwork.isFlannel) return verdictFor([...flannelPeerChanges(view, on), ...changes]);
     const effect = 'If your pod network does not follow the Node’s address, restart its pod on this node afterwards.';
     return { is: 'needed', changes, effect };
   },
-  apply: async (_params, world, view, on) => {
-    await notifyFlannelPeers(world, view, on);
+  apply: async (_params, ctx, view, on) => {
+    await notifyFlannelPeers(ctx, view, on);
     const file = flagsWithAddress(view, on);
     const written = file === null ? [] : [file];
-    if (file !== null) await placeFiles(world, view, on, written);
-    if (missedEndpoint(view, on)) await must(world, setServer(endpointUrl(view), [paths.kubeletKubeconfig]));
-    if (kubeletChanges(view, on).length > 0) await restartKubelet(world, view, on, runningConfig(view, on), written);
-    if (hasProxy(view)) await restartProxy(world, view, on);
+    if (file !== null) await placeFiles(ctx, view, on, written);
+    if (missedEndpoint(view, on)) await runOrThrow(ctx, setServer(endpointUrl(view), [paths.kubeletKubeconfig]));
+    if (kubeletChanges(view, on).length > 0) await restartKubelet(ctx, view, on, runningConfig(view, on), written);
+    if (hasProxy(view)) await restartProxy(ctx, view, on);
     if (!isFlannelBehind(view, on)) return;
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
     const namespace = 'kube-flannel';
-    const selection = { namespace, labels: 'app=flannel', fields: `spec.nodeName=${nodeOf(view, on).name}` };
-    const pods = await listAll(world.kube, call, POD, selection);
-    const remove = (name: string) => world.kube.remove(call, { ...POD, namespace, name });
+    const selection = { namespace, labels: 'app=flannel', fields: `spec.nodeName=${desiredNode(view, on).name}` };
+    const pods = await listAll(ctx.kube, call, POD, selection);
+    const remove = (name: string) => ctx.kube.remove(call, { ...POD, namespace, name });
     const answers =
       pods.is === 'ok' ? await Promise.all(pods.objects.map(({ metadata }) => remove(metadata.name))) : [pods];
     for (const answer of answers) {
@@ -92,19 +92,19 @@ function kubeletChanges(view: View, on: HostId): readonly Change[] {
 
 /** The cluster tells whether it has kube-proxy. cluster.yaml decides if no API server answers. */
 function hasProxy(view: View): boolean {
-  const cluster = clusterOf(view);
+  const cluster = liveCluster(view);
   return cluster === null ? view.desired.config.spec.network.withoutKubeProxy !== true : cluster.kubeProxy !== null;
 }
 
 /** kube-proxy takes its address from the Node at its start, so the Node must first show no address that the machine has lost. */
-async function restartProxy(world: World, view: View, on: HostId): Promise<void> {
-  const cluster = clusterOf(view);
+async function restartProxy(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  const cluster = liveCluster(view);
   const isLost = ({ type, address }: { type: string; address: string }) =>
     type === 'InternalIP' && factOf(view, on, 'node')?.addresses?.has(address) === false;
   if (cluster !== null)
-    await awaitNode(world, view, on, 'the kubelet', ({ status }) => Object(status).addresses?.some(isLost));
+    await awaitNode(ctx, view, on, 'the kubelet', ({ status }) => Object(status).addresses?.some(isLost));
   const server = missedEndpoint(view, on) ? cluster?.kubeProxy?.server : undefined;
-  await must(world, restartNetworkPods(server ?? '', ['kube-proxy']));
+  await runOrThrow(ctx, restartNetworkPods(server ?? '', ['kube-proxy']));
 }
 
 /** Whether the node was down while the others got a new endpoint. The old one may be dead, and flannel starts only if the node reaches the API. */
@@ -114,6 +114,6 @@ function missedEndpoint(view: View, on: HostId): boolean {
 }
 
 function isFlannelBehind(view: View, on: HostId): boolean {
-  const { address } = nodeOf(view, on);
+  const { address } = desiredNode(view, on);
   return (flannelAddress(view, on) ?? address) !== address;
 }

@@ -7,10 +7,10 @@ import { urlHost } from '../../../model/ip.ts';
 import { kubeletKubeconfig } from '../../../render/kubelet-kubeconfig.ts';
 import { kubeletServerOn } from '../../../state/adoption/holds.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
-import { nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
+import { desiredNode, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
 import { isNodeGone } from '../../../state/nodes/known-machine.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 
@@ -28,9 +28,9 @@ export const nodeKubeconfig = defineStep({
   parse: noParams,
   title: (_params, on) => `give the kubelet of ${on} its kubeconfig back`,
   reads: (_params, on) => [{ on, fact: 'node' }, 'kube', 'vault'],
-  judge: (_params, view, on) => needed(kubeconfigLost(view, on) ? [{ summary: `create ${PATH} (600)` }] : []),
-  apply: async (_params, world, view, on) => {
-    await world.host.putFiles([kubeconfigOf(view, on)], world.signal);
+  judge: (_params, view, on) => verdictFor(kubeconfigLost(view, on) ? [{ summary: `create ${PATH} (600)` }] : []),
+  apply: async (_params, ctx, view, on) => {
+    await ctx.host.putFiles([kubeconfigOf(view, on)], ctx.signal);
   },
 });
 
@@ -42,13 +42,15 @@ export function kubeconfigLost(view: View, on: HostId): boolean {
   if (state === null || !wasEverComplete(view) || !state.kubeletConfigured || state.kubeadmPids.length > 0)
     return false;
   if (state.kubeconfigs.has('kubelet') || state.kubeconfigs.has('bootstrap-kubelet')) return false;
-  return state.kubeletCertificate && (nodeFactOf(view, nodeOf(view, on).name) !== undefined || isNodeGone(view, on));
+  return (
+    state.kubeletCertificate && (liveNodeNamed(view, desiredNode(view, on).name) !== undefined || isNodeGone(view, on))
+  );
 }
 
 /** Returns a node's kubelet.conf. */
 export function kubeconfigOf(view: View, on: HostId): FileSpec {
   const { config, clusterKeys } = view.desired;
-  const { name, address, role } = nodeOf(view, on);
+  const { name, address, role } = desiredNode(view, on);
   const port = config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
   // The kubelet of a control plane uses the API server of its own machine, as in kubeadm's own kubelet.conf.
   const usual = role === 'control-plane' ? `${urlHost(address)}:${port}` : controlPlaneEndpoint(config);

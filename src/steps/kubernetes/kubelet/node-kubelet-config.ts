@@ -9,11 +9,11 @@ import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { removePaths } from '../../../ports/commands/files/files.ts';
 import { systemctl } from '../../../ports/commands/services.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
-import type { World } from '../../../ports/world.ts';
 import { parsedFields, sameValue } from '../../../render/fields.ts';
 import { hasForeignKubelet } from '../../../state/adoption/adopted.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { admissionSettings, shrinks } from '../../../state/nodes/admission.ts';
@@ -34,14 +34,14 @@ import {
   strandedPods,
 } from '../../drain/displaced-pods.ts';
 import { drainNode, returnNode } from '../../drain/drain-node.ts';
-import { fileChanges, needed } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { fileChanges, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { POLL_MS, STARTS_MS } from '../../lib/service.ts';
-import { type Change, type Check, defineStep } from '../../lib/types.ts';
+import { type Change, defineStep, type StepVerdict } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
-import { nodeToDrain } from '../../reboot/leave-machine.ts';
+import { nodeToDrain } from '../../reboot/prepare-reboot.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { withKubeletSettings } from './kubelet-config.ts';
 import { kubeletReports } from './kubelet-reports.ts';
@@ -68,12 +68,12 @@ export const nodeKubeletConfig = defineStep({
     view.desired.controlPlanes.has(on) && nodeRestartReplacesPods(view, on) ? ['kube-apiserver'] : [],
   title: (_params, on) => `run the kubelet of ${on} as configured`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'kube', 'vault'],
-  judge: (_params, view, on): Check => {
+  judge: (_params, view, on): StepVerdict => {
     const file = wantedFile(view, on);
     const returned = isLeftToReturn(view, on) ? [{ summary: 'uncordon it, and wait for its pods' }] : [];
-    if (file === null) return needed(hasForeignKubelet(view, on) ? returned : [], 'safe');
+    if (file === null) return verdictFor(hasForeignKubelet(view, on) ? returned : [], 'safe');
     const recorded = ownSettingsChanges(view, on);
-    if (!needsRestart(view, on, file)) return needed([...recorded, ...returned], 'safe');
+    if (!needsRestart(view, on, file)) return verdictFor([...recorded, ...returned], 'safe');
     const displaced = displacedInPlan(view, on, file);
     const stranded = strandedPods(view, on, displaced);
     if (stranded !== null) return { is: 'blocked', finding: stranded, waits: 'alone' };
@@ -82,7 +82,7 @@ export const nodeKubeletConfig = defineStep({
       ...drainChanges(displaced, drains, mayDisplace(view, on, file)),
       ...filesOf(view, on, file).flatMap((one) => fileChanges(factOf(view, on, 'files'), one)),
       ...recorded.map(({ summary }) => ({ summary })),
-      ...checkpointsAgainst(view, on, file).map((path) => ({ summary: `remove ${path}, which has the former policy` })),
+      ...staleCheckpoints(view, on, file).map((path) => ({ summary: `remove ${path}, which has the former policy` })),
       {
         summary: restartReplacesPods(view, on, file.content)
           ? `restart ${KUBELET}, which replaces the containers of its pods`
@@ -93,17 +93,17 @@ export const nodeKubeletConfig = defineStep({
     const isInUse = isBootstrapped(view.desired.cluster.phase) || drains;
     return { is: 'needed', changes, risk: isInUse ? 'disruptive' : 'safe' };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const file = wantedFile(view, on);
-    if (file === null) return isLeftToReturn(view, on) ? returnNode(world, view, on) : undefined;
+    if (file === null) return isLeftToReturn(view, on) ? returnNode(ctx, view, on) : undefined;
     if (needsRestart(view, on, file)) {
-      await othersStay(world, view, on);
-      await recordLastApplied(world, view);
-      await placeOwnSettings(world, view, on, recordedKubelet(view, on));
-      await restartWith(world, view, on, file);
+      await othersStay(ctx, view, on);
+      await recordLastApplied(ctx, view);
+      await placeOwnSettings(ctx, view, on, recordedKubelet(view, on));
+      await restartWith(ctx, view, on, file);
     }
-    if (isLeftToReturn(view, on)) await returnNode(world, view, on);
-    await placeOwnSettings(world, view, on);
+    if (isLeftToReturn(view, on)) await returnNode(ctx, view, on);
+    await placeOwnSettings(ctx, view, on);
   },
 });
 
@@ -125,7 +125,7 @@ function needsRestart(view: View, on: HostId, config: TextFile): boolean {
 }
 
 /** Returns the checkpoint files of the kubelet's CPU and memory managers that conflict with `config`. The kubelet exits if it starts with such a file. */
-export function checkpointsAgainst(view: View, on: HostId, config: TextFile | null): readonly string[] {
+export function staleCheckpoints(view: View, on: HostId, config: TextFile | null): readonly string[] {
   if (config === null) return [];
   return contradictedCheckpoints(factOf(view, on, 'files'), config.path, parsedFields(config.content));
 }
@@ -140,7 +140,7 @@ export function drainsForKubelet(view: View, on: HostId): boolean {
 
 function drainsWith(view: View, on: HostId, config: TextFile, displaced: readonly Displaced[]): boolean {
   return (
-    (needsDrain(displaced) || checkpointsAgainst(view, on, config).length > 0) && nodeToDrain(view, on) !== undefined
+    (needsDrain(displaced) || staleCheckpoints(view, on, config).length > 0) && nodeToDrain(view, on) !== undefined
   );
 }
 
@@ -165,30 +165,30 @@ function settingsOf(view: View, on: HostId, config: TextFile) {
   };
 }
 
-async function restartWith(world: World, view: View, on: HostId, config: TextFile): Promise<void> {
-  const [files, checkpoints] = [filesOf(view, on, config), checkpointsAgainst(view, on, config)];
-  const displaced = await displacedNow(world, view, on, (pods) =>
+async function restartWith(ctx: StepContext, view: View, on: HostId, config: TextFile): Promise<void> {
+  const [files, checkpoints] = [filesOf(view, on, config), staleCheckpoints(view, on, config)];
+  const displaced = await displacedNow(ctx, view, on, (pods) =>
     displacedByKubelet(view, on, pods, settingsOf(view, on, config)),
   );
   const evicts = drainsWith(view, on, config, displaced);
   // The node's pods must be ready afterwards even without a drain, because some rules of admission cannot be foreseen, such as the topology manager's.
   const isWatched = evicts || (liveNode(view, on)?.ready === true && !isInMaintenance(view, on));
-  if (isWatched) await drainNode(world, view, on, { purpose: 'kubelet', evicts });
+  if (isWatched) await drainNode(ctx, view, on, { purpose: 'kubelet', evicts });
   if (checkpoints.length > 0) {
     // The kubelet is stopped first, because it would write the checkpoints again.
-    await must(world, systemctl('stop', [KUBELET]));
-    await must(world, removePaths(checkpoints));
+    await runOrThrow(ctx, systemctl('stop', [KUBELET]));
+    await runOrThrow(ctx, removePaths(checkpoints));
   }
-  await placeFiles(world, view, on, files);
+  await placeFiles(ctx, view, on, files);
   // The checkpoint files of the CPU and memory managers are listed too, so that a rollback restores them. The failed kubelet may have written new ones before
   // it exited.
   const written = [...files, ...checkpoints.map((path) => ({ path, mode: '600', content: '' }))];
-  await restartKubelet(world, view, on, config.content, written).catch(async (error: unknown) => {
+  await restartKubelet(ctx, view, on, config.content, written).catch(async (error: unknown) => {
     const isRolledBack = error instanceof KeelsonError && error.code === 'kubelet.ends';
-    if (isWatched && isRolledBack) await returnNode(world, view, on).catch(() => undefined);
+    if (isWatched && isRolledBack) await returnNode(ctx, view, on).catch(() => undefined);
     throw error;
   });
-  if (isWatched) await returnNode(world, view, on);
+  if (isWatched) await returnNode(ctx, view, on);
 }
 
 /** Whether this step would replace the containers of the machine's pods. */
@@ -203,7 +203,7 @@ type TextFile = FileSpec & { content: string };
 function wantedFile(view: View, on: HostId): TextFile | null {
   // If the Node was deleted, only a control plane needs the file: its kubelet registers again with its current configuration. A worker joins again instead, and
   // gets a new configuration from kubeadm.
-  const there = nodeFactOf(view, nodeOf(view, on).name) !== undefined || isControlPlane(view, on);
+  const there = liveNodeNamed(view, desiredNode(view, on).name) !== undefined || isControlPlane(view, on);
   return there ? kubeletFile(view, on) : null;
 }
 
@@ -227,17 +227,17 @@ export function kubeletFile(view: View, on: HostId): TextFile | null {
  * Rejects when a kubelet on another node already has the new settings and has stopped reporting. A setting that crashes kubelets therefore affects only one
  * node. The check uses the API and not systemd, because a crash-looping kubelet looks healthy to systemd for a moment after each start.
  */
-async function othersStay(world: World, view: View, on: HostId): Promise<void> {
-  const cluster = clusterOf(view);
+async function othersStay(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  const cluster = liveCluster(view);
   const isAlike = ({ host }: Node): boolean => sameValue(kubeletOf(view.desired, host), kubeletOf(view.desired, on));
   const down = view.desired.nodes.filter((node) => node.host !== on && isDownWithIt(view, node) && isAlike(node));
   if (cluster === null) return;
-  const call = { on: cluster.through, signal: world.signal };
+  const call = { on: cluster.through, signal: ctx.signal };
   // The wait may be interrupted, because nothing has changed yet.
   const wait = { withinMs: STARTS_MS, everyMs: POLL_MS, mayStop: true };
   for (const { host, name } of down) {
-    const late = await waitUntil(world, wait, async () =>
-      (await kubeletReports(world.kube, call, name)) === null ? 'it reports no more' : null,
+    const late = await waitUntil(ctx, wait, async () =>
+      (await kubeletReports(ctx.kube, call, name)) === null ? 'it reports no more' : null,
     );
     if (late === null) continue;
     const message = `the kubelet on ${host}, which already has the new settings, no longer reports to the API server, so keelson does not apply them to ${on}`;
@@ -248,7 +248,8 @@ async function othersStay(world: World, view: View, on: HostId): Promise<void> {
 
 function isDownWithIt(view: View, { host, name }: Node): boolean {
   const facts = view.facts.hosts.get(host);
-  if (nodeFactOf(view, name)?.silent !== true || facts?.files.is !== 'known' || facts.node.is !== 'known') return false;
+  if (liveNodeNamed(view, name)?.silent !== true || facts?.files.is !== 'known' || facts.node.is !== 'known')
+    return false;
   const file = kubeletFile(view, host);
   return file !== null && fileChanges(facts.files.value, file).length === 0;
 }

@@ -12,14 +12,14 @@ import { flagsAsConfigured } from '../../../state/nodes/kubelet-flags.ts';
 import { recordedKubelet } from '../../../state/nodes/own-kubelet.ts';
 import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
 import { hasOldKubelet } from '../../../state/software/workers-behind.ts';
-import { fileChanges, needed, restartRisk } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { fileChanges, restartRisk, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { kubeconfigLost } from './node-kubeconfig.ts';
-import { checkpointsAgainst, kubeletFile } from './node-kubelet-config.ts';
+import { kubeletFile, staleCheckpoints } from './node-kubelet-config.ts';
 import { placeOwnSettings } from './own-settings.ts';
 import { restartKubelet } from './restart-kubelet.ts';
 
@@ -41,19 +41,19 @@ export const nodeKubelet = defineStep({
     const unit = factOf(view, on, 'units').get(KUBELET);
     const changes: Change[] = filesOf(view, on).flatMap((spec) => fileChanges(files, spec));
     if (unit?.enabled !== true) changes.push({ summary: `enable ${KUBELET}` });
-    if (!isStopped(view, on)) return needed(changes);
+    if (!isStopped(view, on)) return verdictFor(changes);
     const replaces = restartReplacesPods(view, on, runningConfig(view, on));
     changes.push({ summary: `start ${KUBELET}${replaces ? ', which replaces the containers of its pods' : ''}` });
-    return needed(changes, replaces ? restartRisk(view, on) : 'safe');
+    return verdictFor(changes, replaces ? restartRisk(view, on) : 'safe');
   },
-  apply: async (_params, world, view, on) => {
-    await recordLastApplied(world, view);
-    if (isStopped(view, on)) await placeOwnSettings(world, view, on, recordedKubelet(view, on));
-    await placeFiles(world, view, on, filesOf(view, on));
-    if (factOf(view, on, 'units').get(KUBELET)?.enabled !== true) await must(world, systemctl('enable', [KUBELET]));
-    await must(world, systemctl('daemon-reload'));
+  apply: async (_params, ctx, view, on) => {
+    await recordLastApplied(ctx, view);
+    if (isStopped(view, on)) await placeOwnSettings(ctx, view, on, recordedKubelet(view, on));
+    await placeFiles(ctx, view, on, filesOf(view, on));
+    if (factOf(view, on, 'units').get(KUBELET)?.enabled !== true) await runOrThrow(ctx, systemctl('enable', [KUBELET]));
+    await runOrThrow(ctx, systemctl('daemon-reload'));
     if (!isStopped(view, on)) return;
-    await restartKubelet(world, view, on, runningConfig(view, on));
+    await restartKubelet(ctx, view, on, runningConfig(view, on));
   },
 });
 
@@ -81,7 +81,7 @@ function isStopped(view: View, on: HostId): boolean {
  */
 function filesOf(view: View, on: HostId): FileSpec[] {
   const config = isStopped(view, on) && !hasOldKubelet(view, on) ? kubeletFile(view, on) : null;
-  if (config === null || checkpointsAgainst(view, on, config).length > 0) return nodeKubeletFiles(view, on);
+  if (config === null || staleCheckpoints(view, on, config).length > 0) return nodeKubeletFiles(view, on);
   const flags = flagsAsConfigured(view, on);
   return [...nodeKubeletFiles(view, on), config, ...(flags === null ? [] : [flags])];
 }

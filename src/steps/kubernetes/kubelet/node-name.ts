@@ -1,7 +1,7 @@
 import { KUBELET } from '../../../desired/units.ts';
 import { factOf } from '../../../state/fact.ts';
 import { flagsWithNodeName, wrongNodeName } from '../../../state/nodes/kubelet-flags.ts';
-import { fileChanges, needed } from '../../lib/compare.ts';
+import { fileChanges, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { defineStep } from '../../lib/types.ts';
@@ -24,13 +24,13 @@ export const nodeName = defineStep({
     const file = flagsWithNodeName(view, on);
     const changes = file === null ? [] : fileChanges(factOf(view, on, 'files'), file);
     const wrongName = wrongNodeName(view, on);
-    if (wrongName === null) return needed(changes);
+    if (wrongName === null) return verdictFor(changes);
     const summary = `restart ${KUBELET}, which runs under the new host name ${wrongName}; this may replace static pods`;
-    return needed([...changes, { summary }], view.desired.controlPlanes.has(on) ? 'disruptive' : 'safe');
+    return verdictFor([...changes, { summary }], view.desired.controlPlanes.has(on) ? 'disruptive' : 'safe');
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const file = flagsWithNodeName(view, on);
-    if (file !== null) await placeFiles(world, view, on, [file]);
-    if (wrongNodeName(view, on) !== null) await restartKubelet(world, view, on, runningConfig(view, on));
+    if (file !== null) await placeFiles(ctx, view, on, [file]);
+    if (wrongNodeName(view, on) !== null) await restartKubelet(ctx, view, on, runningConfig(view, on));
   },
 });

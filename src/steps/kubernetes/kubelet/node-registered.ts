@@ -2,11 +2,11 @@ import { paths } from '../../../desired/paths.ts';
 import { KUBELET } from '../../../desired/units.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
 import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
-import { needed, restartRisk } from '../../lib/compare.ts';
+import { restartRisk, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { restartKubelet } from './restart-kubelet.ts';
@@ -27,15 +27,15 @@ export const nodeRegistered = defineStep({
   judge: (_params, view, on) => {
     // If the kubelet does not run, another step starts it, and the kubelet then registers its node.
     const runs = factOf(view, on, 'units').get(KUBELET)?.active === 'active';
-    const { name } = nodeOf(view, on);
-    if (!runs || clusterOf(view) === null || nodeFactOf(view, name) !== undefined || !isControlPlane(view, on))
+    const { name } = desiredNode(view, on);
+    if (!runs || liveCluster(view) === null || liveNodeNamed(view, name) !== undefined || !isControlPlane(view, on))
       return { is: 'satisfied' };
     const replaces = restartReplacesPods(view, on, configOf(view, on));
     const what = replaces ? 'which replaces the containers of its pods' : 'containers keep running';
     const summary = `restart ${KUBELET} (${what}): the Node ${name} was deleted, and a kubelet registers only when it starts`;
-    return needed([{ summary }], replaces ? restartRisk(view, on) : 'safe');
+    return verdictFor([{ summary }], replaces ? restartRisk(view, on) : 'safe');
   },
-  apply: (_params, world, view, on) => restartKubelet(world, view, on, configOf(view, on)),
+  apply: (_params, ctx, view, on) => restartKubelet(ctx, view, on, configOf(view, on)),
 });
 
 function configOf(view: View, on: HostId): string {

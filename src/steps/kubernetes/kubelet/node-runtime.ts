@@ -8,16 +8,16 @@ import { systemctl } from '../../../ports/commands/services.ts';
 import { settingIn } from '../../../render/cluster-configuration.ts';
 import { packagedContainerdConfig } from '../../../render/containerd-config.ts';
 import { isAdoptedMachine } from '../../../state/adoption/adopted.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { isKnownMachine } from '../../../state/nodes/known-machine.ts';
 import { withAdditions } from '../../../state/software/containerd-additions.ts';
 import { containerdLacks, unfitContainerd } from '../../../state/software/containerd-needs.ts';
 import { isKeelsonsToWrite, isSomebodysConfig } from '../../../state/software/containerd-owner.ts';
-import { fileChanges, needed, restartRisk } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { fileChanges, restartRisk, verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { containerdService, previousFiles, restartService } from '../../lib/service.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 
@@ -61,14 +61,14 @@ export const nodeRuntime = defineStep({
     const isNewer = newerThan(files, paths.containerdConfig, unit?.startedAt ?? 0) && !(kept && stands);
     if (unit?.active === 'active' && (changes.length > 0 || isNewer))
       changes.push({ summary: `restart ${CONTAINERD} (containers keep running)` });
-    return needed(changes, restartRisk(view, on));
+    return verdictFor(changes, restartRisk(view, on));
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const files = keepsContainerdConfig(view, on) ? [] : [runtimeConfig(view, on)];
-    if (files.length > 0) await placeFiles(world, view, on, files);
+    if (files.length > 0) await placeFiles(ctx, view, on, files);
     if (factOf(view, on, 'units').get(CONTAINERD)?.enabled !== true)
-      await must(world, systemctl('enable', [CONTAINERD]));
-    await restartService(world, view, containerdService, { previous: previousFiles(view, on, files) });
+      await runOrThrow(ctx, systemctl('enable', [CONTAINERD]));
+    await restartService(ctx, view, containerdService, { previous: previousFiles(view, on, files) });
   },
 });
 
@@ -111,6 +111,6 @@ function cgroupDriver(view: View, on: HostId): 'systemd' | 'cgroupfs' {
   // If containerd already has keelson's configuration with the cgroup driver `systemd`, keelson keeps `systemd`. It does not matter if the kubelet's
   // configuration says `cgroupfs`, because the kubelet asks containerd 2 which driver to use.
   if (text.get(paths.containerdConfig) === ourConfig(view, on, 'systemd')) return 'systemd';
-  const told = text.get(paths.nodeKubeletConfig) ?? clusterOf(view)?.kubeletConfig ?? '';
+  const told = text.get(paths.nodeKubeletConfig) ?? liveCluster(view)?.kubeletConfig ?? '';
   return settingIn(told, ['cgroupDriver']) === 'cgroupfs' ? 'cgroupfs' : 'systemd';
 }

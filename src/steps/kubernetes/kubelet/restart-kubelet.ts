@@ -4,11 +4,11 @@ import { nodeLogsText } from '../../../diagnosis/node-logs.ts';
 import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
-import { letAnotherLead } from '../../etcd/leadership.ts';
+import { resignLeadership } from '../../etcd/leadership.ts';
 import { previousFiles, restartService, type Service } from '../../lib/service.ts';
-import { wordsOf } from '../kubeadm/kubeadm.ts';
+import { readNodeLogs } from '../kubeadm/run-kubeadm.ts';
 import { podsReplaced } from './pods-replaced.ts';
 
 export const kubeletUnit: Service = {
@@ -17,8 +17,8 @@ export const kubeletUnit: Service = {
   code: 'kubelet.ends',
   // A kubelet that rejects its configuration exits within a second.
   staysMs: () => 5_000,
-  log: async (world) => {
-    const words = await wordsOf(world, (text) => text);
+  log: async (ctx) => {
+    const words = await readNodeLogs(ctx, (text) => text);
     return words === null ? { reason: '' } : { reason: exitReason(words.complaints), output: nodeLogsText(words) };
   },
 };
@@ -28,14 +28,14 @@ export const kubeletUnit: Service = {
  * they run again. If the kubelet exits, the files in `written` are rolled back.
  */
 export async function restartKubelet(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   config: string,
   written: readonly FileSpec[] = [],
 ): Promise<void> {
   const replaces = restartReplacesPods(view, on, config);
-  if (replaces) await letAnotherLead(world, view, on);
-  await restartService(world, view, kubeletUnit, { previous: previousFiles(view, on, written) });
-  if (replaces) await podsReplaced(world, view, on);
+  if (replaces) await resignLeadership(ctx, view, on);
+  await restartService(ctx, view, kubeletUnit, { previous: previousFiles(view, on, written) });
+  if (replaces) await podsReplaced(ctx, view, on);
 }

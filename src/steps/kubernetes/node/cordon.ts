@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../../model/errors.ts';
 import type { NodeShape, NodeTaint } from '../../../model/kube-shapes.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import { LEAVING, type LeavingMark, leavingMarks } from '../../../state/nodes/cordoned.ts';
 
 /** The taint that Kubernetes defines for a machine whose pods will never report again. */
@@ -17,10 +17,10 @@ const ATTEMPTS = 5;
  * Cordons a node, so that no new pod is scheduled there. With `givenUp`, the node also gets the taint {@link OUT_OF_SERVICE}. Does nothing when the Node does
  * not exist.
  */
-export async function cordon(world: World, call: KubeCall, name: string, { givenUp = false } = {}): Promise<void> {
+export async function cordon(ctx: StepContext, call: KubeCall, name: string, { givenUp = false } = {}): Promise<void> {
   const ref = { apiVersion: 'v1', kind: 'Node', name };
   for (let attempt = 1; ; attempt += 1) {
-    const got = await world.kube.get(call, ref);
+    const got = await ctx.kube.get(call, ref);
     if (got.is === 'absent') return;
     if (got.is !== 'ok') throw refused(name, got);
     const { metadata } = got.object;
@@ -35,7 +35,7 @@ export async function cordon(world: World, call: KubeCall, name: string, { given
     const annotations = { [LEAVING]: [...marks].join(',') };
     const spec = { unschedulable: true, ...(tainted ? {} : { taints: [...taints, OUT_OF_SERVICE] }) };
     const { resourceVersion } = metadata;
-    const patched = await world.kube.mergePatch(call, ref, { metadata: { resourceVersion, annotations }, spec });
+    const patched = await ctx.kube.mergePatch(call, ref, { metadata: { resourceVersion, annotations }, spec });
     if (patched.is === 'ok' || patched.is === 'absent') return;
     // The patch is repeated after a conflict, because the kubelet and the node controller also change the Node.
     if (patched.is !== 'conflict' || attempt === ATTEMPTS) throw refused(name, patched);
@@ -43,10 +43,10 @@ export async function cordon(world: World, call: KubeCall, name: string, { given
 }
 
 /** Undoes the changes of {@link cordon} on a node that stays in the cluster. A cordon by somebody else is kept. */
-export async function uncordon(world: World, call: KubeCall, name: string): Promise<void> {
+export async function uncordon(ctx: StepContext, call: KubeCall, name: string): Promise<void> {
   const ref = { apiVersion: 'v1', kind: 'Node', name };
   for (let attempt = 1; ; attempt += 1) {
-    const got = await world.kube.get(call, ref);
+    const got = await ctx.kube.get(call, ref);
     if (got.is === 'absent') return;
     if (got.is !== 'ok') throw refused(name, got);
     const { resourceVersion, annotations = {} } = got.object.metadata;
@@ -57,7 +57,7 @@ export async function uncordon(world: World, call: KubeCall, name: string): Prom
       ...(marks.includes('unschedulable') ? { unschedulable: null } : {}),
       ...(marks.includes('out-of-service') ? { taints: taints.filter(({ key }) => key !== OUT_OF_SERVICE.key) } : {}),
     };
-    const patched = await world.kube.mergePatch(call, ref, {
+    const patched = await ctx.kube.mergePatch(call, ref, {
       metadata: { resourceVersion, annotations: { [LEAVING]: null } },
       spec,
     });
@@ -73,14 +73,14 @@ export function taintText({ key, value = '', effect }: NodeTaint): string {
 
 /** Sets an annotation of a Node, or removes it for null. Does nothing when the Node does not exist. */
 export async function annotate(
-  world: World,
+  ctx: StepContext,
   call: KubeCall,
   name: string,
   key: string,
   value: string | null,
 ): Promise<void> {
   const ref = { apiVersion: 'v1', kind: 'Node', name };
-  const patched = await world.kube.mergePatch(call, ref, { metadata: { annotations: { [key]: value } } });
+  const patched = await ctx.kube.mergePatch(call, ref, { metadata: { annotations: { [key]: value } } });
   if (patched.is !== 'ok' && patched.is !== 'absent') throw refused(name, patched);
 }
 

@@ -2,17 +2,17 @@ import { DNS, readDns } from '../../../facts/kube-dns.ts';
 import { refOf } from '../../../facts/kube-refs.ts';
 import type { KubeDnsFact, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
-import { list } from '../../../model/text.ts';
+import { joinWords } from '../../../model/text.ts';
 import { DNS_BUDGET, DNS_SCALED } from '../../../render/dns.ts';
 import { isAdopted } from '../../../state/adoption/adopted.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { lostObjects } from '../../../state/control-plane/lost-objects.ts';
 import { dnsReplicasFor, sizeAfterPlan } from '../../../state/network/dns-size.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 
 type Sized = Pick<KubeDnsFact, 'replicas' | 'setByOthers' | 'hasOwnBudget' | 'otherBudgets'>;
 
@@ -34,26 +34,26 @@ export const dnsSized = defineStep({
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {
     if (lostObjects(view).some(({ isScaledDown }) => isScaledDown)) return { is: 'satisfied' };
-    const dns = clusterOf(view)?.dns ?? (wasEverComplete(view) ? null : NEW);
-    const check = needed(dns === null ? [] : changesOf(dns, view));
+    const dns = liveCluster(view)?.dns ?? (wasEverComplete(view) ? null : NEW);
+    const check = verdictFor(dns === null ? [] : changesOf(dns, view));
     return check.is === 'needed' && isAdopted(view) ? { ...check, title: 'keep CoreDNS up during drains' } : check;
   },
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
-    const dns = await readDns(world.kube, call);
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
+    const dns = await readDns(ctx.kube, call);
     if (dns === null) return;
     const { replicas, hasOwnBudget } = wantedOf(dns, view);
     if (replicas !== dns.replicas) {
       const annotations = { [DNS_SCALED]: replicas === dns.setByOthers ? null : `${dns.setByOthers} to ${replicas}` };
       // The resource version keeps the patch from overwriting a number that somebody sets at the same moment.
       const patch = { metadata: { annotations, resourceVersion: dns.resourceVersion }, spec: { replicas } };
-      mustSucceed('scale CoreDNS', await world.kube.mergePatch(call, DNS, patch));
+      mustSucceed('scale CoreDNS', await ctx.kube.mergePatch(call, DNS, patch));
     }
     if (hasOwnBudget === dns.hasOwnBudget) return;
-    if (hasOwnBudget) mustSucceed(`create ${BUDGET}`, await world.kube.apply(call, DNS_BUDGET, { force: true }));
-    else mustSucceed(`delete ${BUDGET}`, await world.kube.remove(call, refOf(DNS_BUDGET)));
+    if (hasOwnBudget) mustSucceed(`create ${BUDGET}`, await ctx.kube.apply(call, DNS_BUDGET, { force: true }));
+    else mustSucceed(`delete ${BUDGET}`, await ctx.kube.remove(call, refOf(DNS_BUDGET)));
   },
 });
 
@@ -82,7 +82,7 @@ function changesOf(dns: Sized, view: View): Change[] {
   }
   if (hasOwnBudget && !dns.hasOwnBudget) changes.push({ summary: `create ${BUDGET}: drains take one pod at a time` });
   if (!hasOwnBudget && dns.hasOwnBudget) {
-    const why = dns.otherBudgets.length === 0 ? '' : `: the pods have ${list(dns.otherBudgets)}`;
+    const why = dns.otherBudgets.length === 0 ? '' : `: the pods have ${joinWords(dns.otherBudgets)}`;
     changes.push({ summary: `remove ${BUDGET}${why}` });
   }
   return changes;

@@ -2,18 +2,18 @@ import { DNS, DNS_PLACED, readDns } from '../../../facts/kube-dns.ts';
 import type { KubeDnsFact, KubeNodeFact, View } from '../../../facts/types.ts';
 import { asKeelsonError } from '../../../model/errors.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 import type { RebootRequest } from '../../../ports/vault.ts';
-import type { World } from '../../../ports/world.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
-import { type Check, defineStep } from '../../lib/types.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
+import { defineStep, type StepVerdict } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
-import { isToCome, parseRequest } from '../../reboot/reboot-recorded.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { awaitsReboot, parseRequest } from '../../reboot/reboot-recorded.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 import { drainsForKubelet } from '../kubelet/node-kubelet-config.ts';
-import { joins } from './join-tokens-removed.ts';
+import { hasPendingJoins } from './join-tokens-removed.ts';
 import { drainsForSettings } from './node-reassigned.ts';
 import { wantedTaints } from './node-settings.ts';
-import { waitingIn } from './nodes-ready.ts';
+import { unreadyNodes } from './nodes-ready.ts';
 
 const READY_MS = 60_000;
 const POLL_MS = 250;
@@ -36,19 +36,19 @@ export const dnsSpread = defineStep<RebootRequest | null, Readonly<Record<string
   parse: (params) => (JSON.stringify(params) === '{}' ? null : parseRequest(params)),
   title: () => 'spread CoreDNS over two nodes',
   reads: () => ['kube', 'vault'],
-  judge: (reboot, view): Check => {
-    const cluster = clusterOf(view);
+  judge: (reboot, view): StepVerdict => {
+    const cluster = liveCluster(view);
     // The step stays in a plan with a join or a drain. A drain, for example, may move all CoreDNS pods to one node.
     const podsMove =
       reboot === null
-        ? joins(view) ||
+        ? hasPendingJoins(view) ||
           view.desired.nodes.some(({ host }) => drainsForKubelet(view, host) || drainsForSettings(view, host))
-        : isToCome(reboot, view);
+        : awaitsReboot(reboot, view);
     if (podsMove) return { is: 'needed', changes: [] };
     if (cluster === null || cluster.dns === null || isSettled(cluster.dns)) return { is: 'satisfied' };
     // While some nodes are not Ready, it is not known which nodes can run a CoreDNS pod. So this step stays in the plan, and decides later whether to move a
     // pod. An earlier step of `apply` waits for those nodes.
-    if (reboot === null && waitingIn(view).length > 0) return { is: 'needed', changes: [] };
+    if (reboot === null && unreadyNodes(view).length > 0) return { is: 'needed', changes: [] };
     const node = onlyNodeOf(cluster.dns);
     if (node === null || [...cluster.nodes].filter(([name, fact]) => takesPods(view, name, fact)).length < 2)
       return { is: 'satisfied' };
@@ -57,39 +57,36 @@ export const dnsSpread = defineStep<RebootRequest | null, Readonly<Record<string
       changes: [{ summary: `move one of CoreDNS’ pods away from ${node}, where all of them run` }],
     };
   },
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
-    const dns = await readDns(world.kube, call);
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
+    const dns = await readDns(ctx.kube, call);
     if (dns === null || isSettled(dns)) return;
     const pod = dns.pods.find(({ ready }) => !ready) ?? dns.pods[0];
     if (pod === undefined) return;
-    world.note(`evicting ${pod.name}`);
-    const answer = await world.kube.evict(call, { namespace: 'kube-system', name: pod.name }, { uid: pod.uid });
+    ctx.note(`evicting ${pod.name}`);
+    const answer = await ctx.kube.evict(call, { namespace: 'kube-system', name: pod.name }, { uid: pod.uid });
     const held = answer.is === 'blocked' || answer.is === 'refused';
-    const now = held ? dns : await placed(world, call, dns);
+    const now = held ? dns : await placed(ctx, call, dns);
     if (isSettled(now)) return;
     // All CoreDNS pods are still on one node: the eviction was refused, as by a PodDisruptionBudget, or the scheduler chose that node again. The annotation
     // tells the next run not to repeat the eviction.
-    world.note(
-      held ? answer.message : `the scheduler has put it on ${onlyNodeOf(now) ?? 'no node'} again`,
-      'important',
-    );
-    await world.kube.mergePatch(call, DNS, { metadata: { annotations: { [DNS_PLACED]: uidsOf(now) } } });
+    ctx.note(held ? answer.message : `the scheduler has put it on ${onlyNodeOf(now) ?? 'no node'} again`, 'important');
+    await ctx.kube.mergePatch(call, DNS, { metadata: { annotations: { [DNS_PLACED]: uidsOf(now) } } });
   },
 });
 
 /** Waits until as many CoreDNS pods are ready as there were before the eviction, and returns CoreDNS's last state. */
-async function placed(world: World, call: KubeCall, before: KubeDnsFact): Promise<KubeDnsFact> {
+async function placed(ctx: StepContext, call: KubeCall, before: KubeDnsFact): Promise<KubeDnsFact> {
   let seen = before;
-  let probeAt = world.clock.monotonicMs() + 2 * PROBE_MS;
-  await waitUntil(world, { withinMs: READY_MS, everyMs: POLL_MS, mayStop: false }, async () => {
-    seen = (await readDns(world.kube, call)) ?? seen;
-    if (world.clock.monotonicMs() >= probeAt) {
+  let probeAt = ctx.clock.monotonicMs() + 2 * PROBE_MS;
+  await waitUntil(ctx, { withinMs: READY_MS, everyMs: POLL_MS, mayStop: false }, async () => {
+    seen = (await readDns(ctx.kube, call)) ?? seen;
+    if (ctx.clock.monotonicMs() >= probeAt) {
       const starting = seen.pods.find(({ uid, ready }) => !ready && !before.pods.some((old) => old.uid === uid));
-      if (starting !== undefined) await requestProbe(world, call, starting.name);
-      probeAt = world.clock.monotonicMs() + PROBE_MS;
+      if (starting !== undefined) await requestProbe(ctx, call, starting.name);
+      probeAt = ctx.clock.monotonicMs() + PROBE_MS;
     }
     return seen.pods.filter(({ ready }) => ready).length >= before.pods.length ? null : 'a pod of it is not ready';
   });
@@ -100,7 +97,7 @@ async function placed(world: World, call: KubeCall, before: KubeDnsFact): Promis
  * Makes the kubelet run a pod's readiness probe now, which it does whenever an unready pod changes. CoreDNS often misses its first probe, and the next one
  * would follow after 10 s. A refused patch only costs that time.
  */
-async function requestProbe({ kube, clock }: World, call: KubeCall, name: string): Promise<void> {
+async function requestProbe({ kube, clock }: StepContext, call: KubeCall, name: string): Promise<void> {
   const annotations = { [PROBE_REQUESTED]: clock.now().toISOString() };
   const pod = { apiVersion: 'v1', kind: 'Pod', namespace: 'kube-system', name };
   await kube.mergePatch(call, pod, { metadata: { annotations } }).catch((error: unknown) => {

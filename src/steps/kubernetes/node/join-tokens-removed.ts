@@ -1,11 +1,11 @@
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
-import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
-import { needed } from '../../lib/compare.ts';
+import { liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
-import { type Check, defineStep } from '../../lib/types.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { defineStep, type StepVerdict } from '../../lib/types.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 
 /**
  * Removes leftover bootstrap tokens. They are a risk: a token lets anybody join a machine as a node. Also, the keys that kubeadm uploads for a joining control
@@ -21,20 +21,20 @@ export const joinTokensRemoved = defineStep({
   parse: noParams,
   title: () => 'remove keelson’s leftover bootstrap tokens',
   reads: () => ['kube', 'vault'],
-  judge: (_params, view): Check => {
-    const left = clusterOf(view)?.joinTokens ?? [];
-    if (left.length === 0 && joins(view)) return { is: 'needed', changes: [] };
-    return needed(
+  judge: (_params, view): StepVerdict => {
+    const left = liveCluster(view)?.joinTokens ?? [];
+    if (left.length === 0 && hasPendingJoins(view)) return { is: 'needed', changes: [] };
+    return verdictFor(
       left.map((name) => ({ summary: `remove the Secret ${name}, which is left over from an interrupted join` })),
     );
   },
-  apply: async (_params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
+  apply: async (_params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
     for (const name of cluster.joinTokens) {
       const ref = { apiVersion: 'v1', kind: 'Secret', namespace: 'kube-system', name };
-      const removed = await world.kube.remove(call, ref);
+      const removed = await ctx.kube.remove(call, ref);
       if (removed.is === 'ok' || removed.is === 'absent') continue;
       throw new KeelsonError('kube.refused', `the API server refused to delete the Secret ${name}: ${removed.message}`);
     }
@@ -42,8 +42,8 @@ export const joinTokensRemoved = defineStep({
 });
 
 /** Whether some nodes have not joined yet. Until they have, keelson cannot know which tokens will be left over, or on which nodes pods will run. */
-export function joins(view: View): boolean {
+export function hasPendingJoins(view: View): boolean {
   const { nodes } = view.desired;
-  if (clusterOf(view) === null) return !wasEverComplete(view) && nodes.length > 1;
-  return nodes.some(({ name }) => nodeFactOf(view, name) === undefined);
+  if (liveCluster(view) === null) return !wasEverComplete(view) && nodes.length > 1;
+  return nodes.some(({ name }) => liveNodeNamed(view, name) === undefined);
 }

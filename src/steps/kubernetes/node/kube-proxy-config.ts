@@ -7,16 +7,23 @@ import { parseJson } from '../../../model/fields.ts';
 import type { KubeObject } from '../../../model/kube-object.ts';
 import { type FieldPath, fieldDifferences, parsedFields, textAt, withFields } from '../../../render/fields.ts';
 import { isLocalhost } from '../../../state/adoption/own-proxies.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
 import { possiblyApplied, wasApplied } from '../../../state/last-applied.ts';
 import { endpointUrl, isToMove } from '../../../state/network/endpoint-change.ts';
 import { patchProxy, readProxy } from '../../kube-proxy/objects.ts';
-import { alreadyFailing, type Revision, rollOut, type Site, STAYS_S, siteOf } from '../../kube-proxy/rollout.ts';
+import {
+  alreadyFailing,
+  MIN_READY_S,
+  type Revision,
+  type RolloutContext,
+  rollOut,
+  rolloutContext,
+} from '../../kube-proxy/rollout.ts';
 import { diffLines } from '../../lib/diff.ts';
 import { type ClientParams, clientParams } from '../../lib/params.ts';
-import { type Change, type Check, defineStep } from '../../lib/types.ts';
+import { type Change, defineStep, type StepVerdict } from '../../lib/types.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 
 /** The annotation on the DaemonSet that stores {@link Before} until a rollout has succeeded, so that a resumed run can still roll back. */
 const BEFORE = 'keelson.dev/before-settings';
@@ -50,8 +57,8 @@ export const kubeProxyConfig = defineStep<ClientParams, ClientParams>({
   title: ({ from }) =>
     from === undefined ? 'run kube-proxy as configured' : 'let kube-proxy use the endpoint instead of localhost',
   reads: () => ['kube', 'vault'],
-  judge: (params, view): Check => {
-    const proxy = clusterOf(view)?.kubeProxy ?? null;
+  judge: (params, view): StepVerdict => {
+    const proxy = liveCluster(view)?.kubeProxy ?? null;
     if (proxy === null) return { is: 'satisfied' };
     const wanted = wantedText(view, proxy.config);
     const changes: Change[] =
@@ -69,14 +76,14 @@ export const kubeProxyConfig = defineStep<ClientParams, ClientParams>({
       };
     }
     if (proxy.rolled === '')
-      changes.push({ summary: `set minReadySeconds of DaemonSet kube-system/kube-proxy to ${STAYS_S}` });
+      changes.push({ summary: `set minReadySeconds of DaemonSet kube-system/kube-proxy to ${MIN_READY_S}` });
     changes.push({ summary: 'restart kube-proxy on every node, one after the other' });
     return { is: 'needed', changes, effect: effectOf(modeIn(proxy.config), modeIn(wanted)) };
   },
-  apply: async (params, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    await changeSettings(params, siteOf(world, view, world.reader(cluster.through)));
+  apply: async (params, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    await changeSettings(params, rolloutContext(ctx, view, ctx.reader(cluster.through)));
   },
 });
 
@@ -97,8 +104,8 @@ function moves({ from }: ClientParams, view: View, server: string | undefined): 
   return from === undefined ? isToMove(view, server) : isLocalhost(server);
 }
 
-async function changeSettings(params: ClientParams, site: Site): Promise<void> {
-  const { world, view, api } = site;
+async function changeSettings(params: ClientParams, site: RolloutContext): Promise<void> {
+  const { ctx, view, api } = site;
   const failed = await alreadyFailing(site);
   const [daemonSet, map] = [await readProxy(api), await api.ask((call) => mustGet(api.kube, call, PROXY_MAP))];
   const proxy = map === null ? null : kubeProxyFact(map, daemonSet);
@@ -107,9 +114,9 @@ async function changeSettings(params: ClientParams, site: Site): Promise<void> {
   const isUnfinished = proxy.changed !== proxy.runs || proxy.rolled !== proxy.runs;
   const before = (isUnfinished ? notedIn(daemonSet) : null) ?? { ...present, failed };
   const wanted = wantedSettings(params, view, proxy, present);
-  if (wanted.data['config.conf'] !== proxy.config) await recordLastApplied(world, view);
+  if (wanted.data['config.conf'] !== proxy.config) await recordLastApplied(ctx, view);
   await patchProxy(api, { metadata: { annotations: { [BEFORE]: JSON.stringify(before) } } });
-  const minReadySeconds = Math.max(daemonSet.spec?.minReadySeconds ?? 0, STAYS_S);
+  const minReadySeconds = Math.max(daemonSet.spec?.minReadySeconds ?? 0, MIN_READY_S);
   const revision = (name: string, { digest, data }: Settings, resourceVersion?: string): Revision => ({
     name,
     isIn: ({ object }) => (object.metadata.annotations?.[PROXY_CONFIG] ?? '') === digest,

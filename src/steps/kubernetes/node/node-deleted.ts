@@ -1,8 +1,8 @@
 import { KeelsonError } from '../../../model/errors.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
-import { needed } from '../../lib/compare.ts';
-import { type Check, defineStep } from '../../lib/types.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { liveCluster } from '../../../state/cluster-view.ts';
+import { verdictFor } from '../../lib/compare.ts';
+import { defineStep, type StepVerdict } from '../../lib/types.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 import type { NodeParams, StoredNode } from './node-params.ts';
 import { isOtherMachine, nodeParams, whichNode } from './node-params.ts';
 
@@ -20,21 +20,21 @@ export const nodeDeleted = defineStep<NodeParams, StoredNode>({
   stops: () => [],
   title: ({ host }) => `delete the Node ${host}`,
   reads: () => ['kube'],
-  judge: (params, view): Check => {
+  judge: (params, view): StepVerdict => {
     const { host } = params;
-    const cluster = clusterOf(view);
+    const cluster = liveCluster(view);
     const fact = cluster?.nodes.get(host);
     if (cluster !== null && (fact === undefined || isOtherMachine(params, fact))) return { is: 'satisfied' };
-    return needed([{ summary: `delete the Node ${host}, with its labels, taints and annotations` }]);
+    return verdictFor([{ summary: `delete the Node ${host}, with its labels, taints and annotations` }]);
   },
-  apply: async ({ host }, world, view) => {
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
+  apply: async ({ host }, ctx, view) => {
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
     // The uid limits the deletion to the Node that was read into the facts. A Node that was registered later belongs to a running machine, and must stay.
     const uid = cluster.nodes.get(host)?.uid;
     if (uid === undefined) return;
-    const call = { on: cluster.through, signal: world.signal };
-    const removed = await world.kube.remove(call, whichNode(host), { uid });
+    const call = { on: cluster.through, signal: ctx.signal };
+    const removed = await ctx.kube.remove(call, whichNode(host), { uid });
     if (removed.is === 'ok' || removed.is === 'absent') return;
     throw new KeelsonError('kube.refused', `the API server refused to delete the Node ${host}: ${removed.message}`);
   },

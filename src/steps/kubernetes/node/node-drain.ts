@@ -6,16 +6,16 @@ import { KeelsonError } from '../../../model/errors.ts';
 import { hostId } from '../../../model/ids.ts';
 import type { NodeTaint } from '../../../model/kube-shapes.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
-import type { World } from '../../../ports/world.ts';
-import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
+import { liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { hasNoController, isOverdue, listed, mustLeave, podName } from '../../../state/nodes/leaving-pods.ts';
 import { anyServer } from '../../drain/any-server.ts';
 import { aloneText, evictPods } from '../../drain/evict-pods.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { wordParam } from '../../lib/params.ts';
-import { type Change, type Check, defineStep } from '../../lib/types.ts';
+import { type Change, defineStep, type StepVerdict } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 import { kubeletReports } from '../kubelet/kubelet-reports.ts';
 import { cordon, OUT_OF_SERVICE, taintText } from './cordon.ts';
 import type { StoredNode } from './node-params.ts';
@@ -61,9 +61,9 @@ export const nodeDrain = defineStep<Params, StoredNode & { machine?: 'away' }>({
   title: ({ host, machine }) =>
     machine === 'up' ? `drain the node ${host}` : `taint the dead node ${host} as out of service`,
   reads: () => ['kube'],
-  judge: (params, view): Check => {
+  judge: (params, view): StepVerdict => {
     const { host: node, machine } = params;
-    const cluster = clusterOf(view);
+    const cluster = liveCluster(view);
     const fact = cluster?.nodes.get(node);
     if (cluster !== null && (fact === undefined || isOtherMachine(params, fact))) return { is: 'satisfied' };
     const pods = cluster?.pods.get(node) ?? null;
@@ -89,15 +89,15 @@ export const nodeDrain = defineStep<Params, StoredNode & { machine?: 'away' }>({
     if (going.length > 0) changes.push({ summary: `evict ${listed(going.map(podName), 10)}` });
     return leaving(view, node, changes);
   },
-  apply: async (params, world, view) => {
+  apply: async (params, ctx, view) => {
     const { host: node, machine } = params;
-    const cluster = clusterOf(view);
-    if (cluster === null) return noApiServer(world, view);
-    const call = { on: cluster.through, signal: world.signal };
-    if (machine === 'away') return giveUp(world, call, node);
-    const ask = anyServer(world, view, hostId(node), world.idle);
-    await ask((through) => cordon(world, through, node));
-    await evictPods(world, view, { node, purpose: 'removal', ask });
+    const cluster = liveCluster(view);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    const call = { on: cluster.through, signal: ctx.signal };
+    if (machine === 'away') return giveUp(ctx, call, node);
+    const ask = anyServer(ctx, view, hostId(node), ctx.idle);
+    await ask((through) => cordon(ctx, through, node));
+    await evictPods(ctx, view, { node, purpose: 'removal', ask });
   },
 });
 
@@ -105,10 +105,10 @@ export const nodeDrain = defineStep<Params, StoredNode & { machine?: 'away' }>({
  * Returns the result of `nodeDrain.judge`: the drain is needed if there are `changes` to make. Adds a warning if `node` is the last node that accepts pods
  * without tolerations.
  */
-function leaving(view: View, node: string, changes: readonly Change[]): Check {
-  const check = needed(changes);
+function leaving(view: View, node: string, changes: readonly Change[]): StepVerdict {
+  const check = verdictFor(changes);
   const isLast =
-    takesAny(nodeFactOf(view, node)?.taints ?? []) &&
+    takesAny(liveNodeNamed(view, node)?.taints ?? []) &&
     !view.desired.nodes.some(({ name, taints }) => name !== node && takesAny(taints));
   if (check.is !== 'needed' || !isLast) return check;
   return { ...check, effect: 'no node is left for pods that tolerate no taint: they wait until one joins' };
@@ -133,20 +133,20 @@ function givenUp(fact: KubeNodeFact | undefined, alone: readonly KubePodFact[]):
   ];
 }
 
-async function giveUp(world: World, call: KubeCall, node: string): Promise<void> {
+async function giveUp(ctx: StepContext, call: KubeCall, node: string): Promise<void> {
   const wait = { everyMs: POLL_MS, mayStop: false, tells: true };
-  const reports = await waitUntil(world, { ...wait, withinMs: SILENT_MS }, async () =>
-    (await kubeletReports(world.kube, call, node)) === null ? null : `waiting: the kubelet of ${node} still reports`,
+  const reports = await waitUntil(ctx, { ...wait, withinMs: SILENT_MS }, async () =>
+    (await kubeletReports(ctx.kube, call, node)) === null ? null : `waiting: the kubelet of ${node} still reports`,
   );
   if (reports !== null)
     throw new KeelsonError(
       'drain.alive',
       `${node} cannot be reached over SSH, but its kubelet still reports to the API server. Its pods are still running, so keelson does not remove it as a dead machine`,
     );
-  await cordon(world, call, node, { givenUp: true });
-  await waitUntil(world, { ...wait, withinMs: GIVEN_UP_MS }, async () => {
-    const pods = await podsOn(world.kube, call, node);
-    const gone = pods?.some(mustLeave) === false && (await readAttachments(world.kube, call, node)) === 0;
+  await cordon(ctx, call, node, { givenUp: true });
+  await waitUntil(ctx, { ...wait, withinMs: GIVEN_UP_MS }, async () => {
+    const pods = await podsOn(ctx.kube, call, node);
+    const gone = pods?.some(mustLeave) === false && (await readAttachments(ctx.kube, call, node)) === 0;
     return gone ? null : 'waiting: the cluster removes its pods and detaches its volumes';
   });
 }

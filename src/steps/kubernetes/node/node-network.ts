@@ -3,19 +3,19 @@ import { type PodTrouble, podTroubles } from '../../../diagnosis/pod-trouble.ts'
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { ask, ifAnswered } from '../../../ports/answer.ts';
+import { ifAnswered, runRead } from '../../../ports/answer.ts';
 import { reachProblems, serviceReach } from '../../../ports/commands/node/service-reach.ts';
 import type { ReadHost } from '../../../ports/host.ts';
-import type { World } from '../../../ports/world.ts';
-import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
+import { desiredNode, liveCluster, liveNodeNamed, nodeVanished } from '../../../state/cluster-view.ts';
 import { hasOldNetwork } from '../../../state/network/network-change.ts';
 import { isNetworkSeen, networkSeenOn } from '../../../state/network/network-seen.ts';
 import { machineFacts } from '../../../state/nodes/reboot.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
 import { watchPods } from './pod-watch.ts';
 
 const LIMIT_MS = 120_000;
@@ -35,34 +35,34 @@ export const nodeNetwork = defineStep({
   title: (_params, on) => `check that ${on} reaches Services and DNS`,
   reads: () => ['kube'],
   judge: (_params, view, on) => {
-    const node = nodeFactOf(view, nodeOf(view, on).name);
-    return needed(
+    const node = liveNodeNamed(view, desiredNode(view, on).name);
+    return verdictFor(
       node !== undefined && isNetworkSeen(node, machineFacts(view, on)) && !hasOldNetwork(view, on)
         ? []
         : [{ summary: 'ask the cluster’s DNS for kubernetes.default, through a Service' }],
     );
   },
-  apply: async (_params, world, view, on) => {
-    const look = watchPods(world, view.desired);
+  apply: async (_params, ctx, view, on) => {
+    const look = watchPods(ctx, view.desired);
     let troubles: readonly PodTrouble[] = [];
     const wait = { withinMs: LIMIT_MS, everyMs: PAUSE_MS, mayStop: true, tells: true };
-    const late = await waitUntil(world, wait, async () => {
-      const problem = (await unreachedServices(world, view))?.join('; ') ?? 'the test cannot run on the machine';
+    const late = await waitUntil(ctx, wait, async () => {
+      const problem = (await unreachedServices(ctx, view))?.join('; ') ?? 'the test cannot run on the machine';
       if (problem === '') return null;
-      const pods = await look(clusterOf(view)?.through, [nodeOf(view, on).name]);
+      const pods = await look(liveCluster(view)?.through, [desiredNode(view, on).name]);
       troubles = pods?.troubles ?? [];
-      if (pods?.hopeless === true) throw await unreached(world, view, on, { problem, seen: troubles });
+      if (pods?.hopeless === true) throw await unreached(ctx, view, on, { problem, seen: troubles });
       return problem;
     });
-    if (late !== null) throw await unreached(world, view, on, { problem: late, seen: troubles });
-    const cluster = clusterOf(view);
-    const node = nodeFactOf(view, nodeOf(view, on).name);
-    if (cluster === null) return noApiServer(world, view);
-    if (node === undefined) throw nodeVanished(on, nodeOf(view, on).name);
-    const ref = { apiVersion: 'v1', kind: 'Node', name: nodeOf(view, on).name };
-    const call = { on: cluster.through, signal: world.signal };
+    if (late !== null) throw await unreached(ctx, view, on, { problem: late, seen: troubles });
+    const cluster = liveCluster(view);
+    const node = liveNodeNamed(view, desiredNode(view, on).name);
+    if (cluster === null) return retryWhenApiReady(ctx, view);
+    if (node === undefined) throw nodeVanished(on, desiredNode(view, on).name);
+    const ref = { apiVersion: 'v1', kind: 'Node', name: desiredNode(view, on).name };
+    const call = { on: cluster.through, signal: ctx.signal };
     const annotations = networkSeenOn(node, machineFacts(view, on));
-    const patched = await world.kube.mergePatch(call, ref, { metadata: { annotations } });
+    const patched = await ctx.kube.mergePatch(call, ref, { metadata: { annotations } });
     if (patched.is === 'ok') return;
     throw new KeelsonError('kube.refused', `the API server refused to annotate the node ${on}`, {
       host: on,
@@ -78,7 +78,7 @@ export async function unreachedServices(
 ): Promise<readonly string[] | null> {
   const { api, dns } = serviceAddresses(config);
   const question = serviceReach(api, dns, `kubernetes.default.svc.${config.spec.network.dnsDomain}`);
-  const answer = await ifAnswered(ask(host, question, signal));
+  const answer = await ifAnswered(runRead(host, question, signal));
   return answer === null ? null : reachProblems(answer.stdout);
 }
 
@@ -88,14 +88,14 @@ export async function unreachedServices(
  * may be running at this moment.
  */
 async function unreached(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   { problem, seen }: { problem: string; seen: readonly PodTrouble[] },
 ): Promise<KeelsonError> {
-  const cluster = clusterOf(view);
-  const { name } = nodeOf(view, on);
-  const now = cluster === null ? [] : await podTroubles(world, view.desired, cluster.through, 'all');
+  const cluster = liveCluster(view);
+  const { name } = desiredNode(view, on);
+  const now = cluster === null ? [] : await podTroubles(ctx, view.desired, cluster.through, 'all');
   const all = [...seen, ...now.filter(({ uid }) => !seen.some((old) => old.uid === uid))];
   const rank = ({ certain, node }: PodTrouble): number => (certain ? 0 : node === name ? 1 : 2);
   const [first] = [...all].sort((a, b) => rank(a) - rank(b));

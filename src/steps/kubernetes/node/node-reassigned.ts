@@ -3,7 +3,7 @@ import type { View } from '../../../facts/types.ts';
 import { mustGet } from '../../../facts/upgrade/node-pods.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { sameValue } from '../../../render/fields.ts';
-import { nodeOf } from '../../../state/cluster-view.ts';
+import { desiredNode } from '../../../state/cluster-view.ts';
 import { isInMaintenance } from '../../../state/nodes/cordoned.ts';
 import { anyServer } from '../../drain/any-server.ts';
 import {
@@ -17,7 +17,7 @@ import {
   strandedPods,
 } from '../../drain/displaced-pods.ts';
 import { drainNode, returnNode } from '../../drain/drain-node.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { whichNode } from './node-params.ts';
@@ -37,20 +37,20 @@ export const nodeReassigned = defineStep({
   judge: (_params, view, on) => {
     const check = nodeSettings.bind({}, on).judge(view);
     if (check.is !== 'needed')
-      return needed(isInMaintenance(view, on) ? [{ summary: 'uncordon it, and wait for its pods' }] : []);
+      return verdictFor(isInMaintenance(view, on) ? [{ summary: 'uncordon it, and wait for its pods' }] : []);
     const displaced = displacedInPlan(view, on);
     const stranded = strandedPods(view, on, displaced);
     if (stranded !== null) return { is: 'blocked', finding: stranded, waits: 'alone' };
-    return needed([...drainChanges(displaced, needsDrain(displaced), true), ...check.changes]);
+    return verdictFor([...drainChanges(displaced, needsDrain(displaced), true), ...check.changes]);
   },
-  apply: async (_params, world, view, on) => {
-    const displaced = await displacedNow(world, view, on, (pods) => displacedBySettings(view, on, pods));
-    await drainNode(world, view, on, { purpose: 'kubelet', evicts: needsDrain(displaced) });
+  apply: async (_params, ctx, view, on) => {
+    const displaced = await displacedNow(ctx, view, on, (pods) => displacedBySettings(view, on, pods));
+    await drainNode(ctx, view, on, { purpose: 'kubelet', evicts: needsDrain(displaced) });
     // The Node is read again, because its taints are written as a whole, and have changed during the drain.
-    const ask = anyServer(world, view, on);
-    const found = await ask((call) => mustGet(world.kube, call, whichNode(nodeOf(view, on).name)));
-    await setNode(world, view, on, found === null ? undefined : nodeFact(found), { keepsCordon: true });
-    await returnNode(world, view, on);
+    const ask = anyServer(ctx, view, on);
+    const found = await ask((call) => mustGet(ctx.kube, call, whichNode(desiredNode(view, on).name)));
+    await setNode(ctx, view, on, found === null ? undefined : nodeFact(found), { keepsCordon: true });
+    await returnNode(ctx, view, on);
   },
 });
 
@@ -63,7 +63,7 @@ export function isReassigned(view: View, on: HostId): boolean {
   if (evictingTaints(view, on).length > 0) return true;
   if (plannedPods(view, on) !== null) return displacedInPlan(view, on).length > 0;
   const fact = liveNode(view, on);
-  return fact !== undefined && !sameValue(wantedLabels(nodeOf(view, on), fact), fact.labels);
+  return fact !== undefined && !sameValue(wantedLabels(desiredNode(view, on), fact), fact.labels);
 }
 
 export function drainsForSettings(view: View, on: HostId): boolean {

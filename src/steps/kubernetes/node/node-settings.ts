@@ -2,18 +2,18 @@ import { CONTROL_PLANE_TAINT, type Node } from '../../../desired/nodes.ts';
 import type { KubeNodeFact, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
-import type { World } from '../../../ports/world.ts';
-import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
+import { desiredNode, liveCluster, liveNodeNamed, nodeVanished } from '../../../state/cluster-view.ts';
 import { CONTROL_PLANE_LABEL, lostMark } from '../../../state/control-plane/control-plane.ts';
 import { AWAITED } from '../../../state/nodes/awaited-pods.ts';
 import { isClosedForKubelet, LEAVING, leavingMarks } from '../../../state/nodes/cordoned.ts';
 import { hasRebooted } from '../../../state/nodes/reboot.ts';
 import { isNotBack, workersBehind } from '../../../state/software/workers-behind.ts';
-import { needed } from '../../lib/compare.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
-import { noApiServer } from '../control-plane/api-server.ts';
-import { mark } from '../control-plane/mark-control-plane.ts';
+import { retryWhenApiReady } from '../control-plane/api-server.ts';
+import { markControlPlane } from '../control-plane/mark-control-plane.ts';
 import { completeSocketAnnotation, socketAnnotationChanges } from '../kubeadm/socket-annotation.ts';
 import { OUT_OF_SERVICE, taintText as textOf } from './cordon.ts';
 
@@ -41,10 +41,11 @@ export const nodeSettings = defineStep({
   title: (_params, on) => `label and taint the node ${on}`,
   reads: () => ['kube'],
   judge: (_params, view, on) => {
-    const node = nodeOf(view, on);
+    const node = desiredNode(view, on);
     const fact = factOfNode(view, node);
     // The Node does not exist yet. An earlier step creates it, and this step is then checked again.
-    if (fact === undefined) return needed([...roleChanges(view, node), ...given(node).map((summary) => ({ summary }))]);
+    if (fact === undefined)
+      return verdictFor([...roleChanges(view, node), ...given(node).map((summary) => ({ summary }))]);
     const changes = [
       ...roleChanges(view, node),
       ...labelChanges(node, fact),
@@ -53,30 +54,30 @@ export const nodeSettings = defineStep({
       // A worker gets kubeadm's CRI socket annotation from the step that joins it.
       ...(node.role === 'control-plane' ? socketAnnotationChanges(view, on) : []),
     ];
-    return needed(changes.length > 0 ? changes : noteChanges(node, fact));
+    return verdictFor(changes.length > 0 ? changes : noteChanges(node, fact));
   },
-  apply: (_params, world, view, on) => setNode(world, view, on, factOfNode(view, nodeOf(view, on))),
+  apply: (_params, ctx, view, on) => setNode(ctx, view, on, factOfNode(view, desiredNode(view, on))),
 });
 
 /** Gives the Node, whose present state is `fact`, its labels and taints. */
 export async function setNode(
-  world: World,
+  ctx: StepContext,
   view: View,
   on: HostId,
   fact: KubeNodeFact | undefined,
   { keepsCordon = false } = {},
 ): Promise<void> {
-  const node = nodeOf(view, on);
-  const cluster = clusterOf(view);
-  if (cluster === null) return noApiServer(world, view);
+  const node = desiredNode(view, on);
+  const cluster = liveCluster(view);
+  if (cluster === null) return retryWhenApiReady(ctx, view);
   if (fact === undefined) throw nodeVanished(on, node.name);
-  const call = { on: cluster.through, signal: world.signal };
-  if (roleChanges(view, node).length > 0) await mark(world, cluster.through, node.name);
-  await completeSocketAnnotation(world, view, on);
+  const call = { on: cluster.through, signal: ctx.signal };
+  if (roleChanges(view, node).length > 0) await markControlPlane(ctx, cluster.through, node.name);
+  await completeSocketAnnotation(ctx, view, on);
   const gone = formerLabels(node, fact);
   const stays = !keepsCordon && stayChanges(view, on, fact).length > 0;
   const takesAway = gone.length > 0 || taintChanges(node, fact).length > 0 || stays;
-  const applied = await world.kube.apply(
+  const applied = await ctx.kube.apply(
     call,
     {
       apiVersion: 'v1',
@@ -103,7 +104,7 @@ export async function setNode(
     ...(value === '' ? {} : { value }),
   }));
   const ref = { apiVersion: 'v1', kind: 'Node', name: node.name };
-  const patched = await world.kube.mergePatch(call, ref, {
+  const patched = await ctx.kube.mergePatch(call, ref, {
     metadata: {
       resourceVersion,
       labels,
@@ -154,7 +155,7 @@ function noteChanges(node: Node, fact: KubeNodeFact): Change[] {
 }
 
 function factOfNode(view: View, node: Node): KubeNodeFact | undefined {
-  return nodeFactOf(view, node.name);
+  return liveNodeNamed(view, node.name);
 }
 
 /** Returns a change when a control plane has lost its label. kubeadm sets the label only once, and no kubelet ever sets it. */

@@ -4,7 +4,7 @@ import { machineFacts } from '../../../testing/views/facts.ts';
 import { workload } from '../../../testing/views/kube-workload.ts';
 import { kubeFacts, runningCluster } from '../../../testing/views/nodes.ts';
 import { scene } from '../../../testing/views/scene.ts';
-import { nodesReady, waitingNow } from './nodes-ready.ts';
+import { awaitedNodes, nodesReady } from './nodes-ready.ts';
 
 it('calls no node missing while no API server answers, and says when a machine has too much to do', () => {
   const lost = { is: 'failed', message: 'no answer in time' } as const;
@@ -12,21 +12,23 @@ it('calls no node missing while no API server answers, and says when a machine h
   const said = (load: number): string[] => {
     const machine = machineFacts({ machineId: 'machine-0', hostname: 'cp-0', load, cpus: 2 });
     const { view } = scene(runningCluster({ kube, facts: { 'cp-0': { machine } } }));
-    return waitingNow(view).map(({ why }) => why);
+    return awaitedNodes(view).map(({ why }) => why);
   };
   expect(said(1)).toEqual(['the API server does not answer just now']);
   expect(said(80)).toEqual([
     'the API server does not answer just now; the machine cp-0 is overloaded (load 80 on 2 cores)',
   ]);
   const missing = kubeFacts({ nodes: { 'worker-0': null } });
-  expect(waitingNow(scene(runningCluster({ kube: missing })).view)).toMatchObject([{ why: 'worker-0 has not joined' }]);
+  expect(awaitedNodes(scene(runningCluster({ kube: missing })).view)).toMatchObject([
+    { why: 'worker-0 has not joined' },
+  ]);
 });
 
 it('does not count a Ready Node from a backup until the kubelet of the new machine has reported', () => {
   const machine = machineFacts({ machineId: 'new', bootId: 'new-1', hostname: 'cp-0' });
   const said = (machineId: string, bootId: string): string[] => {
     const kube = kubeFacts({ nodes: { 'cp-0': { machineId, bootId } } });
-    return waitingNow(scene(runningCluster({ kube, facts: { 'cp-0': { machine } } })).view).map(({ why }) => why);
+    return awaitedNodes(scene(runningCluster({ kube, facts: { 'cp-0': { machine } } })).view).map(({ why }) => why);
   };
   expect(said('lost', 'lost-1')).toEqual([
     'the kubelet of cp-0 has not reported yet: its Node still describes an old machine',

@@ -4,14 +4,14 @@ import { readKube, readNodesAgain } from '../../../facts/kube.ts';
 import type { KubeNodeFact, MachineFacts, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
+import { liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { hasOldNetwork } from '../../../state/network/network-change.ts';
 import { isNodeGone } from '../../../state/nodes/known-machine.ts';
 import { becauseOfLoad } from '../../../state/nodes/overload.ts';
 import { machineFacts } from '../../../state/nodes/reboot.ts';
 import { workersBehind } from '../../../state/software/workers-behind.ts';
 import { optionalHosts, waitParam } from '../../lib/params.ts';
-import { type Check, defineStep } from '../../lib/types.ts';
+import { defineStep, type StepVerdict } from '../../lib/types.ts';
 import { watchPods } from './pod-watch.ts';
 
 const POLL_MS = 250;
@@ -35,38 +35,38 @@ export const nodesReady = defineStep<
   parse: (params) => ({ ...waitParam(params), ...optionalHosts({ except: Object(params).except }, 'except') }),
   title: ({ except }) => `wait until every ${except === null ? 'node' : 'worker'} is Ready`,
   reads: () => ['kube'],
-  judge: ({ except }, view): Check => {
+  judge: ({ except }, view): StepVerdict => {
     const moving = view.desired.nodes.filter(({ host }) => !except?.includes(host) && hasOldNetwork(view, host));
     const waiting = [
       ...moving.map(({ name }) => ({ why: `${name} needs the new pod network` })),
-      ...waitingIn(view, except),
+      ...unreadyNodes(view, except),
     ];
     return waiting.length === 0
       ? { is: 'satisfied' }
       : { is: 'needed', changes: waiting.map(({ why }) => ({ summary: why })) };
   },
-  apply: async ({ within, except }, world, view) => {
+  apply: async ({ within, except }, ctx, view) => {
     const patience = becauseOfLoad(view) === '' ? 1 : WHEN_OVERLOADED;
-    const end = world.clock.monotonicMs() + patience * goDurationSeconds(within) * 1000;
-    const look = watchPods(world, view.desired);
+    const end = ctx.clock.monotonicMs() + patience * goDurationSeconds(within) * 1000;
+    const look = watchPods(ctx, view.desired);
     let told = '';
-    const readCluster = () => readKube(view.desired, world.kube, world.signal);
+    const readCluster = () => readKube(view.desired, ctx.kube, ctx.signal);
     let kube = await readCluster();
     for (;;) {
       const seen: View = { ...view, facts: { ...view.facts, kube: { is: 'known', value: kube, at: '' } } };
-      const waiting = waitingNow(seen, except);
+      const waiting = awaitedNodes(seen, except);
       if (waiting.length === 0) return;
       const nodes = waiting.map(({ node }) => node);
-      const pods = await look(clusterOf(seen)?.through, nodes);
+      const pods = await look(liveCluster(seen)?.through, nodes);
       if (pods !== null) {
-        if (pods.hopeless || world.clock.monotonicMs() >= end) throw notReady(view, waiting, pods.troubles);
+        if (pods.hopeless || ctx.clock.monotonicMs() >= end) throw notReady(view, waiting, pods.troubles);
         const state = sentences(waiting, pods.troubles).join('; ');
-        if (state !== told) world.note(`waiting: ${state}`);
+        if (state !== told) ctx.note(`waiting: ${state}`);
         told = state;
       }
-      await world.clock.sleep(POLL_MS, world.idle);
+      await ctx.clock.sleep(POLL_MS, ctx.idle);
       // A reading of the whole cluster takes dozens of requests, while the control planes are busy with starting pods.
-      kube = (await readNodesAgain(kube, world.kube, world.signal)) ?? (await readCluster());
+      kube = (await readNodesAgain(kube, ctx.kube, ctx.signal)) ?? (await readCluster());
     }
   },
 });
@@ -85,21 +85,21 @@ interface Waiting {
  * Returns the nodes that a run waits for. While no API server answers, the nodes' state is unknown. The result then has a single entry that says so, and
  * reports no node as missing.
  */
-export function waitingNow(view: View, except: readonly HostId[] | null = null): Waiting[] {
+export function awaitedNodes(view: View, except: readonly HostId[] | null = null): Waiting[] {
   const [first] = view.desired.nodes;
-  if (clusterOf(view) !== null || first === undefined) return waitingIn(view, except);
+  if (liveCluster(view) !== null || first === undefined) return unreadyNodes(view, except);
   return [{ node: first.name, why: `the API server does not answer just now${becauseOfLoad(view)}` }];
 }
 
 /** Returns the nodes that cannot run pods yet, with the reasons. */
-export function waitingIn(view: View, except: readonly HostId[] | null = null): Waiting[] {
+export function unreadyNodes(view: View, except: readonly HostId[] | null = null): Waiting[] {
   const joined = awaitsNetwork(view);
   // keelson waits for the removal of the `UNINITIALIZED` taint only if `spec.cloudProvider` is set. Otherwise the taint comes from the user's own kubelet flag,
   // and the user may install the cloud controller manager later.
   const hasCloud = view.desired.config.spec.cloudProvider !== undefined;
   return view.desired.nodes.flatMap(({ name, host }) => {
     if (except?.includes(host) === true) return [];
-    const node = nodeFactOf(view, name);
+    const node = liveNodeNamed(view, name);
     if (node === undefined)
       return [{ node: name, why: isNodeGone(view, host) ? `the Node ${name} was deleted` : `${name} has not joined` }];
     if (isOfFormerMachine(node, machineFacts(view, host)))
@@ -136,7 +136,7 @@ function isOthersNetwork({ desired }: View): boolean {
 
 /** Whether the user has yet to install the pod network. A kubelet reports Ready only with a pod network, so one Ready node shows that it exists. */
 function awaitsNetwork(view: View): boolean {
-  return isOthersNetwork(view) && ![...(clusterOf(view)?.nodes.values() ?? [])].some(({ ready }) => ready);
+  return isOthersNetwork(view) && ![...(liveCluster(view)?.nodes.values() ?? [])].some(({ ready }) => ready);
 }
 
 function sentences(waiting: readonly Waiting[], troubles: readonly PodTrouble[]): string[] {

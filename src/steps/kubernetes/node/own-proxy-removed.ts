@@ -1,11 +1,11 @@
 import { paths } from '../../../desired/paths.ts';
 import { parseTexts } from '../../../facts/files.ts';
-import { ask } from '../../../ports/answer.ts';
+import { runRead } from '../../../ports/answer.ts';
 import { readFiles, removePaths } from '../../../ports/commands/files/files.ts';
 import { otherProxyUsers, ownProxyOn } from '../../../state/adoption/own-proxies.ts';
-import { needed } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
+import { verdictFor } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep } from '../../lib/types.ts';
 
 const manifestOf = (file: string): string => `${paths.manifestDirectory}/${file}`;
@@ -24,15 +24,15 @@ export const ownProxyRemoved = defineStep({
   judge: (_params, view, on) => {
     const file = ownProxyOn(view, on);
     const isUnused = file !== undefined && otherProxyUsers(view, on).length === 0;
-    return needed(isUnused ? [{ summary: `move ${manifestOf(file)} to ${copyOf(file)}` }] : []);
+    return verdictFor(isUnused ? [{ summary: `move ${manifestOf(file)} to ${copyOf(file)}` }] : []);
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const file = ownProxyOn(view, on);
     if (file === undefined) return;
-    const { stdout } = await ask(world.host, readFiles([manifestOf(file)]), world.signal);
+    const { stdout } = await runRead(ctx.host, readFiles([manifestOf(file)]), ctx.signal);
     const content = parseTexts(stdout).get(manifestOf(file));
     if (content === undefined) return;
-    await world.host.putFiles([{ path: copyOf(file), mode: '600', content }], world.signal);
-    await must(world, removePaths([manifestOf(file)]));
+    await ctx.host.putFiles([{ path: copyOf(file), mode: '600', content }], ctx.signal);
+    await runOrThrow(ctx, removePaths([manifestOf(file)]));
   },
 });

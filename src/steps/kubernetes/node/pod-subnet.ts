@@ -1,8 +1,8 @@
 import { leaveFormerSubnet } from '../../../ports/commands/node/pod-subnet.ts';
 import { formerSubnet, subnetOf } from '../../../state/network/pod-subnet.ts';
-import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
-import { type Check, defineStep } from '../../lib/types.ts';
+import { runOrThrow } from '../../lib/run-or-throw.ts';
+import { defineStep, type StepVerdict } from '../../lib/types.ts';
 
 /**
  * Restarts the pods of a node whose Node object was deleted and registered again. The new Node mostly has a different pod subnet. Until the restart, flannel and its
@@ -18,14 +18,14 @@ export const podSubnet = defineStep({
   stops: () => [],
   title: (_params, on) => `restart pods on ${on} that have addresses of another node`,
   reads: (_params, on) => [{ on, fact: 'node' }, 'kube'],
-  judge: (_params, view, on): Check => {
+  judge: (_params, view, on): StepVerdict => {
     const why = formerSubnet(view, on);
     if (why === null) return { is: 'satisfied' };
     const effect = 'Pods on the host network keep running. The others are already unreachable from other nodes.';
     return { is: 'needed', changes: [{ summary: `start its pods again: ${why}` }], effect };
   },
-  apply: async (_params, world, view, on) => {
+  apply: async (_params, ctx, view, on) => {
     const subnet = subnetOf(view, on);
-    if (subnet !== null) await must(world, leaveFormerSubnet(subnet));
+    if (subnet !== null) await runOrThrow(ctx, leaveFormerSubnet(subnet));
   },
 });

@@ -1,7 +1,7 @@
 import type { Desired } from '../../../desired/types.ts';
 import { type PodTrouble, podTroubles } from '../../../diagnosis/pod-trouble.ts';
 import type { HostId } from '../../../model/ids.ts';
-import type { World } from '../../../ports/world.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
 
 /** Some problems of a system pod will probably not resolve themselves. A step stops waiting once such problems have lasted this long. */
 const LASTING_MS = 90_000;
@@ -20,29 +20,29 @@ interface Seen {
  * the next check is not due yet. `through` is the machine whose API server is queried; undefined while no API server answers.
  */
 export function watchPods(
-  world: World,
+  ctx: StepContext,
   desired: Desired,
 ): (through: HostId | undefined, nodes: readonly string[]) => Promise<Seen | null> {
-  let next = world.clock.monotonicMs() + PATIENCE_MS;
+  let next = ctx.clock.monotonicMs() + PATIENCE_MS;
   let lastingSince: number | null = null;
   let looked = false;
   let renewed = false;
   return async (through, nodes) => {
-    const early = world.clock.monotonicMs() < next;
+    const early = ctx.clock.monotonicMs() < next;
     if (early && (looked || through === undefined)) return null;
     looked = true;
-    const troubles = through === undefined ? [] : await podTroubles(world, desired, through, nodes);
-    const now = world.clock.monotonicMs();
+    const troubles = through === undefined ? [] : await podTroubles(ctx, desired, through, nodes);
+    const now = ctx.clock.monotonicMs();
     // `renew` deletes failing pods, so that they are recreated. Each check calls it until one call has deleted a pod. The first check alone is not enough,
     // because a crash-looping container may look healthy at that moment.
     if (through !== undefined && !renewed) {
-      renewed = await renew(world, through, troubles);
+      renewed = await renew(ctx, through, troubles);
       if (renewed) next = now + PATIENCE_MS;
       if (renewed || early) return null;
     }
     next = now + LOOK_MS;
     lastingSince = troubles.some(({ lasting }) => lasting) ? (lastingSince ?? now) : null;
-    const tooLong = lastingSince !== null && now >= lastingSince + LASTING_MS * (world.patience ?? 1);
+    const tooLong = lastingSince !== null && now >= lastingSince + LASTING_MS * (ctx.patience ?? 1);
     return { troubles, hopeless: tooLong || troubles.some(({ certain }) => certain) };
   };
 }
@@ -52,16 +52,16 @@ export function watchPods(
  * minutes, although the cause may already be fixed. A new pod also has the current settings, and none of the old pod's errors. Returns whether a pod was
  * deleted.
  */
-async function renew(world: World, through: HostId, troubles: readonly PodTrouble[]): Promise<boolean> {
+async function renew(ctx: StepContext, through: HostId, troubles: readonly PodTrouble[]): Promise<boolean> {
   let any = false;
   for (const { pod, uid, lasting, certain, owned } of troubles) {
     if (!(lasting || certain) || !owned) continue;
     const [namespace = '', name = ''] = pod.split('/');
-    const call = { on: through, signal: world.signal };
-    const removed = await world.kube.remove(call, { apiVersion: 'v1', kind: 'Pod', namespace, name }, { uid });
+    const call = { on: through, signal: ctx.signal };
+    const removed = await ctx.kube.remove(call, { apiVersion: 'v1', kind: 'Pod', namespace, name }, { uid });
     if (removed.is !== 'ok') continue;
     any = true;
-    world.note(`the pod ${pod} did not come up before, and is created again`, 'important');
+    ctx.note(`the pod ${pod} did not come up before, and is created again`, 'important');
   }
   return any;
 }

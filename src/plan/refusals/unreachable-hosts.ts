@@ -1,0 +1,84 @@
+import type { View } from '../../facts/types.ts';
+import { finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { quorumOf } from '../../model/quorum.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
+import { voters } from '../../state/etcd/new-member.ts';
+import { restoredOn } from '../../state/etcd/restored-on.ts';
+import { appliedLast } from '../../state/last-applied.ts';
+import { downMinority, isPending } from '../../state/minority.ts';
+import { versionChangeOf } from '../../state/software/upgrade.ts';
+import type { PlanRefusal } from './types.ts';
+
+/** Refuses while machines cannot be reached, with the reason for each machine: no route, a wrong host key, no login. */
+export const unreachableHosts: PlanRefusal = (view, { kind }) => {
+  const { desired, facts } = view;
+  const founded = isBootstrapped(desired.cluster.phase);
+  const effect = founded ? effectOf(view) : '';
+  return desired.machines.flatMap(({ id: host }) => {
+    const fact = facts.hosts.get(host)?.machine;
+    if (fact === undefined || fact.is === 'known') return [];
+    const found = finding(fact.code ?? 'safety.unknown-fact', 'error', fact.because, { host, action: fact.action });
+    if (fact.code !== 'host.unreachable') return [found];
+    // Users do not expect a refusal when a machine is only temporarily unreachable, so the advice explains the refusal.
+    const does =
+      kind === 'apply' && downMinority(view).length > 0
+        ? `only renews certificates, frees space in etcd, and changes ${isPending(view) ? '' : 'workers and '}permissions`
+        : 'does nothing';
+    const refuses = founded
+      ? `keelson ${kind} ${does} while this machine cannot be reached, because a change could disturb it. Bring the machine back with its disk, then run the same command again.`
+      : 'keelson creates a cluster only when it can reach all machines.';
+    const other =
+      appliedLast(view)?.includes(host) === true
+        ? `. If another machine takes its place, run keelson hosts trust --replace ${host}`
+        : ', and run the same command again';
+    const gone = needsAnother(view, host)
+      ? ` If ${host} is permanently lost, let another machine take its place: write its address into cluster.yaml, and run keelson hosts trust --replace ${host}. Or list it under another name. It joins first, and then the upgrade goes on.`
+      : ` If ${host} is permanently lost, remove it from cluster.yaml${other}.`;
+    return [{ ...found, action: `${found.action} ${effect}${refuses}${founded && canLeave(view, host) ? gone : ''}` }];
+  });
+};
+
+/** If a single member answers a linearizable read, there is a quorum, even when keelson cannot reach the other members. */
+function servesReads({ facts: { etcd } }: View): boolean {
+  const endpoints = etcd.is === 'known' ? [...etcd.value.endpoints.values()] : [];
+  return endpoints.some(({ linearizableRead }) => linearizableRead.is === 'ok');
+}
+
+/** Describes the state of etcd while the machine is unreachable. */
+function effectOf(view: View): string {
+  const { etcd } = view.facts;
+  if (etcd.is === 'unknown') return '';
+  const answering = [...etcd.value.endpoints.values()].filter(({ status }) => status.is === 'ok').length;
+  return servesReads(view) || answering >= quorumOf(voters(view).length)
+    ? 'The other members keep working. '
+    : 'Too few members of etcd answer for a quorum: etcd takes no writes until enough of them are back. ';
+}
+
+/**
+ * Whether this unreachable control plane must be replaced before a pending upgrade. That is so if only two of three etcd members are left, because neither of
+ * them may then be stopped.
+ */
+function needsAnother(view: View, host: HostId): boolean {
+  const isStacked = view.desired.config.spec.etcd.topology === 'stacked';
+  return (
+    isStacked && view.desired.controlPlanes.has(host) && voters(view).length === 3 && versionChangeOf(view) !== null
+  );
+}
+
+/** Whether the cluster works without the machine, and can remove it. */
+function canLeave(view: View, host: HostId): boolean {
+  const { desired, facts } = view;
+  const { members, nodes, loadBalancer } = desired;
+  const isThere = (one: HostId): boolean => facts.hosts.get(one)?.machine.is === 'known';
+  // etcd needs its quorum to remove a member. After a restore, one member is a quorum.
+  if (members.some((member) => member.host === host)) {
+    const isRestored = servesReads(view) && restoredOn(view) !== undefined;
+    return isRestored || members.filter((member) => isThere(member.host)).length * 2 > members.length;
+  }
+  if (!nodes.some((one) => one.host === host)) {
+    const ownMachines = loadBalancer?.kind === 'haproxy-keepalived' ? loadBalancer.hosts : [];
+    return ownMachines.length > 1 && ownMachines.some((one) => one.host === host);
+  }
+  return nodes.some((one) => one.role === 'control-plane' && isThere(one.host));
+}

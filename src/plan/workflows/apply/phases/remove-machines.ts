@@ -1,0 +1,89 @@
+import { isNodeRole } from '../../../../desired/nodes.ts';
+import type { Leaving } from '../../../../desired/types.ts';
+import type { View } from '../../../../facts/types.ts';
+import { OPERATOR } from '../../../../model/ids.ts';
+import { removedFirst } from '../../../../state/etcd/leaving-members.ts';
+import { isUnreachable } from '../../../../state/nodes/leaving-machine.ts';
+import { situationOf } from '../../../../state/situation.ts';
+import { etcdMemberRemove } from '../../../../steps/etcd/etcd-member-remove.ts';
+import { nodeDeleted } from '../../../../steps/kubernetes/node/node-deleted.ts';
+import { nodeDrain } from '../../../../steps/kubernetes/node/node-drain.ts';
+import type { StoredNode } from '../../../../steps/kubernetes/node/node-params.ts';
+import { resetHost } from '../../../../steps/machine/reset-host.ts';
+import type { AddStep } from '../../../candidate.ts';
+
+/** Returns the machines that are to be removed from the cluster and are still reachable. New machines join before these machines leave. */
+export function reachableLeavers(view: View): readonly Leaving[] {
+  if (situationOf(view).etcd === 'stopped') return [];
+  const order: readonly Leaving['role'][] = ['worker', 'control-plane', 'load-balancer', 'etcd'];
+  const rank = ({ role }: Leaving): number => order.indexOf(role);
+  return view.desired.leaving.filter(({ host }) => !isUnreachable(view, host)).toSorted((a, b) => rank(a) - rank(b));
+}
+
+/**
+ * Lists the steps that remove broken etcd members. These steps come before any join, because a broken member still raises the size of the quorum. Returns the
+ * keys of the last steps.
+ */
+export function removeDeadMembers(
+  view: View,
+  role: Leaving['role'],
+  after: readonly string[],
+  add: AddStep,
+): readonly string[] {
+  let last = after;
+  if (situationOf(view).etcd === 'stopped') return last;
+  for (const machine of view.desired.leaving)
+    if (machine.role === role && removedFirst(view, machine)) last = [removeMember(machine, last, add)];
+  return last;
+}
+
+/** Lists the steps that remove all traces of dead machines from the cluster. They come before any join. Returns the keys of the last steps. */
+export function removeDeadMachines(view: View, after: readonly string[], add: AddStep): readonly string[] {
+  const { goal, etcd, api } = situationOf(view);
+  if (goal === 'bootstrap' || etcd === 'stopped' || api !== 'answers') return after;
+  let last = removeDeadMembers(view, 'control-plane', after, add);
+  for (const machine of view.desired.leaving) {
+    const { host, role } = machine;
+    // Only dead control planes and workers have a Node to delete here.
+    if (!isNodeRole(role) || !isUnreachable(view, host)) continue;
+    const params = { ...paramsOf(machine), machine: 'away' as const };
+    const drained = add(nodeDrain, OPERATOR, last, 'its pods are created again elsewhere', params);
+    last = [removeNode(machine, [drained], add)];
+  }
+  return last;
+}
+
+/**
+ * Lists the steps that remove working machines, one at a time. For each machine, keelson drains the node, removes the etcd member, resets the machine, and
+ * deletes the Node. The Node is deleted last, because a running kubelet would create it again. Earlier steps have already taken the machine out of the load
+ * balancer. Returns the keys of the last steps.
+ */
+export function removeMachines(view: View, after: readonly string[], add: AddStep): readonly string[] {
+  let last = after;
+  for (const machine of reachableLeavers(view)) {
+    const { host, role } = machine;
+    const why = 'cluster.yaml no longer lists it';
+    const drained = isNodeRole(role)
+      ? [add(nodeDrain, OPERATOR, last, 'it is drained while it still runs', { host })]
+      : last;
+    const votes = machine.member !== null && !removedFirst(view, machine);
+    const out = votes ? [removeMember(machine, drained, add)] : drained;
+    const reset = add(resetHost, host, out, why, { scope: 'leaving' });
+    last = [isNodeRole(role) ? removeNode(machine, [reset], add) : reset];
+  }
+  return last;
+}
+
+/** Returns the step parameters for a leaving machine. A replaced machine is identified by its machine-id too, because its replacement has the same name. */
+function paramsOf({ host, machineId, replaced }: Leaving): StoredNode {
+  return replaced ? { host, machineId } : { host };
+}
+
+function removeMember(machine: Leaving, after: readonly string[], add: AddStep): string {
+  const why = 'it has a vote as long as it is a member';
+  return add(etcdMemberRemove, OPERATOR, after, why, paramsOf(machine));
+}
+
+function removeNode(machine: Leaving, after: readonly string[], add: AddStep): string {
+  return add(nodeDeleted, OPERATOR, after, 'the cluster forgets it', paramsOf(machine));
+}

@@ -1,0 +1,48 @@
+import { BACKUP_SSH_KEY, backupTargets } from '../../../../desired/backup.ts';
+import { paths } from '../../../../desired/paths.ts';
+import type { View } from '../../../../facts/types.ts';
+import { type HostId, OPERATOR } from '../../../../model/ids.ts';
+import { furtherImage, memberImage, restoresOn } from '../../../../state/etcd/restore-image.ts';
+import { factIfKnown } from '../../../../state/fact.ts';
+import { backupKey } from '../../../../steps/backup/backup-key.ts';
+import { backupSchedule } from '../../../../steps/backup/backup-schedule.ts';
+import { restoreImage } from '../../../../steps/etcd/restore-image.ts';
+import { packages } from '../../../../steps/machine/packages.ts';
+import type { AddStep } from '../../../candidate.ts';
+import type { Stage } from '../../../stage.ts';
+
+/** Lists the steps that enable or disable scheduled backups on the etcd machines, and that fetch the image for restores. */
+export function scheduleBackups(view: View, after: readonly string[], add: AddStep): void {
+  const { members, config } = view.desired;
+  const wanted = config.spec.backup !== undefined;
+  const why = wanted ? 'spec.backup sets the schedule and the targets' : 'cluster.yaml has no spec.backup';
+  const installs = wanted && view.desired.software.source === 'packages';
+  for (const { host: on } of members) {
+    const fetched = needsPull(view, on) ? [add(restoreImage, on, after, 'etcd’s image has no etcdutl')] : [];
+    if (!wanted && !hasTimer(view, on)) continue;
+    const installed = installs ? [add(packages, on, after, why, { for: 'backups' })] : after;
+    add(backupSchedule, on, [...installed, ...fetched], why);
+  }
+}
+
+function needsPull(view: View, on: HostId): boolean {
+  return (
+    view.desired.software.source !== 'bundle' && restoresOn(view, on) && furtherImage(memberImage(view, on)) !== null
+  );
+}
+
+/** Leaves the image for restores to `apply`. A registry that lacks it must not stop a renewal or a rotation. */
+export function withoutRestoreImage({ view, candidates }: Stage): Stage {
+  const pulls = new Set(candidates.filter(({ kind }) => kind === restoreImage.kind).map(({ key }) => key));
+  const others = candidates.filter(({ key }) => !pulls.has(key));
+  return { view, candidates: others.map((one) => ({ ...one, needs: one.needs.filter((key) => !pulls.has(key)) })) };
+}
+
+export function makeBackupKey({ desired }: View, after: readonly string[], add: AddStep): readonly string[] {
+  const isNeeded = backupTargets(desired.config).some(({ access }) => access === BACKUP_SSH_KEY);
+  return isNeeded ? [add(backupKey, OPERATOR, after, 'machines log in to the targets with it')] : [];
+}
+
+function hasTimer({ facts }: View, host: HostId): boolean {
+  return factIfKnown(facts, host, 'files')?.at.has(paths.backupTimer) === true;
+}

@@ -1,0 +1,103 @@
+import type { View } from '../../../../facts/types.ts';
+import { type HostId, OPERATOR } from '../../../../model/ids.ts';
+import {
+  isLocalhost,
+  kubeletUsesProxy,
+  mayLeaveProxies,
+  ownProxyOn,
+  usesOwnProxies,
+} from '../../../../state/adoption/own-proxies.ts';
+import { liveCluster } from '../../../../state/cluster-view.ts';
+import { endpointChange } from '../../../../state/network/endpoint-change.ts';
+import { balancerShrinks, keptNames, retiredPlaces } from '../../../../state/network/former-endpoint.ts';
+import { hasToJoinAgain } from '../../../../state/software/upgrade.ts';
+import { apiServerCertificate } from '../../../../steps/kubernetes/control-plane/api-server-certificate.ts';
+import {
+  endpointChangeEnded,
+  endpointPublished,
+  endpointReached,
+  endpointUsed,
+} from '../../../../steps/kubernetes/control-plane/endpoint-change.ts';
+import { endpointLeft, endpointResolved } from '../../../../steps/kubernetes/control-plane/endpoint-left.ts';
+import { kubeProxyConfig } from '../../../../steps/kubernetes/node/kube-proxy-config.ts';
+import { ownProxyRemoved } from '../../../../steps/kubernetes/node/own-proxy-removed.ts';
+import { kubeVip } from '../../../../steps/load-balancer/kube-vip.ts';
+import { loadBalancer } from '../../../../steps/load-balancer/load-balancer.ts';
+import { loadBalancerPods } from '../../../../steps/load-balancer/load-balancer-pods.ts';
+import type { AddStep } from '../../../candidate.ts';
+import type { PlanContext } from '../phases/prepare-hosts.ts';
+import { earlyKubeVipHosts, updateKubeVip, verifyEndpoint } from './load-balancer.ts';
+
+/**
+ * Lists the steps that give a running cluster a new control plane endpoint. No client is switched to the endpoint until every node has reached the API through
+ * it. kube-proxy is switched later, when its other settings are applied. Returns the keys of the last steps.
+ */
+export function changeEndpoint(context: PlanContext, first: HostId, after: readonly string[]): readonly string[] {
+  const { view, add, upkeep, ready } = context;
+  const nodes = joinedNodes(view);
+  const others = earlyKubeVipHosts(view).filter((on) => on !== first);
+  const carried = others.reduce((before, on) => updateKubeVip(view, [on], before, add), upkeep.issue(after));
+  const answers = verifyEndpoint(view, first, carried, add);
+  const reached = nodes.map((on) => add(endpointReached, on, answers, 'a node that cannot reach it would be NotReady'));
+  let last = add(endpointPublished, OPERATOR, reached, 'kubeadm joins no further control plane without it');
+  for (const on of nodes)
+    last = add(endpointUsed, on, [last, ...ready(on)], 'the node must not depend on the old address');
+  return [last];
+}
+
+/**
+ * Adds the step that ends a change of the control plane endpoint. The step is left out while a worker is down, because that worker still has to switch to the
+ * new endpoint. If the old endpoint has to go, {@link retireEndpoint} ends the change.
+ */
+export function endEndpointChange(view: View, after: readonly string[], add: AddStep): readonly string[] {
+  if (endpointChange(view) === null || view.desired.away.length > 0 || retiredPlaces(view).length > 0) return after;
+  return [add(endpointChangeEnded, OPERATOR, after, 'the first control plane may leave from now on')];
+}
+
+/** Lists the steps that take away an old endpoint's SAN, virtual IP and port. They come last, because their checks may have to wait for a person. */
+export function retireEndpoint(view: View, after: readonly string[], add: AddStep): void {
+  const { away, rotation, keyRotation, nodes, controlPlanes, loadBalancer: balancer } = view.desired;
+  const isRotating = (rotation ?? keyRotation) !== undefined && endpointChange(view) === null;
+  if (liveCluster(view) === null || away.length > 0 || isRotating || retiredPlaces(view).length === 0) return;
+  const [why, drop] = ['all clients use the new endpoint', { former: 'drop' } as const];
+  const shrinks = balancerShrinks(view);
+  const asking = shrinks && keptNames(view).length > 0 ? nodes : [];
+  const resolved = asking.map(({ host }) => add(endpointResolved, host, after, 'the node would be NotReady'));
+  let last = add(endpointLeft, OPERATOR, [...after, ...resolved], 'its clients would be cut off');
+  for (const on of controlPlanes.keys()) last = add(apiServerCertificate, on, [last], why, drop);
+  if (shrinks && balancer?.kind === 'kube-vip')
+    for (const on of balancer.hosts) last = add(kubeVip, on, [last], why, { config: 'admin', ...drop });
+  // The machine with the highest priority comes first: only the holder can change its adverts without being ignored.
+  if (shrinks && balancer?.kind === 'haproxy-keepalived')
+    for (const { host } of balancer.hosts)
+      last = add(balancer.runs.as === 'service' ? loadBalancer : loadBalancerPods, host, [last], why, drop);
+  add(endpointChangeEnded, OPERATOR, [last], why);
+}
+
+/**
+ * Lists the steps that move kubelets and kube-proxy from localhost to the endpoint. `after` must include all that lets the endpoint survive the loss of a control
+ * plane. Workers join afterwards, because a new one has no proxy. Returns the keys of the last steps.
+ */
+export function leaveProxies({ view, add, ready }: PlanContext, after: readonly string[]): readonly string[] {
+  if (!mayLeaveProxies(view)) return [];
+  const [nodes, params] = [joinedNodes(view), { from: 'localhost' } as const];
+  const reached = usesOwnProxies(view)
+    ? nodes.map((on) => add(endpointReached, on, after, 'a node that cannot reach it must keep its proxy', params))
+    : [];
+  let last = reached;
+  for (const on of nodes.filter((one) => kubeletUsesProxy(view, one) || ownProxyOn(view, one) !== undefined))
+    last = [add(endpointUsed, on, [...after, ...last, ...ready(on)], 'keelson maintains no proxy on a node', params)];
+  if (!isLocalhost(liveCluster(view)?.kubeProxy?.server)) return last;
+  return [add(kubeProxyConfig, OPERATOR, last, 'a new worker has no proxy on localhost', params)];
+}
+
+/** Adds the steps that stop the workers' proxies, when all nodes have been seen to work with the endpoint. */
+export function removeProxies({ view, add }: PlanContext, after: readonly string[]): void {
+  if (!mayLeaveProxies(view)) return;
+  for (const { host } of view.desired.nodes)
+    if (ownProxyOn(view, host) !== undefined) add(ownProxyRemoved, host, after, 'nothing uses it any more');
+}
+
+function joinedNodes(view: View): readonly HostId[] {
+  return view.desired.nodes.map(({ host }) => host).filter((on) => !hasToJoinAgain(view, on));
+}
