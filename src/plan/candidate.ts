@@ -1,15 +1,20 @@
-import type { HostId } from '../model/ids.ts';
+import type { HostId, Id } from '../model/ids.ts';
 import type { Step, StoredParams } from '../steps/lib/types.ts';
+
+/** The name by which the steps of one list refer to each other. Only `add` makes one. */
+export type StepKey = Id<'step key'>;
+
+/** A function that lists steps takes the keys of those that they wait for (`after`), and returns the keys of its last ones. */
+export type StepKeys = readonly StepKey[];
 
 /** A step that may be needed. The planner keeps only the steps that are needed now. */
 export interface Candidate {
-  /** The name by which other candidate steps in the same list refer to this one in `needs`. */
-  key: string;
+  key: StepKey;
   kind: string;
   on: HostId;
   params: StoredParams;
   /** Keys of earlier candidates that must be finished first. */
-  needs: readonly string[];
+  needs: StepKeys;
   why: string;
 }
 
@@ -20,16 +25,16 @@ type Given<S> = Record<never, never> extends S ? [params?: S] : [params: S];
 export type AddStep = <S extends StoredParams>(
   step: Step<S>,
   on: HostId,
-  needs: readonly string[],
+  needs: StepKeys,
   why: string,
   ...given: Given<S>
-) => string;
+) => StepKey;
 
 export function candidateList(): { found: readonly Candidate[]; add: AddStep } {
   const found: Candidate[] = [];
   const add: AddStep = ({ kind }, on, needs, why, ...[given]) => {
     const params: StoredParams = given ?? {};
-    const key = `${[kind, ...Object.values(params)].join('-')}@${on}`;
+    const key = `${[kind, ...Object.values(params)].join('-')}@${on}` as StepKey;
     found.push({ key, kind, on, params, needs, why });
     return key;
   };

@@ -5,7 +5,6 @@ import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { kubeadmBegan } from '../state/cluster-complete.ts';
 import { joinsOrLeaves, replacements } from '../state/control-plane/lost-control-plane.ts';
-import { awaitingQuota } from '../state/etcd/raised-quota.ts';
 import { factIfKnown } from '../state/fact.ts';
 import {
   awaitsRestoredData,
@@ -19,7 +18,6 @@ import {
 import { hasExpiredServer } from '../state/keys/expired-server.ts';
 import { formerKeyStillSigns } from '../state/keys/kubelet-keys.ts';
 import { isKnown } from '../state/last-applied.ts';
-import { isRelocating } from '../state/network/relocation.ts';
 import { isUnreachable } from '../state/nodes/leaving-machine.ts';
 import { situationOf } from '../state/situation.ts';
 import { awaitedOn } from '../state/software/awaited-programs.ts';
@@ -35,7 +33,6 @@ import { controlPlaneJoin } from '../steps/kubernetes/kubeadm/control-plane-join
 import { kubeadmInit } from '../steps/kubernetes/kubeadm/kubeadm-init.ts';
 import { objectsChecked } from '../steps/kubernetes/kubeadm/objects-put-back.ts';
 import type { FollowUp } from '../steps/lib/types.ts';
-import { networkChangeEnded } from '../steps/network/replacement.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
 import { etcdPatched } from '../steps/upgrade/etcd-patch.ts';
 import { joinsWithVersion } from '../steps/upgrade/joins-with-version.ts';
@@ -50,7 +47,7 @@ import type { Intent, PlannedStep } from './types.ts';
 
 type Kind = Pick<PlannedStep, 'kind'>;
 
-interface Reason {
+export interface FollowUpReason {
   /**
    * This reason for a further plan is checked only if the current plan has a step of one of these kinds. If absent, the reason is checked for every non-empty
    * plan of `apply`.
@@ -86,16 +83,14 @@ export function isOfUpgrade({ kind }: Kind): boolean {
 
 const when = (condition: string, hosts: readonly HostId[] = []): FollowUp => ({ when: condition, hosts });
 
-/** All reasons why another plan must follow this one. The first one that applies is shown to the user. */
-const reasons: readonly Reason[] = [
-  { left: (view) => situationOf(view).layout === 'installer' && when('the machines have kubeadm’s layout') },
-  { left: (view) => isRelocating(view) && when('the machines use their new addresses') },
-  { left: (view) => situationOf(view).etcd === 'needs-certificates' && when('etcd answers again') },
-  { left: (view) => awaitingQuota(view).length > 0 && when('etcd runs with the higher quota') },
+/** Returns the reason of a mode whose plan is always followed by another. */
+export const followsWhen = (condition: string): FollowUpReason => ({ left: () => when(condition) });
+
+/** The work that steps leave for a follow-up plan, whichever workflow has listed them. */
+export const leftBySteps: readonly FollowUpReason[] = [
   { left: (view) => awaitsRestoredData(view) && when('etcd has the data of the backup') },
   { after: ENCRYPTING, left: (view) => hasNextPass(view) && when('this pass of the encryption is complete') },
   { after: [apiServersBack], left: (view) => when('an API server is ready', joiningOrLeaving(view)) },
-  { after: [networkChangeEnded], left: () => when('the new pod network runs') },
   { left: whenKubeletsAreInstalled },
   { after: UPGRADING, left: whenUpgraded },
   { after: [apiServerCertificate], left: (view) => upgradeAwaitsRenewal(view) && when('the certificates are renewed') },
@@ -122,7 +117,12 @@ const reasons: readonly Reason[] = [
 ];
 
 /** Returns the work that a plan with these steps leaves for a further plan; undefined when it leaves none. */
-export function followUpOf(steps: readonly Kind[], view: View, intent: Intent): FollowUp | undefined {
+export function followUpOf(
+  steps: readonly Kind[],
+  view: View,
+  intent: Intent,
+  reasons = leftBySteps,
+): FollowUp | undefined {
   const kinds = new Set(steps.map(({ kind }) => kind));
   for (const { after, left } of reasons) {
     const applies = after?.some(({ kind }) => kinds.has(kind)) ?? (intent.kind === 'apply' && kinds.size > 0);

@@ -10,7 +10,7 @@ import { etcdCertificates } from '../steps/etcd/etcd-certificates.ts';
 import type { BoundStep, Step, StepVerdict } from '../steps/lib/types.ts';
 import { traitsOf } from '../steps/registry.ts';
 import { budgetOf } from './budget.ts';
-import type { Candidate } from './candidate.ts';
+import type { Candidate, StepKey, StepKeys } from './candidate.ts';
 import { endpointPause } from './endpoint-pause.ts';
 import { factProblem } from './facts.ts';
 import { followUpOf } from './follow-up.ts';
@@ -99,7 +99,7 @@ function planFor(
     ...(workflow.warnings?.(view, intent) ?? []),
   ];
   // A further plan would build on the steps that wait.
-  const later = steps.length < ordered.length ? undefined : followUpOf(steps, view, intent);
+  const later = steps.length < ordered.length ? undefined : followUpOf(steps, view, intent, workflow.followUps?.(view));
   const besides = { leaving: leavingIn(steps, view), later };
   return { ok: true, plan: sealPlan(intent, { config, at: now }, steps, besides), warnings };
 }
@@ -161,7 +161,7 @@ function order(drafts: readonly Draft[], candidates: readonly Candidate[], view:
   const kept = new Map(drafts.map((d) => [d.candidate.key, d]));
   // Caches the resolved dependencies, because in a large cluster many dependency paths lead to the same step.
   const stands = new Map<string, readonly StepId[]>();
-  const standsFor = (key: string): readonly StepId[] => {
+  const standsFor = (key: StepKey): readonly StepId[] => {
     const known = stands.get(key);
     if (known !== undefined) return known;
     const candidate = byKey.get(key);
@@ -171,7 +171,7 @@ function order(drafts: readonly Draft[], candidates: readonly Candidate[], view:
     stands.set(key, made);
     return made;
   };
-  const resolve = (keys: readonly string[]): Set<StepId> => new Set(keys.flatMap(standsFor));
+  const resolve = (keys: StepKeys): Set<StepId> => new Set(keys.flatMap(standsFor));
   const steps: PlannedStep[] = [];
   let previous: StepId | null = null;
   for (const { candidate, step } of drafts) {

@@ -2,7 +2,7 @@ import type { View } from '../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { workersAtOnce, zoneOf } from '../../state/nodes/worker-budget.ts';
 import { batchBegins } from '../../steps/drain/batch-begins.ts';
-import type { AddStep } from '../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../candidate.ts';
 
 export interface WorkerSteps {
   /** The workers, in the order of their upgrade or reboot. All workers in the first worker's zone are handled before any other zone. */
@@ -10,7 +10,7 @@ export interface WorkerSteps {
   /** Whether the worker still has to be upgraded or rebooted. If not, the most that remains is to wait until its pods are ready again. */
   isDue: (on: HostId) => boolean;
   /** Adds the steps of one worker, and returns the key of the last one. */
-  addWorker: (on: HostId, after: readonly string[]) => string;
+  addWorker: (on: HostId, after: StepKeys) => StepKey;
 }
 
 /**
@@ -21,9 +21,9 @@ export interface WorkerSteps {
 export function inBatches(
   view: View,
   { hosts, isDue, addWorker }: WorkerSteps,
-  after: readonly string[],
+  after: StepKeys,
   add: AddStep,
-): ReadonlyMap<HostId, string> {
+): ReadonlyMap<HostId, StepKey> {
   const keys = new Map(hosts.filter((on) => !isDue(on)).map((on) => [on, addWorker(on, after)]));
   const zones = [...Map.groupBy(hosts.filter(isDue), (on) => zoneOf(view, on)).values()];
   const { pause, beforeBatch } = view.desired.config.spec.upgrade ?? {};

@@ -10,6 +10,7 @@ import { keptObjects } from '../../steps/objects/dropped-objects.ts';
 import { leftToOthers } from '../../steps/objects/foreign-objects.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import { excludedNodes, exclusionWarnings } from '../excluded-nodes.ts';
+import type { FollowUpReason } from '../follow-up.ts';
 import type { Policy } from '../policy.ts';
 import { rotateEncryption } from '../refusals/changes/encryption.ts';
 import { rotationInEndpointChange } from '../refusals/changes/endpoint-change.ts';
@@ -34,6 +35,7 @@ import type { Stage } from '../stage.ts';
 import type { Intent, IntentOf } from '../types.ts';
 import { adoptCandidates } from './adopt.ts';
 import { applyCandidates } from './apply/index.ts';
+import { modeOf } from './apply/modes.ts';
 import { applyRefusals } from './apply/refusals.ts';
 import { withoutRestoreImage } from './apply/tasks/backups.ts';
 import { atNextPass } from './apply/tasks/encryption.ts';
@@ -56,6 +58,8 @@ interface Workflow<I extends Intent> {
   /** The reasons to refuse the whole plan. Each workflow lists the reasons that it checks. */
   readonly refusals: readonly PlanRefusal<I>[];
   readonly stages: (view: View, intent: I, policy: Policy) => readonly Stage[];
+  /** The reasons why another plan follows. By default they are those that the steps give. */
+  readonly followUps?: (view: View) => readonly FollowUpReason[];
   /** Warnings that a person should read before approving the plan. */
   readonly warnings?: (view: View, intent: I) => readonly Finding[];
   /**
@@ -70,6 +74,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     refusals: withRelocation(applyRefusals),
     stages: (view, intent, { desire }) =>
       intent.restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view), intent),
+    followUps: (view) => modeOf(view).followUps,
     warnings: (view, intent) => [
       ...beingAdopted(view).map((found) => ({ ...found, severity: 'warning' as const })),
       ...exclusionWarnings(view, intent),

@@ -22,7 +22,7 @@ import { dnsSpread } from '../../steps/kubernetes/node/dns-spread.ts';
 import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
 import { nodeToDrain } from '../../steps/reboot/prepare-reboot.ts';
 import { rebootBegun, rebootEnded, requestParams } from '../../steps/reboot/reboot-recorded.ts';
-import { type Candidate, candidateList } from '../candidate.ts';
+import { type Candidate, candidateList, type StepKey, type StepKeys } from '../candidate.ts';
 import type { IntentOf } from '../types.ts';
 import { inBatches, type WorkerSteps } from './batches.ts';
 
@@ -41,7 +41,7 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
   let last = [add(rebootBegun, OPERATOR, [], 'an interrupted reboot resumes, and reboots no machine twice', params)];
   const isWorker = (on: HostId): boolean =>
     view.desired.nodes.some(({ host, role }) => host === on && role === 'worker');
-  const bring = (on: HostId, after: readonly string[], why: string): string =>
+  const bring = (on: HostId, after: StepKeys, why: string): StepKey =>
     add(machineRebooted, on, after, why, { from: request.boots[on] ?? '' });
   const isDue = (on: HostId): boolean => machineFacts(view, on)?.bootId === request.boots[on];
   const waiting = hosts.filter((on) => isWorker(on) && !isDue(on) && isInMaintenance(view, on));

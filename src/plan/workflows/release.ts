@@ -12,7 +12,7 @@ import { kubeadmConfigSettings } from '../../steps/kubernetes/kubeadm/kubeadm-co
 import { etcdKeysRemoved, releaseRecorded } from '../../steps/release/cluster-released.ts';
 import { machineReleased } from '../../steps/release/machine-released.ts';
 import { vaultRetire } from '../../steps/vault/vault-retire.ts';
-import { type AddStep, type Candidate, candidateList } from '../candidate.ts';
+import { type AddStep, type Candidate, candidateList, type StepKeys } from '../candidate.ts';
 import { writeComponentFiles } from './apply/tasks/component-files.ts';
 
 /**
@@ -35,7 +35,7 @@ export function releaseCandidates(view: View): readonly Candidate[] {
   return found;
 }
 
-function moveFiles(view: View, add: AddStep): readonly string[] {
+function moveFiles(view: View, add: AddStep): StepKeys {
   const controlPlanes = [...view.desired.controlPlanes.keys()];
   const why = 'keelson’s directories are removed';
   const placed = controlPlanes.flatMap((on) => writeComponentFiles(view, on, [], add));

@@ -12,7 +12,7 @@ import { remainsOf } from '../../state/nodes/reset-inventory.ts';
 import { resetHost } from '../../steps/machine/reset-host.ts';
 import { isLeftAlone } from '../../steps/machine/reset-problem.ts';
 import { vaultRetire } from '../../steps/vault/vault-retire.ts';
-import { type Candidate, candidateList } from '../candidate.ts';
+import { type Candidate, candidateList, type StepKey } from '../candidate.ts';
 import type { Intent } from '../types.ts';
 
 export type ResetIntent = Extract<Intent, { kind: 'reset' }>;
@@ -23,7 +23,7 @@ export function resetCandidates(view: View, { hosts, scope }: ResetIntent): read
   const turn = scope === 'cluster' ? turns(view) : () => 0;
   const ordered = [...hosts].sort((a, b) => turn(a) - turn(b));
   const why = scope === 'cluster' ? 'the whole cluster is being reset' : 'it is no longer a member';
-  const cleared = new Map<HostId, string>();
+  const cleared = new Map<HostId, StepKey>();
   for (const on of ordered) {
     const before = ordered.filter((other) => turn(other) < turn(on)).flatMap((other) => cleared.get(other) ?? []);
     cleared.set(on, add(resetHost, on, before, why, { scope: scope === 'cluster' ? 'cluster' : 'host' }));

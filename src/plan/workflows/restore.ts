@@ -1,8 +1,7 @@
 import { KUBELET } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
-import type { HostId } from '../../model/ids.ts';
-import { OPERATOR } from '../../model/ids.ts';
+import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { isSameMinor } from '../../model/version.ts';
 import { wasCleared } from '../../state/control-plane/control-plane.ts';
 import { wantedEtcd } from '../../state/etcd/etcd-change.ts';
@@ -24,7 +23,7 @@ import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
 import { apiServerResumed } from '../../steps/kubernetes/control-plane/api-server-resumed.ts';
 import { nodeKubelet } from '../../steps/kubernetes/kubelet/node-kubelet.ts';
 import { theftRecorded } from '../../steps/rotation/theft-recorded.ts';
-import { type AddStep, type Candidate, candidateList } from '../candidate.ts';
+import { type AddStep, type Candidate, candidateList, type StepKeys } from '../candidate.ts';
 import { theftWarnings } from '../refusals/backup.ts';
 import type { Intent } from '../types.ts';
 
@@ -98,7 +97,7 @@ function serversToResume(view: View, first: HostId): readonly HostId[] {
  * Lists the step that starts the kubelet if it is stopped. The restore stops all etcd members, and without a running kubelet the restored member would never
  * start.
  */
-function startKubelet(view: View, on: HostId, add: AddStep): readonly string[] {
+function startKubelet(view: View, on: HostId, add: AddStep): StepKeys {
   const why = 'it has to run the restored member';
   if (isHalfAdded(view, on)) return [add(kubeletService, on, [], why)];
   // If the kubelet's systemd unit could not be read, the step that starts the kubelet is listed anyway. The planner then reports why it cannot tell whether

@@ -11,7 +11,7 @@ import { keysEnded } from '../../steps/rotation/keys-ended.ts';
 import { keysMoved } from '../../steps/rotation/keys-moved.ts';
 import { wordOf } from '../../steps/rotation/pass-names.ts';
 import { tokensRenewed } from '../../steps/rotation/tokens-renewed.ts';
-import { type Candidate, candidateList } from '../candidate.ts';
+import { type Candidate, candidateList, type StepKeys } from '../candidate.ts';
 import type { Stage } from '../stage.ts';
 import type { IntentOf } from '../types.ts';
 import { applyCandidates } from './apply/index.ts';
@@ -36,7 +36,7 @@ export function keyRotationStages(view: View, { undo, keys = [], stolen }: Inten
   return [{ view, candidates: found }, ...passStages(viewAt(view, to, keys, stolen === true), [moved])];
 }
 
-function passStages(view: View, after: readonly string[]): readonly Stage[] {
+function passStages(view: View, after: StepKeys): readonly Stage[] {
   const made = applyCandidates(view, after);
   const { found, add } = candidateList();
   // Restarts the pod network's pods, so that they get new service account tokens. The restart is postponed while a worker is down, because a DaemonSet cannot

@@ -11,7 +11,7 @@ import { rotationEnded } from '../../steps/rotation/rotation-ended.ts';
 import { rotationMoved } from '../../steps/rotation/rotation-moved.ts';
 import { rotationSettled } from '../../steps/rotation/rotation-settled.ts';
 import { vaultCopied } from '../../steps/vault/vault-copied.ts';
-import { type Candidate, candidateList } from '../candidate.ts';
+import { type Candidate, candidateList, type StepKeys } from '../candidate.ts';
 import type { Stage } from '../stage.ts';
 import type { IntentOf } from '../types.ts';
 import { applyCandidates } from './apply/index.ts';
@@ -40,7 +40,7 @@ export function rotationStages(view: View, { undo, stolen }: IntentOf<'rotate'>)
   ];
 }
 
-function passStages(view: View, after: readonly string[]): readonly Stage[] {
+function passStages(view: View, after: StepKeys): readonly Stage[] {
   const made = applyCandidates(view, after);
   const { found, add } = candidateList();
   if (view.desired.config.spec.etcd.topology === 'stacked')
@@ -58,7 +58,7 @@ function ending({ desired }: View, before: readonly Candidate[]): readonly Candi
 }
 
 /** Returns the keys of the steps that a rotation pass must wait for. Optional steps (`mayWait`) are left out, except those that keep backups complete. */
-export function awaitedKeys(candidates: readonly Candidate[]): readonly string[] {
+export function awaitedKeys(candidates: readonly Candidate[]): StepKeys {
   return candidates
     .filter((one) => traitsOf(one).mayWait !== true || [vaultCopied.kind, backupSchedule.kind].includes(one.kind))
     .map(({ key }) => key);

@@ -9,10 +9,12 @@ import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-serv
 import { kubeletConfig } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
 import { joinTokensRemoved } from '../../../steps/kubernetes/node/join-tokens-removed.ts';
 import { rightsGiven } from '../../../steps/objects/rights-given.ts';
-import { type AddStep, type Candidate, candidateList } from '../../candidate.ts';
+import { type AddStep, type Candidate, candidateList, type StepKeys } from '../../candidate.ts';
 import { withoutUnreachable } from '../../unreachable.ts';
-import { joinNodes, verifyNodes } from './phases/configure-nodes.ts';
+import { updateNodes } from './phases/configure-nodes.ts';
+import { joinWorkers } from './phases/join-workers.ts';
 import { removeDeadMachines, removeMachines } from './phases/remove-machines.ts';
+import { verifyNodes } from './phases/verify-nodes.ts';
 import { signKubelets } from './tasks/kubelet-serving.ts';
 import { checkObjects, putBackObjects } from './tasks/lost-objects.ts';
 import { claims, prepareNode, repairCertificates } from './tasks/machines.ts';
@@ -46,16 +48,18 @@ export function candidatesWithout(view: View, down: readonly HostId[]): readonly
   return found;
 }
 
-function reconcileWorkers(all: View, after: readonly string[], add: AddStep): readonly string[] {
+function reconcileWorkers(all: View, after: StepKeys, add: AddStep): StepKeys {
   const others = [...all.desired.controlPlanes.keys()];
   const view = withoutUnreachable(all, others);
   const claimOf = claims(after, add);
   const prepared = new Map(
     view.desired.nodes.map(({ host }) => [host, prepareNode(all, host, [claimOf(host)], claimOf(host), add).ready]),
   );
-  const context = { view, add, made: true, standing: [], ready: (on: HostId) => prepared.get(on) ?? [] };
-  const told = [add(kubeletConfig, OPERATOR, after, 'machines that join later read these settings')];
-  const { settings, kept } = joinNodes(context, { reached: told, upkept: true }, { joined: told, hardened: [] });
-  const { ready, reached } = verifyNodes(context, [...told, ...settings, ...kept], others);
-  return [add(joinTokensRemoved, OPERATOR, [ready, ...reached], 'whoever has one may join')];
+  const ready = (on: HostId) => prepared.get(on) ?? [];
+  const context = { view, add, ready, wasComplete: true, exists: true, existing: [] };
+  const uploaded = [add(kubeletConfig, OPERATOR, after, 'machines that join later read these settings')];
+  const workers = joinWorkers(context, uploaded, { joined: uploaded, etcdUpdated: [] });
+  const { labelled, updated } = updateNodes(context, uploaded, workers);
+  const verified = verifyNodes(context, [...uploaded, ...labelled, ...updated], others);
+  return [add(joinTokensRemoved, OPERATOR, [verified.ready, ...verified.reached], 'whoever has one may join')];
 }

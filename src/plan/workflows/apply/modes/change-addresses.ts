@@ -1,4 +1,3 @@
-import type { View } from '../../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
 import { liveCluster } from '../../../../state/cluster-view.ts';
 import { lossOf } from '../../../../state/etcd/lost-member.ts';
@@ -13,22 +12,23 @@ import { networkMoved, serverMoved } from '../../../../steps/relocation/cluster-
 import { machineMoved } from '../../../../steps/relocation/machine-moved.ts';
 import { movesRecorded } from '../../../../steps/relocation/moves-recorded.ts';
 import { oldPeers, quorumBack } from '../../../../steps/relocation/old-peers.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
+import type { ModeInput } from '../modes.ts';
 import { reconcileBalancer, updateKubeVip } from '../tasks/load-balancer.ts';
 import { claims, repairCertificates } from '../tasks/machines.ts';
 
 /** Lists the steps that bring a cluster back at new addresses. All other changes, such as those of timers and the kubelets' serving certificates, wait for the next plan. */
-export function changeAddresses(view: View, after: readonly string[], add: AddStep): void {
+export function changeAddresses({ view, after, add }: ModeInput): void {
   const nodes = view.desired.nodes.map(({ host }) => host).filter((on) => isKnown(view, on));
   const servers = nodes.filter((on) => view.desired.controlPlanes.has(on));
   // A member without data must not start. The next plan replaces it.
   const members = movedMembers(view).flatMap(({ host }) => (lossOf(view, host) === 'data' ? [] : host));
   const recorded = add(movesRecorded, OPERATOR, after, 'a resumed run needs the old ones', { work: 'begin' });
-  let last: readonly string[] = [recorded];
-  const then = (keys: readonly string[]): void => {
+  let last: StepKeys = [recorded];
+  const then = (keys: StepKeys): void => {
     if (keys.length > 0) last = keys;
   };
-  const move = (on: HostId): string => {
+  const move = (on: HostId): StepKey => {
     const isClient = servers.includes(on) && !view.desired.hosts.has(on);
     const renewals = [
       ...(nodes.includes(on) ? [kubeletCertificate] : []),
@@ -63,7 +63,7 @@ export function changeAddresses(view: View, after: readonly string[], add: AddSt
 }
 
 /** Lists the steps that write the new peer URLs into etcd's member list. */
-function updatePeerUrls(members: readonly HostId[], after: readonly string[], add: AddStep): readonly string[] {
+function updatePeerUrls(members: readonly HostId[], after: StepKeys, add: AddStep): StepKeys {
   const several = members.length > 1 ? members : [];
   const found = several.map((on) => add(oldPeers, on, after, 'the members know only those', { work: 'begin' }));
   let last = add(quorumBack, OPERATOR, [...after, ...found], 'only a quorum can change the member list');

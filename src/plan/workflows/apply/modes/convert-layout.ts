@@ -1,4 +1,3 @@
-import type { View } from '../../../../facts/types.ts';
 import type { HostId } from '../../../../model/ids.ts';
 import {
   convertsKubelet,
@@ -13,14 +12,14 @@ import { kubeletConverted } from '../../../../steps/conversion/kubelet-converted
 import { softwareConverted } from '../../../../steps/conversion/software-converted.ts';
 import { etcdCertificates } from '../../../../steps/etcd/etcd-certificates.ts';
 import { kubeletService } from '../../../../steps/etcd/kubelet-service.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { ModeInput } from '../modes.ts';
 import { installSoftware } from '../tasks/machines.ts';
 
 /**
  * Lists the steps that convert a cluster from Kubespray or KubeKey to kubeadm's layout, with kubeadm's directories and kubelet files, and etcd as static pods.
  * These steps must run first, because all other steps expect that layout. The API servers and kubeadm's ConfigMap are updated only in the next plan.
  */
-export function convertLayout(view: View, after: readonly string[], add: AddStep): void {
+export function convertLayout({ view, after, add }: ModeInput): void {
   const { machines, controlPlanes } = view.desired;
   const owned = machines.flatMap(({ id }) => [
     add(directoriesConverted, id, after, 'only root may replace keys and manifests'),

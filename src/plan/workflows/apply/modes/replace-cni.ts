@@ -1,17 +1,18 @@
-import type { View } from '../../../../facts/types.ts';
 import { OPERATOR } from '../../../../model/ids.ts';
-import { type NetworkChange, presentNodes } from '../../../../state/network/network-change.ts';
+import { networkChange, presentNodes } from '../../../../state/network/network-change.ts';
 import { nodeNetwork } from '../../../../steps/kubernetes/node/node-network.ts';
 import { nodesReady } from '../../../../steps/kubernetes/node/nodes-ready.ts';
 import { nodeCleared } from '../../../../steps/network/node-cleared.ts';
 import { oldNetworkRemoved } from '../../../../steps/network/old-objects.ts';
 import { networkChangeBegun, networkChangeEnded, networkImages } from '../../../../steps/network/replacement.ts';
 import { podNetwork } from '../../../../steps/objects/pod-network.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { ModeInput } from '../modes.ts';
 import { installSoftware } from '../tasks/machines.ts';
 
 /** Lists the steps that replace the pod network. All other changes are left to the next plan, so that none of them prolongs the outage. */
-export function replaceCni(view: View, { name }: NetworkChange, after: readonly string[], add: AddStep): void {
+export function replaceCni({ view, after, add }: ModeInput): void {
+  const name = networkChange(view)?.name;
+  if (name === undefined) return;
   const { nodes, away, config } = view.desired;
   const hosts = presentNodes(view).map(({ host }) => host);
   const images = hosts.map((on) =>

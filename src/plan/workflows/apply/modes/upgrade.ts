@@ -26,8 +26,9 @@ import { etcdPatched } from '../../../../steps/upgrade/etcd-patch.ts';
 import { intermediateVersion } from '../../../../steps/upgrade/new-programs.ts';
 import { clusterSettingsUpgraded, nodeSettingsUpgraded } from '../../../../steps/upgrade/settings-upgraded.ts';
 import { versionRecorded } from '../../../../steps/upgrade/version-recorded.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import { excludedControlPlanes } from '../../../excluded-nodes.ts';
+import type { ModeInput } from '../modes.ts';
 import { upgradeMembers } from '../phases/external-etcd.ts';
 import { writeComponentFiles } from '../tasks/component-files.ts';
 import { encryptionKeys } from '../tasks/encryption.ts';
@@ -51,9 +52,11 @@ import { installPackages, prepare, removeStaged, upgradeWorkers } from '../tasks
  *
  * In a downgrade, workers come first, because a kubelet must never be newer than an API server.
  */
-export function upgradeCluster(view: View, change: VersionChange, held: ReadonlySet<HostId>, add: AddStep): void {
-  const care = repairBeforeUpgrade(view, add);
-  if (care === null) return;
+export function upgradeCluster({ view, held, add }: ModeInput): void {
+  const { change } = situationOf(view);
+  if (change === null) return;
+  const repairs = repairBeforeUpgrade(view, add);
+  if (repairs === null) return;
   // A certificate renewal must never upgrade anything. Normally it puts all nodes in `held` to ensure this. A cluster with only etcd machines has no nodes, so
   // it needs this separate check.
   const onlyRenews = view.desired.renewal !== undefined && view.desired.nodes.length === 0;
@@ -68,30 +71,30 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
     .filter(({ host, role }) => role === 'worker' && isKnown(view, host) && !hasToJoinAgain(view, host))
     .map(({ host }) => host)
     .filter((on) => !waits || !held.has(on));
-  const imported = importInTurn(view, [...servers, ...workers], care.cleared, add);
+  const imported = importInTurn(view, [...servers, ...workers], repairs.cleared, add);
   // The control planes get the encryption keys before the upgrade. If etcd was restored from a backup, its data may be encrypted with older keys that the
   // control planes no longer have.
-  const keyed = encryptionKeys(view, () => [], add).begin(care.cleared);
+  const keyed = encryptionKeys(view, () => [], add).begin(repairs.cleared);
   const filesOf = (on: HostId) => writeComponentFiles(view, on, [...imported(on), ...keyed], add);
-  const ready = servers.map((on) => prepare(on, hops, filesOf(on), add));
+  const ready = servers.flatMap((on) => prepare(on, hops, filesOf(on), add));
   // `held` has the machines that this upgrade leaves at their old version. A held worker is still prepared if the upgrade passes through intermediate versions.
   // The worker needs the kube-proxy and CoreDNS images of those versions.
   const toPrepare = workers.filter((on) => !held.has(on) || way.length > 1);
   const prepared = toPrepare.map((on) => [on, prepare(on, [hop], imported(on), add)] as const);
   const unheld = new Map(prepared.filter(([on]) => !held.has(on)));
 
-  const signed = signKubelets(view, 'first', care.cleared, add);
+  const signed = signKubelets(view, 'first', repairs.cleared, add);
   // These steps do not depend on the preparation of the workers. Otherwise, with a thousand workers, each later step would have a thousand dependencies.
-  let last = joinReplacements(view, hop, care.completeEtcd([...keyed, ...ready, ...signed]), add);
+  let last = joinReplacements(view, hop, repairs.completeEtcd([...keyed, ...ready, ...signed]), add);
   last = restartComponents(view, hop, last, add);
   if (!waits || servers.length > 0) last = patchEtcd(view, last, add);
   // In a downgrade the workers go first, unless no API server answers (as after a restore). Draining a worker needs an API server.
   const workersFirst = isDowngrade(hop) && situationOf(view).api !== 'silent';
   const back = workersFirst ? upgradeWorkers(view, hop, unheld, last, add) : null;
   last = [...last, ...(back?.values() ?? [])];
-  const upgraded = new Map<HostId, string>();
+  const upgraded = new Map<HostId, StepKey>();
   for (const one of hops) {
-    const exchange = (after: readonly string[], on: HostId): readonly string[] => {
+    const exchange = (after: StepKeys, on: HostId): StepKeys => {
       // Each control plane gets the new containerd right before its own upgrade. In a downgrade, containerd changes in the next plan.
       const begin = one === hops[0] && !isDowngrade(hop) ? upgradeRuntime(view, on, after, add) : after;
       const key = add(controlPlaneUpgraded, on, begin, 'one control plane at a time', one);
@@ -102,7 +105,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
     // Broken control planes are upgraded before certificates and kubeconfigs are renewed. Renewing may restart components, which is allowed only when all
     // control planes work.
     last = turns.filter((on) => isBroken(view, on)).reduce(exchange, last);
-    if (one === hops[0]) last = care.renew(last);
+    if (one === hops[0]) last = repairs.renew(last);
     last = turns.filter((on) => !isBroken(view, on)).reduce(exchange, last);
     if (waits) return;
     last = upgradeSettings(servers, one, last, add);
@@ -119,7 +122,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
 }
 
 /** Lists the steps that upgrade each etcd member to the patch version that etcd requires before its next minor version. */
-function patchEtcd(view: View, after: readonly string[], add: AddStep): readonly string[] {
+function patchEtcd(view: View, after: StepKeys, add: AddStep): StepKeys {
   const version = etcdStop(view);
   if (version === null) return after;
   return careOrder(view)
@@ -130,7 +133,7 @@ function patchEtcd(view: View, after: readonly string[], add: AddStep): readonly
 /**
  * Lists the steps that restart control plane components that already have the new version but do not work. The components restart with the current settings.
  */
-function restartComponents(view: View, hop: VersionChange, after: readonly string[], add: AddStep): readonly string[] {
+function restartComponents(view: View, hop: VersionChange, after: StepKeys, add: AddStep): StepKeys {
   let last = after;
   for (const on of inOrder(view).filter((host) => isControlPlaneAt(view, host, hop)))
     for (const component of staticPodComponents.filter((name) => componentProblem(view, on, name) !== null))
@@ -155,9 +158,9 @@ function hopsOf(view: View, { from, to }: VersionChange): readonly VersionChange
 function upgradeSettings(
   [first, ...others]: readonly HostId[],
   hop: VersionChange,
-  after: readonly string[],
+  after: StepKeys,
   add: AddStep,
-): readonly string[] {
+): StepKeys {
   if (first === undefined) return after;
   const settled = [add(clusterSettingsUpgraded, first, after, 'all API servers understand the new settings now', hop)];
   return [...settled, ...others.map((on) => add(nodeSettingsUpgraded, on, settled, 'its kubelet is new already', hop))];
@@ -171,10 +174,10 @@ function upgradeSettings(
 export function importInTurn(
   view: View,
   hosts: readonly HostId[],
-  after: readonly string[],
+  after: StepKeys,
   add: AddStep,
-): (on: HostId) => readonly string[] {
-  const imported = new Map<HostId, readonly string[]>();
+): (on: HostId) => StepKeys {
+  const imported = new Map<HostId, StepKeys>();
   let turn = after;
   for (const on of hosts) {
     const isMember = view.desired.hosts.has(on);

@@ -1,84 +1,91 @@
+import type { Node } from '../../../../desired/nodes.ts';
+import type { View } from '../../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
-import { liveNodeNamed } from '../../../../state/cluster-view.ts';
-import { workerJoin } from '../../../../steps/kubernetes/kubeadm/worker-join.ts';
+import { isClosedForKubelet } from '../../../../state/nodes/cordoned.ts';
+import { workersBehind } from '../../../../state/software/workers-behind.ts';
+import { nodeKubeletConfig } from '../../../../steps/kubernetes/kubelet/node-kubelet-config.ts';
 import { nodeRegistered } from '../../../../steps/kubernetes/kubelet/node-registered.ts';
-import { nodeNetwork } from '../../../../steps/kubernetes/node/node-network.ts';
-import { isReassigned } from '../../../../steps/kubernetes/node/node-reassigned.ts';
+import { kubeProxyConfig } from '../../../../steps/kubernetes/node/kube-proxy-config.ts';
+import { isReassigned, nodeReassigned } from '../../../../steps/kubernetes/node/node-reassigned.ts';
 import { nodeSettings } from '../../../../steps/kubernetes/node/node-settings.ts';
-import { nodesReady, UNINITIALIZED } from '../../../../steps/kubernetes/node/nodes-ready.ts';
 import { podSubnet } from '../../../../steps/kubernetes/node/pod-subnet.ts';
-import { cloudController } from '../../../../steps/objects/some-addons.ts';
-import { reconcileNodes } from '../tasks/control-plane-maintenance.ts';
-import { updateKubeletKeys } from '../tasks/key-rotation.ts';
+import { podNetwork } from '../../../../steps/objects/pod-network.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
+import { endEndpointChange } from '../tasks/endpoint.ts';
+import { clearFormerKeys, updateKubeletKeys } from '../tasks/key-rotation.ts';
 import { signKubelets } from '../tasks/kubelet-serving.ts';
-import type { OpenCluster } from './init-control-plane.ts';
+import { workersJoinFirst } from './configure-cluster.ts';
 import type { JoinedControlPlanes } from './join-control-planes.ts';
 import type { PlanContext } from './prepare-hosts.ts';
 
-export interface JoinedNodes {
-  readonly settings: readonly string[];
-  /** The keys of the steps after which kubelets, their certificates, kube-proxy and subnets match cluster.yaml. */
-  readonly kept: readonly string[];
+/** Lists the steps that make all nodes match cluster.yaml once they have joined, and the changes of the cluster that wait for this. */
+export function configureNodes(
+  context: PlanContext,
+  controlPlanes: JoinedControlPlanes,
+  workers: ReadonlyMap<HostId, StepKey>,
+): StepKeys {
+  const { view, add } = context;
+  const { labelled, updated } = updateNodes(context, [...controlPlanes.joined, ...controlPlanes.etcdUpdated], workers);
+  const network = workersJoinFirst(context)
+    ? [add(podNetwork, OPERATOR, labelled, 'its failure must stop no join')]
+    : [];
+  const ended = endEndpointChange(view, [...updated, ...network], add);
+  return clearFormerKeys(view, [...labelled, ...controlPlanes.endpointReady, ...ended], add);
 }
 
-/** Lists the steps that join the workers in parallel. Further steps then give every node its labels, its taints, and any settings that have changed since it joined. */
-export function joinNodes(
-  { view, add, made, ready, standing }: Pick<PlanContext, 'view' | 'add' | 'made' | 'ready' | 'standing'>,
-  { reached, upkept }: Omit<OpenCluster, 'replaced'>,
-  { joined, hardened }: Pick<JoinedControlPlanes, 'joined' | 'hardened'>,
-): JoinedNodes {
+/**
+ * Lists the steps that give every node its labels and taints (`labelled`), and then its kubelet's settings, certificates and subnet (`updated`). A worker waits
+ * for its join in `workers`, and a control plane for `after`.
+ */
+export function updateNodes(
+  { view, add, exists, existing }: Pick<PlanContext, 'view' | 'add' | 'exists' | 'existing'>,
+  after: StepKeys,
+  workers: ReadonlyMap<HostId, StepKey>,
+): { labelled: StepKeys; updated: StepKeys } {
   const { nodes } = view.desired;
-  // In a new cluster, workers join in parallel with control planes, because nobody uses the cluster yet.
-  const begin = made ? [...joined, ...hardened] : reached;
-  const joins = new Map<HostId, string>();
-  for (const { host, role } of nodes)
-    if (role === 'worker') joins.set(host, add(workerJoin, host, [...begin, ...ready(host)], 'pods run there'));
   const ofNodes = nodes.map(({ host }) => {
-    const join = joins.get(host);
-    const before = join === undefined ? [...joined, ...hardened] : [join];
+    const join = workers.get(host);
+    const before = join === undefined ? after : [join];
     // If a control plane's Node was deleted, its kubelet must register the Node again. The kubelet does so without taints, so this step comes right before
     // `nodeSettings`, which puts the taint back.
-    const present = standing.some((node) => node.host === host)
+    const present = existing.some((node) => node.host === host)
       ? [add(nodeRegistered, host, before, 'a deleted Node comes back with its kubelet')]
       : before;
     // `reconcileNodes` changes the nodes whose pods may have to move. By then, all other nodes have their labels, and can take these pods.
-    if (upkept && isReassigned(view, host)) return present;
+    if (exists && isReassigned(view, host)) return present;
     return [add(nodeSettings, host, present, 'the scheduler uses labels and taints to place pods')];
   });
-  const settings = ofNodes.flat();
+  const labelled = ofNodes.flat();
   // The rebuild of a lost cluster ends a rotation early. The nodes that have survived may need the current keys to become Ready.
-  const keyed = upkept || view.desired.cluster.seed !== null ? updateKubeletKeys(view, settings, add) : [];
-  const kept = upkept ? reconcileNodes(view, [...settings, ...keyed], add) : keyed;
+  const keyed = exists || view.desired.cluster.seed !== null ? updateKubeletKeys(view, labelled, add) : [];
+  const reconciled = exists ? reconcileNodes(view, [...labelled, ...keyed], add) : keyed;
   const why = 'a node that is created again has another subnet';
   const subnets = view.desired.podNetwork.isFlannel
     ? nodes.map(({ host }, n) => add(podSubnet, host, ofNodes[n] ?? [], why))
     : [];
-  return { settings, kept: [...kept, ...subnets, ...signKubelets(view, 'joined', settings, add)] };
+  return { labelled, updated: [...reconciled, ...subnets, ...signKubelets(view, 'joined', labelled, add)] };
 }
 
 /**
- * Lists the steps that verify the nodes. In the result, `ready` is the key of the step that waits until every node is Ready. `reached` has the keys of the
- * steps that test whether each node reaches Services and DNS.
+ * Updates the kubelets and kube-proxy to match cluster.yaml. The kubelets are updated one at a time, and one worker group is finished before the next begins.
  */
-export function verifyNodes(
-  { view, add }: Pick<PlanContext, 'view' | 'add'>,
-  after: readonly string[],
-  except: readonly HostId[] = [],
-): { ready: string; reached: readonly string[] } {
-  const { nodes, config } = view.desired;
-  const waits = {
-    within: config.spec.timeouts.nodeReady,
-    ...(except.length === 0 ? {} : { except: except.join(',') }),
-  };
-  const awaitsController =
-    config.spec.cloudProvider !== undefined &&
-    nodes.some(({ name }) => liveNodeNamed(view, name)?.taints.some(({ key }) => key === UNINITIALIZED) !== false);
-  const before = awaitsController
-    ? [add(cloudController, OPERATOR, after, 'new nodes take no pods without it')]
-    : after;
-  const ready = add(nodesReady, OPERATOR, before, 'the cluster may be used from here on', waits);
-  // keelson does not test a pod network that the user installs.
-  if (!view.desired.podNetwork.isInstalled) return { ready, reached: [ready] };
-  const why = 'a node can be Ready without reaching anything';
-  return { ready, reached: nodes.map(({ host }) => add(nodeNetwork, host, [ready], why)) };
+function reconcileNodes(view: View, after: StepKeys, add: AddStep): StepKeys {
+  const { desired } = view;
+  let previous = after;
+  const groups = Map.groupBy(desired.nodes, ({ role, group }) => (role === 'worker' ? (group ?? '') : null));
+  // A node that is still drained comes first, so that no second node is drained beside it.
+  const rank = ({ host }: Node): number => (isClosedForKubelet(view, host) ? 0 : 1);
+  const nodes = [...groups.values()].flat().toSorted((a, b) => rank(a) - rank(b));
+  for (const { host } of nodes) {
+    if (isReassigned(view, host))
+      previous = [add(nodeReassigned, host, previous, 'pods that cannot stay must move first')];
+    // A worker that still runs an older version gets the kubelet settings with its upgrade, because its current kubelet may reject them.
+    if (workersBehind(view).has(host)) continue;
+    previous = [add(nodeKubeletConfig, host, previous, 'spec.kubelet also applies to nodes that have already joined')];
+  }
+  // kube-proxy is not updated while a worker is unreachable, because the DaemonSet's rolling update would stall on that worker's pod.
+  if (desired.away.length > 0) return previous;
+  return [
+    add(kubeProxyConfig, OPERATOR, previous, 'spec.kubeProxy also applies to a kube-proxy that is already running'),
+  ];
 }

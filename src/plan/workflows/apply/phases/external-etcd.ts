@@ -16,7 +16,7 @@ import { etcdMemberAddress } from '../../../../steps/etcd/etcd-member-address.ts
 import { etcdMemberJoin, etcdMemberReplace } from '../../../../steps/etcd/etcd-member-join.ts';
 import { kubeletService } from '../../../../steps/etcd/kubelet-service.ts';
 import { hostRecord } from '../../../../steps/machine/host-record.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import { claims, installSoftware, repairCertificates } from '../tasks/machines.ts';
 import { removeDeadMembers } from './remove-machines.ts';
 
@@ -24,7 +24,8 @@ import { removeDeadMembers } from './remove-machines.ts';
  * Lists the steps for an etcd on dedicated machines, as in the page "Set up a High Availability etcd Cluster with kubeadm". Returns the `key` of each final
  * step, so that later steps can wait for these steps.
  */
-export function setUpExternalEtcd(view: View, identity: string, add: AddStep): readonly string[] {
+export function setUpExternalEtcd(view: View, identity: StepKey, add: AddStep): StepKeys {
+  if (view.desired.members.length === 0 || view.desired.config.spec.etcd.topology !== 'external') return [];
   const claimOf = claims([identity], add);
   const running = isBootstrapped(view.desired.cluster.phase)
     ? reconcileMembers(view, claimOf, add)
@@ -34,9 +35,9 @@ export function setUpExternalEtcd(view: View, identity: string, add: AddStep): r
     : [add(etcdHandover, OPERATOR, running, 'the cluster may be used from here on')];
 }
 
-type ClaimOf = (on: HostId) => string;
+type ClaimOf = (on: HostId) => StepKey;
 
-function bootstrapEtcd(view: View, identity: string, claimOf: ClaimOf, add: AddStep): readonly string[] {
+function bootstrapEtcd(view: View, identity: StepKey, claimOf: ClaimOf, add: AddStep): StepKeys {
   const begins = add(bootstrapBegins, OPERATOR, [identity], 'no machine holds data: a cluster may be bootstrapped');
   const started = careOrder(view).map(({ host: on }) => {
     const ready = installSoftware(view, on, [claimOf(on)], add);
@@ -49,7 +50,7 @@ function bootstrapEtcd(view: View, identity: string, claimOf: ClaimOf, add: AddS
   const founded = add(etcdBootstrapped, OPERATOR, found, 'all members have to vote before any is hardened');
   // The members restart as static pods one by one, even though nobody uses the cluster yet. Members that start at the same moment would wait for 7 s, because
   // their corruption checks query each other before any of them can answer.
-  const running: string[] = [];
+  const running: StepKey[] = [];
   for (const { on, kubelet } of started) running.push(...runMember(on, [founded, kubelet, ...running.slice(-1)], add));
   return running;
 }
@@ -58,18 +59,18 @@ function bootstrapEtcd(view: View, identity: string, claimOf: ClaimOf, add: AddS
  * Lists the steps for an existing etcd, in an order in which each step makes the next one safer. First, dead members are removed. Then unhealthy members are
  * repaired or replaced, and new members join. Healthy members are disturbed last.
  */
-function reconcileMembers(view: View, claimOf: ClaimOf, add: AddStep): readonly string[] {
+function reconcileMembers(view: View, claimOf: ClaimOf, add: AddStep): StepKeys {
   const hosts = careOrder(view).map(({ host }) => host);
   const repaired = repairCertificates(view, hosts, claimOf, add);
   const cleared = removeDeadMembers(view, 'etcd', [...repaired.values()], add);
   const joining = joiningMembers(view, hosts);
   const standing = hosts.filter((on) => !joining.includes(on));
-  const address = (on: HostId, after: readonly string[]): string =>
+  const address = (on: HostId, after: StepKeys): StepKey =>
     add(etcdMemberAddress, on, after, 'the other members must reach it at that address');
   // Normally a member's new address is written to etcd's member list before the member starts. Without a quorum the list cannot be updated, so the order is
   // reversed: the member starts first, and connects to a member whose address has not changed.
   const toldLater = currentLists(view).length === 0 || hosts.length === 1;
-  const keep = (on: HostId, before: readonly string[]): readonly string[] => {
+  const keep = (on: HostId, before: StepKeys): StepKeys => {
     const begin = [claimOf(on), ...repaired.values(), ...before];
     const ready = installSoftware(view, on, begin, add);
     const kubelet = add(kubeletService, on, ready, WATCHES);
@@ -99,8 +100,8 @@ function joiningMembers(view: View, hosts: readonly HostId[]): readonly HostId[]
 interface BeforeJoin {
   claimOf: ClaimOf;
   /** For each machine with damaged certificates, the key of the step that replaces them before the join. */
-  repaired: ReadonlyMap<HostId, string>;
-  after: readonly string[];
+  repaired: ReadonlyMap<HostId, StepKey>;
+  after: StepKeys;
 }
 
 function joinMembers(
@@ -108,7 +109,7 @@ function joinMembers(
   joining: readonly HostId[],
   { claimOf, repaired, after }: BeforeJoin,
   add: AddStep,
-): readonly string[] {
+): StepKeys {
   let joined = after;
   for (const on of joining) {
     const ready = installSoftware(view, on, [claimOf(on)], add);
@@ -125,7 +126,7 @@ function joinMembers(
  * Lists the steps that join new machines to an external etcd during an upgrade. These steps run before the control planes are upgraded, because the API
  * servers' new manifests list every etcd member in cluster.yaml, including the new ones.
  */
-export function joinNewMembers(view: View, before: BeforeJoin, add: AddStep): readonly string[] {
+export function joinNewMembers(view: View, before: BeforeJoin, add: AddStep): StepKeys {
   if (view.desired.config.spec.etcd.topology !== 'external') return before.after;
   const hosts = view.desired.members.map(({ host }) => host);
   const cleared = removeDeadMembers(view, 'etcd', before.after, add);
@@ -136,7 +137,7 @@ export function joinNewMembers(view: View, before: BeforeJoin, add: AddStep): re
  * Lists the steps that install the new version's software on dedicated etcd machines. The next plan generates etcd's
  * manifests with the new kubeadm, and restarts the members one at a time.
  */
-export function upgradeMembers(view: View, after: readonly string[], add: AddStep): readonly string[] {
+export function upgradeMembers(view: View, after: StepKeys, add: AddStep): StepKeys {
   const hosts = view.desired.members.map(({ host }) => host).filter((host) => !view.desired.controlPlanes.has(host));
   const joining = joiningMembers(view, hosts);
   return hosts.filter((on) => !joining.includes(on)).reduce((last, on) => installSoftware(view, on, last, add), after);
@@ -147,7 +148,7 @@ const WATCHES = 'starts and watches etcd';
 
 const NEVER_EMPTY = 'a wiped machine is then never mistaken for a new one';
 
-function runMember(on: HostId, before: readonly string[], add: AddStep): readonly string[] {
+function runMember(on: HostId, before: StepKeys, add: AddStep): StepKeys {
   return [
     add(hostRecord, on, before, NEVER_EMPTY, { state: 'founded' }),
     add(etcdMemberRun, on, before, 'a member that lost its data can then not start'),

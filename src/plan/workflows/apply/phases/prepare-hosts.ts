@@ -2,13 +2,14 @@ import { balancerImages } from '../../../../desired/load-balancer.ts';
 import type { Node } from '../../../../desired/nodes.ts';
 import type { View } from '../../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
+import { wasCleared } from '../../../../state/control-plane/control-plane.ts';
 import { isCutOff } from '../../../../state/etcd/cut-off-member.ts';
 import { isKnown } from '../../../../state/last-applied.ts';
 import { situationOf } from '../../../../state/situation.ts';
 import { joinedControlPlanes } from '../../../../state/software/upgrade.ts';
 import { clusterKeys, controlPlaneKeys } from '../../../../steps/kubernetes/control-plane/cluster-keys.ts';
 import { etcdClientCertificate } from '../../../../steps/kubernetes/control-plane/etcd-client-certificate.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import { type ControlPlaneMaintenance, controlPlaneMaintenance } from '../tasks/control-plane-maintenance.ts';
 import { type EncryptionKeys, encryptionKeys } from '../tasks/encryption.ts';
 import { balancerPackages, claims, type PreparedNode, prepareNode } from '../tasks/machines.ts';
@@ -20,38 +21,46 @@ export interface JoinContext {
   readonly add: AddStep;
   readonly stacked: boolean;
   /** Returns the keys of the steps after which kubeadm may run on the machine. */
-  readonly ready: (on: HostId) => readonly string[];
+  readonly ready: (on: HostId) => StepKeys;
   /** Returns the keys of the steps that place certificates and keys that kubeadm would otherwise create itself. */
-  readonly place: (on: HostId) => readonly string[];
+  readonly place: (on: HostId) => StepKeys;
   readonly encryption: EncryptionKeys;
 }
 
-/**
- * The data that all stages share while they build the plan for a Kubernetes cluster. Each step in a plan is identified by a key. The functions of this
- * interface return such keys, so that a stage can wait for those steps.
- */
+/** What the phases of a Kubernetes cluster share. */
 export interface PlanContext extends JoinContext {
   /** Whether the cluster has been completely set up at least once. */
-  readonly made: boolean;
-  readonly keys: string;
+  readonly wasComplete: boolean;
+  /** Whether the cluster existed before this plan, at least in part. cluster.yaml may have changed since. */
+  readonly exists: boolean;
+  /** The control planes in the order of their steps. */
+  readonly controlPlanes: readonly HostId[];
+  readonly first: HostId;
+  /** Whether every existing control plane leaves. Each one in cluster.yaml is then a new machine, or was cleared with `kubeadm reset`. */
+  readonly replacesAll: boolean;
+  readonly keys: StepKey;
   /** For each machine with damaged etcd certificates: the key of the step that replaces them before any member starts. */
-  readonly repaired: ReadonlyMap<HostId, string>;
+  readonly repaired: ReadonlyMap<HostId, StepKey>;
   /** The keys of the steps that remove dead machines from the cluster, and replace members that have lost their data. */
-  readonly cleared: readonly string[];
+  readonly cleared: StepKeys;
   /** Control planes that have lost their stacked etcd member, and must join again with kubeadm. The join creates a new member. */
   readonly rejoining: readonly HostId[];
-  /** The control planes that kubeadm has already created, as far as this is known. `upkeep` adds the steps that maintain them. */
-  readonly standing: readonly Node[];
-  readonly upkeep: ControlPlaneMaintenance;
+  /** The control planes that kubeadm has already created, as far as this is known. `maintenance` adds the steps that maintain them. */
+  readonly existing: readonly Node[];
+  readonly maintenance: ControlPlaneMaintenance;
   /** Returns the keys of the steps after which files may be written to the machine. */
-  readonly begin: (on: HostId) => readonly string[];
+  readonly begin: (on: HostId) => StepKeys;
 }
 
-/** Lists the steps for everything that the machines need before kubeadm runs: keys, certificates and software. */
-export function prepareHosts(view: View, identity: string, add: AddStep): PlanContext {
+/** Lists the steps for everything that the machines need before kubeadm runs: keys, certificates and software. Returns null without a control plane. */
+export function prepareHosts(view: View, identity: StepKey, add: AddStep): PlanContext | null {
   const { nodes, members, config } = view.desired;
+  const controlPlanes = inOrder(view);
+  const [first] = controlPlanes;
+  if (first === undefined) return null;
+  const { goal, api } = situationOf(view);
   const keys = add(clusterKeys, OPERATOR, [identity], 'every repetition of kubeadm init then makes the same cluster');
-  const made = situationOf(view).goal !== 'bootstrap';
+  const wasComplete = goal !== 'bootstrap';
   const stacked = config.spec.etcd.topology === 'stacked';
   const claimOf = claims([identity], add);
   // The members of an external etcd are left out here, because the steps for the external etcd have already repaired them.
@@ -62,36 +71,38 @@ export function prepareHosts(view: View, identity: string, add: AddStep): PlanCo
     const claim = claimOf(host);
     prepared.set(host, prepareNode(view, host, [claim, ...repaired.values()], claim, add));
   }
-  const ready = (on: HostId): readonly string[] => prepared.get(on)?.ready ?? [];
-  const standing = joinedControlPlanes(view);
+  const ready = (on: HostId): StepKeys => prepared.get(on)?.ready ?? [];
   const cleared = repairs.replaceLost(repairs.forgotten, ready);
   const place = keyPlacement(view, [keys], ready, add);
   const installed = balancerPackages(view, add);
   // The node's software includes the load balancer's packages or images. A new cluster has no kubelet yet that would start a pod without its image.
   const balancerWaits =
-    view.desired.software.source === 'packages' || (made && balancerImages(view.desired.loadBalancer).length > 0);
-  const begin = (on: HostId): readonly string[] => {
+    view.desired.software.source === 'packages' ||
+    (wasComplete && balancerImages(view.desired.loadBalancer).length > 0);
+  const begin = (on: HostId): StepKeys => {
     const node = prepared.get(on);
     if (node === undefined) return installed(on, [claimOf(on)]);
     return balancerWaits ? node.software : [claimOf(on)];
   };
-  const upkeep = controlPlaneMaintenance(view, repairs.able, place, add);
-  const encryption = encryptionKeys(view, ready, add);
   return {
     view,
     add,
     stacked,
-    made,
+    wasComplete,
+    exists: wasComplete || api === 'answers',
+    controlPlanes,
+    first,
+    replacesAll: wasComplete && (!isKnown(view, first) || (api === 'answers' && wasCleared(view, first))),
     keys,
     repaired,
     cleared,
     rejoining,
-    standing,
-    upkeep,
+    existing: joinedControlPlanes(view),
+    maintenance: controlPlaneMaintenance(view, repairs.able, place, add),
     begin,
     ready,
     place,
-    encryption,
+    encryption: encryptionKeys(view, ready, add),
   };
 }
 
@@ -101,11 +112,11 @@ export function prepareHosts(view: View, identity: string, add: AddStep): PlanCo
  */
 export function keyPlacement(
   view: View,
-  keys: readonly string[],
+  keys: StepKeys,
   ready: JoinContext['ready'],
   add: AddStep,
 ): JoinContext['place'] {
-  const placed = new Map<HostId, readonly string[]>();
+  const placed = new Map<HostId, StepKeys>();
   return (on) => {
     const before = [...keys, ...ready(on)];
     // If the machine still lacks etcd's new CA, `etcdClientCertificate` writes that CA without waiting for the steps in `ready`. The steps in `ready` may
@@ -120,4 +131,19 @@ export function keyPlacement(
     placed.set(on, steps);
     return steps;
   };
+}
+
+/**
+ * Returns the control planes in the order of their steps. An existing control plane comes first if there is one, because keelson reads the cluster's state from
+ * the first control plane, and the others join through it.
+ */
+function inOrder(view: View): readonly HostId[] {
+  const { goal, api } = situationOf(view);
+  const controlPlanes = view.desired.nodes.filter(({ role }) => role === 'control-plane').map(({ host }) => host);
+  if (goal === 'bootstrap') return controlPlanes;
+  const joined = joinedControlPlanes(view).map(({ host }) => host);
+  // Control planes from the last apply normally come before new ones. While no API server answers, old and new ones rank the same. In that case the plan only
+  // tries to get an API server running, and no machine joins through the first control plane.
+  const rank = (on: HostId): number => (isKnown(view, on) ? Number(!joined.includes(on)) : api === 'silent' ? 1 : 2);
+  return controlPlanes.toSorted((a, b) => rank(a) - rank(b));
 }

@@ -10,26 +10,24 @@ import { nodeDeleted } from '../../../../steps/kubernetes/node/node-deleted.ts';
 import { nodeDrain } from '../../../../steps/kubernetes/node/node-drain.ts';
 import type { StoredNode } from '../../../../steps/kubernetes/node/node-params.ts';
 import { resetHost } from '../../../../steps/machine/reset-host.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
+import { publishKeys } from '../tasks/key-rotation.ts';
+import { balancerLosesMachine, removeFromBalancer } from '../tasks/load-balancer.ts';
+import { reachableLeavers } from '../tasks/machines.ts';
+import type { PlanContext } from './prepare-hosts.ts';
 
-/** Returns the machines that are to be removed from the cluster and are still reachable. New machines join before these machines leave. */
-export function reachableLeavers(view: View): readonly Leaving[] {
-  if (situationOf(view).etcd === 'stopped') return [];
-  const order: readonly Leaving['role'][] = ['worker', 'control-plane', 'load-balancer', 'etcd'];
-  const rank = ({ role }: Leaving): number => order.indexOf(role);
-  return view.desired.leaving.filter(({ host }) => !isUnreachable(view, host)).toSorted((a, b) => rank(a) - rank(b));
+/** Lists the removals from a Kubernetes cluster. They wait until the load balancer has dropped the machines, and pods have the keys of a rotation. */
+export function removeNodes(context: PlanContext, verified: StepKeys, after: StepKeys): StepKeys {
+  const { view, add } = context;
+  const dropped = balancerLosesMachine(view) ? removeFromBalancer(context, verified) : [];
+  return removeMachines(view, [...publishKeys(view, verified, add), ...dropped, ...after], add);
 }
 
 /**
  * Lists the steps that remove broken etcd members. These steps come before any join, because a broken member still raises the size of the quorum. Returns the
  * keys of the last steps.
  */
-export function removeDeadMembers(
-  view: View,
-  role: Leaving['role'],
-  after: readonly string[],
-  add: AddStep,
-): readonly string[] {
+export function removeDeadMembers(view: View, role: Leaving['role'], after: StepKeys, add: AddStep): StepKeys {
   let last = after;
   if (situationOf(view).etcd === 'stopped') return last;
   for (const machine of view.desired.leaving)
@@ -38,7 +36,7 @@ export function removeDeadMembers(
 }
 
 /** Lists the steps that remove all traces of dead machines from the cluster. They come before any join. Returns the keys of the last steps. */
-export function removeDeadMachines(view: View, after: readonly string[], add: AddStep): readonly string[] {
+export function removeDeadMachines(view: View, after: StepKeys, add: AddStep): StepKeys {
   const { goal, etcd, api } = situationOf(view);
   if (goal === 'bootstrap' || etcd === 'stopped' || api !== 'answers') return after;
   let last = removeDeadMembers(view, 'control-plane', after, add);
@@ -58,7 +56,7 @@ export function removeDeadMachines(view: View, after: readonly string[], add: Ad
  * deletes the Node. The Node is deleted last, because a running kubelet would create it again. Earlier steps have already taken the machine out of the load
  * balancer. Returns the keys of the last steps.
  */
-export function removeMachines(view: View, after: readonly string[], add: AddStep): readonly string[] {
+export function removeMachines(view: View, after: StepKeys, add: AddStep): StepKeys {
   let last = after;
   for (const machine of reachableLeavers(view)) {
     const { host, role } = machine;
@@ -79,11 +77,11 @@ function paramsOf({ host, machineId, replaced }: Leaving): StoredNode {
   return replaced ? { host, machineId } : { host };
 }
 
-function removeMember(machine: Leaving, after: readonly string[], add: AddStep): string {
+function removeMember(machine: Leaving, after: StepKeys, add: AddStep): StepKey {
   const why = 'it has a vote as long as it is a member';
   return add(etcdMemberRemove, OPERATOR, after, why, paramsOf(machine));
 }
 
-function removeNode(machine: Leaving, after: readonly string[], add: AddStep): string {
+function removeNode(machine: Leaving, after: StepKeys, add: AddStep): StepKey {
   return add(nodeDeleted, OPERATOR, after, 'the cluster forgets it', paramsOf(machine));
 }

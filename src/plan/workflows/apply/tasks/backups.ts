@@ -8,11 +8,11 @@ import { backupKey } from '../../../../steps/backup/backup-key.ts';
 import { backupSchedule } from '../../../../steps/backup/backup-schedule.ts';
 import { restoreImage } from '../../../../steps/etcd/restore-image.ts';
 import { packages } from '../../../../steps/machine/packages.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKeys } from '../../../candidate.ts';
 import type { Stage } from '../../../stage.ts';
 
 /** Lists the steps that enable or disable scheduled backups on the etcd machines, and that fetch the image for restores. */
-export function scheduleBackups(view: View, after: readonly string[], add: AddStep): void {
+export function scheduleBackups(view: View, after: StepKeys, add: AddStep): void {
   const { members, config } = view.desired;
   const wanted = config.spec.backup !== undefined;
   const why = wanted ? 'spec.backup sets the schedule and the targets' : 'cluster.yaml has no spec.backup';
@@ -38,7 +38,7 @@ export function withoutRestoreImage({ view, candidates }: Stage): Stage {
   return { view, candidates: others.map((one) => ({ ...one, needs: one.needs.filter((key) => !pulls.has(key)) })) };
 }
 
-export function makeBackupKey({ desired }: View, after: readonly string[], add: AddStep): readonly string[] {
+export function makeBackupKey({ desired }: View, after: StepKeys, add: AddStep): StepKeys {
   const isNeeded = backupTargets(desired.config).some(({ access }) => access === BACKUP_SSH_KEY);
   return isNeeded ? [add(backupKey, OPERATOR, after, 'machines log in to the targets with it')] : [];
 }

@@ -1,27 +1,14 @@
 import { type Component, kubeconfigsOf, staticPodComponents } from '../../../../desired/components.ts';
 import type { Node } from '../../../../desired/nodes.ts';
 import type { View } from '../../../../facts/types.ts';
-import { type HostId, OPERATOR } from '../../../../model/ids.ts';
+import type { HostId } from '../../../../model/ids.ts';
 import { unhealthyInstances } from '../../../../state/control-plane/component-health.ts';
 import { factIfKnown } from '../../../../state/fact.ts';
-import { isClosedForKubelet } from '../../../../state/nodes/cordoned.ts';
-import { workersBehind } from '../../../../state/software/workers-behind.ts';
 import { apiServerCertificate } from '../../../../steps/kubernetes/control-plane/api-server-certificate.ts';
 import { controlPlaneComponent } from '../../../../steps/kubernetes/control-plane/control-plane-component.ts';
 import { controlPlaneKubeconfigs } from '../../../../steps/kubernetes/control-plane/control-plane-kubeconfigs.ts';
 import { kubeconfigRenewed } from '../../../../steps/kubernetes/control-plane/kubeconfig-renewed.ts';
-import { kubeadmConfigSettings } from '../../../../steps/kubernetes/kubeadm/kubeadm-config-settings.ts';
-import { kubeletConfig } from '../../../../steps/kubernetes/kubelet/kubelet-config.ts';
-import { nodeKubeletConfig } from '../../../../steps/kubernetes/kubelet/node-kubelet-config.ts';
-import { kubeProxyConfig } from '../../../../steps/kubernetes/node/kube-proxy-config.ts';
-import { isReassigned, nodeReassigned } from '../../../../steps/kubernetes/node/node-reassigned.ts';
-import type { AddStep } from '../../../candidate.ts';
-
-/** Updates kubeadm's ConfigMaps before anything is generated from them: kubeadm reads them when a machine joins or is upgraded. */
-export function uploadConfig(after: readonly string[], add: AddStep): readonly string[] {
-  const why = 'machines that join later read these settings';
-  return [add(kubeadmConfigSettings, OPERATOR, after, why), add(kubeletConfig, OPERATOR, after, why)];
-}
+import type { AddStep, StepKeys } from '../../../candidate.ts';
 
 /** The steps that keep control planes in the state that kubeadm would create from cluster.yaml. Each step is added once. */
 export interface ControlPlaneMaintenance {
@@ -29,22 +16,22 @@ export interface ControlPlaneMaintenance {
    * Repairs components that are down on some control planes but work on others. These repairs come first, and every step that disturbs another control plane
    * waits for them. Returns the keys of the last steps, or `after` if nothing needs a repair.
    */
-  readonly restore: (after: readonly string[]) => readonly string[];
+  readonly restore: (after: StepKeys) => StepKeys;
   /** Starts one API server if no control plane that stays has its manifest. Restarts nothing. */
-  readonly start: (after: readonly string[]) => readonly string[];
+  readonly start: (after: StepKeys) => StepKeys;
   /** Updates all remaining components, one machine at a time. Machines whose API server is down come first. */
-  readonly keep: (after: readonly string[]) => readonly string[];
+  readonly keep: (after: StepKeys) => StepKeys;
   /** Issues missing certificates and kubeconfigs, and renews API server certificates that need renewal. Restarts nothing. */
-  readonly issue: (after: readonly string[]) => readonly string[];
+  readonly issue: (after: StepKeys) => StepKeys;
   /** Renews the kubeconfigs that need renewal, and restarts their components without changing the manifests. */
-  readonly renew: (after: readonly string[]) => readonly string[];
+  readonly renew: (after: StepKeys) => StepKeys;
 }
 
 /** Returns the functions that add the maintenance steps for control planes. `place` returns the keys of the steps that put kubeadm's input files on a machine. */
 export function controlPlaneMaintenance(
   view: View,
   standing: readonly Node[],
-  place: (on: HostId) => readonly string[],
+  place: (on: HostId) => StepKeys,
   add: AddStep,
 ): ControlPlaneMaintenance {
   const down = new Map(
@@ -52,10 +39,10 @@ export function controlPlaneMaintenance(
   );
   const hosts = standing.map(({ host }) => host);
   const isDown = (on: HostId, component: Component): boolean => down.get(component)?.has(on) === true;
-  const files = new Map<HostId, readonly string[]>();
+  const files = new Map<HostId, StepKeys>();
   const added = new Set<string>();
 
-  function filesOf(on: HostId, after: readonly string[]): readonly string[] {
+  function filesOf(on: HostId, after: StepKeys): StepKeys {
     const before = [...after, ...place(on)];
     const made = files.get(on) ?? [
       add(controlPlaneKubeconfigs, on, before, 'its components authenticate with them'),
@@ -70,7 +57,7 @@ export function controlPlaneMaintenance(
     return made;
   }
 
-  function run(on: HostId, component: Component, after: readonly string[]): readonly string[] {
+  function run(on: HostId, component: Component, after: StepKeys): StepKeys {
     const key = `${component} ${on}`;
     if (added.has(key)) return after;
     added.add(key);
@@ -78,7 +65,7 @@ export function controlPlaneMaintenance(
     return [add(controlPlaneComponent, on, after, why, { component })];
   }
 
-  function restore(after: readonly string[]): readonly string[] {
+  function restore(after: StepKeys): StepKeys {
     let previous = after;
     // The API server comes first, because the other components depend on it.
     for (const component of staticPodComponents) {
@@ -89,14 +76,14 @@ export function controlPlaneMaintenance(
     return previous;
   }
 
-  function start(after: readonly string[]): readonly string[] {
+  function start(after: StepKeys): StepKeys {
     const hasServer = (on: HostId) => factIfKnown(view.facts, on, 'node')?.manifests.has('kube-apiserver') !== false;
     const [first] = hosts;
     if (first === undefined || hosts.some(hasServer)) return after;
     return run(first, 'kube-apiserver', [...after, ...filesOf(first, after)]);
   }
 
-  function keep(after: readonly string[]): readonly string[] {
+  function keep(after: StepKeys): StepKeys {
     let previous = restore(after);
     const rank = (on: HostId): number => (isDown(on, 'kube-apiserver') ? 0 : 1);
     for (const on of hosts.toSorted((a, b) => rank(a) - rank(b))) {
@@ -107,7 +94,7 @@ export function controlPlaneMaintenance(
     return previous;
   }
 
-  function renewOn(after: readonly string[], on: HostId): readonly string[] {
+  function renewOn(after: StepKeys, on: HostId): StepKeys {
     const why = 'the API server refuses an expired certificate';
     return kubeconfigsOf(view.desired).reduce(
       (before, name) => [add(kubeconfigRenewed, on, before, why, { name })],
@@ -122,28 +109,4 @@ export function controlPlaneMaintenance(
     issue: (after) => [...after, ...hosts.flatMap((on) => filesOf(on, after))],
     renew: (after) => hosts.reduce(renewOn, after),
   };
-}
-
-/**
- * Updates the kubelets and kube-proxy to match cluster.yaml. The kubelets are updated one at a time, and one worker group is finished before the next begins.
- */
-export function reconcileNodes(view: View, after: readonly string[], add: AddStep): readonly string[] {
-  const { desired } = view;
-  let previous = after;
-  const groups = Map.groupBy(desired.nodes, ({ role, group }) => (role === 'worker' ? (group ?? '') : null));
-  // A node that is still drained comes first, so that no second node is drained beside it.
-  const rank = ({ host }: Node): number => (isClosedForKubelet(view, host) ? 0 : 1);
-  const nodes = [...groups.values()].flat().toSorted((a, b) => rank(a) - rank(b));
-  for (const { host } of nodes) {
-    if (isReassigned(view, host))
-      previous = [add(nodeReassigned, host, previous, 'pods that cannot stay must move first')];
-    // A worker that still runs an older version gets the kubelet settings with its upgrade, because its current kubelet may reject them.
-    if (workersBehind(view).has(host)) continue;
-    previous = [add(nodeKubeletConfig, host, previous, 'spec.kubelet also applies to nodes that have already joined')];
-  }
-  // kube-proxy is not updated while a worker is unreachable, because the DaemonSet's rolling update would stall on that worker's pod.
-  if (desired.away.length > 0) return previous;
-  return [
-    add(kubeProxyConfig, OPERATOR, previous, 'spec.kubeProxy also applies to a kube-proxy that is already running'),
-  ];
 }

@@ -16,7 +16,7 @@ import { encryptionFilePlaced, encryptionFilesRemoved } from '../../../../steps/
 import { encryptionKept } from '../../../../steps/encryption/encryption-kept.ts';
 import { encryptionInUse, encryptionMoved, encryptionRotated } from '../../../../steps/encryption/encryption-moved.ts';
 import { formerValuesCleared, objectsRewritten } from '../../../../steps/encryption/objects-rewritten.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 
 /**
  * Encryption at rest is changed in stages, called passes. Returns a copy of `view` in which `desired.encryption` is the goal of the next pass. Returns `view`
@@ -36,15 +36,15 @@ export interface EncryptionKeys {
    * Adds the steps that begin the next pass (phase) of an encryption change, and that copy the encryption keys to etcd and all existing control planes. etcd
    * must be running once the steps in `after` have finished.
    */
-  readonly begin: (after: readonly string[]) => readonly string[];
-  readonly give: (on: HostId, after: readonly string[]) => readonly string[];
+  readonly begin: (after: StepKeys) => StepKeys;
+  readonly give: (on: HostId, after: StepKeys) => StepKeys;
 }
 
 /** Returns the functions that add the steps for encryption keys. `ready` returns the steps after which kubeadm's files may be written to a machine. */
-export function encryptionKeys(view: View, ready: (on: HostId) => readonly string[], add: AddStep): EncryptionKeys {
+export function encryptionKeys(view: View, ready: (on: HostId) => StepKeys, add: AddStep): EncryptionKeys {
   const state = stateOf(view);
   if (state === undefined) return { begin: () => [], give: () => [] };
-  const given = new Map<HostId, string>();
+  const given = new Map<HostId, StepKey>();
   const give: EncryptionKeys['give'] = (on, after) => {
     const key = given.get(on) ?? add(encryptionFilePlaced, on, [...after, ...ready(on)], 'its API server needs them');
     given.set(on, key);
@@ -63,7 +63,7 @@ export function encryptionKeys(view: View, ready: (on: HostId) => readonly strin
   return { begin, give };
 }
 
-function movePass(view: View, state: EncryptionState, after: readonly string[], add: AddStep): readonly string[] {
+function movePass(view: View, state: EncryptionState, after: StepKeys, add: AddStep): StepKeys {
   const recorded = recordedEncryption(view);
   if (recorded === undefined || recorded.serial !== state.serial) {
     const begun = state.rotation === recorded?.rotation ? undefined : state.rotation;
@@ -83,7 +83,7 @@ function movePass(view: View, state: EncryptionState, after: readonly string[], 
  * Lists the steps that complete the current pass (`read`, `write` or `drop`) of an encryption change. They must follow the step that updates the inventory.
  * Until then the inventory still lists removed control planes, which had other encryption keys.
  */
-export function completePass(view: View, after: readonly string[], add: AddStep): void {
+export function completePass(view: View, after: StepKeys, add: AddStep): void {
   const { desired } = view;
   const state = stateOf(view);
   const { goal, etcd, api } = situationOf(view);

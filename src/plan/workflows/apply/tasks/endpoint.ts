@@ -24,7 +24,7 @@ import { ownProxyRemoved } from '../../../../steps/kubernetes/node/own-proxy-rem
 import { kubeVip } from '../../../../steps/load-balancer/kube-vip.ts';
 import { loadBalancer } from '../../../../steps/load-balancer/load-balancer.ts';
 import { loadBalancerPods } from '../../../../steps/load-balancer/load-balancer-pods.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKeys } from '../../../candidate.ts';
 import type { PlanContext } from '../phases/prepare-hosts.ts';
 import { earlyKubeVipHosts, updateKubeVip, verifyEndpoint } from './load-balancer.ts';
 
@@ -32,11 +32,11 @@ import { earlyKubeVipHosts, updateKubeVip, verifyEndpoint } from './load-balance
  * Lists the steps that give a running cluster a new control plane endpoint. No client is switched to the endpoint until every node has reached the API through
  * it. kube-proxy is switched later, when its other settings are applied. Returns the keys of the last steps.
  */
-export function changeEndpoint(context: PlanContext, first: HostId, after: readonly string[]): readonly string[] {
-  const { view, add, upkeep, ready } = context;
+export function changeEndpoint(context: PlanContext, first: HostId, after: StepKeys): StepKeys {
+  const { view, add, maintenance, ready } = context;
   const nodes = joinedNodes(view);
   const others = earlyKubeVipHosts(view).filter((on) => on !== first);
-  const carried = others.reduce((before, on) => updateKubeVip(view, [on], before, add), upkeep.issue(after));
+  const carried = others.reduce((before, on) => updateKubeVip(view, [on], before, add), maintenance.issue(after));
   const answers = verifyEndpoint(view, first, carried, add);
   const reached = nodes.map((on) => add(endpointReached, on, answers, 'a node that cannot reach it would be NotReady'));
   let last = add(endpointPublished, OPERATOR, reached, 'kubeadm joins no further control plane without it');
@@ -49,13 +49,13 @@ export function changeEndpoint(context: PlanContext, first: HostId, after: reado
  * Adds the step that ends a change of the control plane endpoint. The step is left out while a worker is down, because that worker still has to switch to the
  * new endpoint. If the old endpoint has to go, {@link retireEndpoint} ends the change.
  */
-export function endEndpointChange(view: View, after: readonly string[], add: AddStep): readonly string[] {
+export function endEndpointChange(view: View, after: StepKeys, add: AddStep): StepKeys {
   if (endpointChange(view) === null || view.desired.away.length > 0 || retiredPlaces(view).length > 0) return after;
   return [add(endpointChangeEnded, OPERATOR, after, 'the first control plane may leave from now on')];
 }
 
 /** Lists the steps that take away an old endpoint's SAN, virtual IP and port. They come last, because their checks may have to wait for a person. */
-export function retireEndpoint(view: View, after: readonly string[], add: AddStep): void {
+export function retireEndpoint(view: View, after: StepKeys, add: AddStep): void {
   const { away, rotation, keyRotation, nodes, controlPlanes, loadBalancer: balancer } = view.desired;
   const isRotating = (rotation ?? keyRotation) !== undefined && endpointChange(view) === null;
   if (liveCluster(view) === null || away.length > 0 || isRotating || retiredPlaces(view).length === 0) return;
@@ -78,7 +78,7 @@ export function retireEndpoint(view: View, after: readonly string[], add: AddSte
  * Lists the steps that move kubelets and kube-proxy from localhost to the endpoint. `after` must include all that lets the endpoint survive the loss of a control
  * plane. Workers join afterwards, because a new one has no proxy. Returns the keys of the last steps.
  */
-export function leaveProxies({ view, add, ready }: PlanContext, after: readonly string[]): readonly string[] {
+export function leaveProxies({ view, add, ready }: PlanContext, after: StepKeys): StepKeys {
   if (!mayLeaveProxies(view)) return [];
   const [nodes, params] = [joinedNodes(view), { from: 'localhost' } as const];
   const reached = usesOwnProxies(view)
@@ -92,7 +92,7 @@ export function leaveProxies({ view, add, ready }: PlanContext, after: readonly 
 }
 
 /** Adds the steps that stop the workers' proxies, when all nodes have been seen to work with the endpoint. */
-export function removeProxies({ view, add }: PlanContext, after: readonly string[]): void {
+export function removeProxies({ view, add }: PlanContext, after: StepKeys): void {
   if (!mayLeaveProxies(view)) return;
   for (const { host } of view.desired.nodes)
     if (ownProxyOn(view, host) !== undefined) add(ownProxyRemoved, host, after, 'nothing uses it any more');

@@ -7,13 +7,13 @@ import { workersAtOnce } from '../../../../state/nodes/worker-budget.ts';
 import { formerKeysCleared } from '../../../../steps/rotation/former-keys-cleared.ts';
 import { kubeletKeys } from '../../../../steps/rotation/kubelet-keys.ts';
 import { trustPublished } from '../../../../steps/rotation/trust-published.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 
 /**
  * Lists the steps that give the kubelets the vault's current certificates and keys, during and after a key rotation. Control planes are updated one by one.
  * Workers follow, as many at a time as may be unavailable. So a failed kubelet restart affects only a few nodes. Returns the ids of the last steps.
  */
-export function updateKubeletKeys(view: View, after: readonly string[], add: AddStep): readonly string[] {
+export function updateKubeletKeys(view: View, after: StepKeys, add: AddStep): StepKeys {
   if (formerKeyStillSigns(view)) return [];
   const why = 'it has to trust the API servers, and they have to trust it';
   const { nodes } = view.desired;
@@ -21,7 +21,7 @@ export function updateKubeletKeys(view: View, after: readonly string[], add: Add
   for (const { host } of nodes.filter(({ role }) => role === 'control-plane'))
     begin = [add(kubeletKeys, host, begin, why)];
   const atOnce = workersAtOnce(view);
-  const given: string[] = [];
+  const given: StepKey[] = [];
   for (const { host } of nodes.filter(({ role }) => role === 'worker')) {
     const turn = given[given.length - atOnce];
     given.push(add(kubeletKeys, host, turn === undefined ? begin : [turn], why));
@@ -33,7 +33,7 @@ export function updateKubeletKeys(view: View, after: readonly string[], add: Add
  * Lists the key rotation step that updates the CAs and tokens in the cluster's objects, and restarts system pods. In a rotation of the Kubernetes CA, the step
  * is postponed while a worker is down, because pods cannot restart on that worker.
  */
-export function publishKeys(view: View, after: readonly string[], add: AddStep): readonly string[] {
+export function publishKeys(view: View, after: StepKeys, add: AddStep): StepKeys {
   const { desired } = view;
   if (desired.keyRotation === undefined) return after;
   const waits = formerKeyStillSigns(view) || (desired.away.length > 0 && rotates(desired, 'kubernetes-ca'));
@@ -44,7 +44,7 @@ export function publishKeys(view: View, after: readonly string[], add: AddStep):
  * Adds the step that removes retired keys from the cluster's objects. The objects contain such keys after the restore of a backup from before a key rotation.
  * In that case no Service works until the step has run.
  */
-export function clearFormerKeys(view: View, after: readonly string[], add: AddStep): readonly string[] {
+export function clearFormerKeys(view: View, after: StepKeys, add: AddStep): StepKeys {
   return lastRotationOf(view) === null
     ? after
     : [add(formerKeysCleared, OPERATOR, after, 'pods and extension API servers would trust them')];

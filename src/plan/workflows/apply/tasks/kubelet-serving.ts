@@ -7,7 +7,7 @@ import type { HostId } from '../../../../model/ids.ts';
 import { chainsTo } from '../../../../model/x509.ts';
 import { factIfKnown } from '../../../../state/fact.ts';
 import { kubeletServing, reloadsCertificate } from '../../../../steps/kubernetes/kubelet/kubelet-serving.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKeys } from '../../../candidate.ts';
 
 /**
  * The three moments in a plan at which a kubelet can get its serving certificate. Each value is the reason that the plan gives. If API servers verify these
@@ -22,10 +22,10 @@ const turns = {
 type Turn = keyof typeof turns;
 
 /** Lists the steps that sign kubelets' serving certificates at this point of the plan, and returns their keys. */
-export function signKubelets(view: View, turn: Turn, after: readonly string[], add: AddStep): readonly string[] {
+export function signKubelets(view: View, turn: Turn, after: StepKeys, add: AddStep): StepKeys {
   if (!signsKubelets(view.desired.config)) return [];
   const due = view.desired.nodes.filter(({ host }) => turnOf(view, host) === turn);
-  let restarted: readonly string[] = [];
+  let restarted: StepKeys = [];
   return due.map(({ host }) => {
     const key = add(kubeletServing, host, [...after, ...restarted], turns[turn]);
     // Kubelets that have pods restart one at a time.

@@ -13,10 +13,9 @@ import { kubeVip } from '../../../../steps/load-balancer/kube-vip.ts';
 import { loadBalancer } from '../../../../steps/load-balancer/load-balancer.ts';
 import { loadBalancerLeave, runsBalancer } from '../../../../steps/load-balancer/load-balancer-leave.ts';
 import { loadBalancerPods } from '../../../../steps/load-balancer/load-balancer-pods.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import type { PlanContext } from '../phases/prepare-hosts.ts';
-import { reachableLeavers } from '../phases/remove-machines.ts';
-import { balancerPackages } from './machines.ts';
+import { balancerPackages, reachableLeavers } from './machines.ts';
 
 /**
  * Adds to the plan the load balancer's steps that can run before the first API server exists. Returns the steps that `kubeadm init` must wait for, as step
@@ -26,10 +25,10 @@ import { balancerPackages } from './machines.ts';
 export function installBalancer(
   view: View,
   first: HostId,
-  begin: (on: HostId) => readonly string[],
-  keys: string,
+  begin: (on: HostId) => StepKeys,
+  keys: StepKey,
   add: AddStep,
-): readonly string[] {
+): StepKeys {
   const { loadBalancer, endpoint } = view.desired;
   if (endpoint === null) return [];
   if (loadBalancer?.kind === 'kube-vip') {
@@ -49,13 +48,13 @@ export function installBalancer(
 /** Lists the steps for haproxy and keepalived on their machines. `begin` has the same meaning as in {@link installBalancer}. */
 function configureBalancers(
   view: View,
-  begin: (on: HostId) => readonly string[],
+  begin: (on: HostId) => StepKeys,
   add: AddStep,
   why = 'it forwards requests to the API servers that are up',
-): readonly string[] {
+): StepKeys {
   const { loadBalancer: balancer } = view.desired;
   if (balancer?.kind !== 'haproxy-keepalived') return [];
-  const placed: string[] = [];
+  const placed: StepKey[] = [];
   for (const host of runningFirst(view, balancer)) {
     // A new load balancer is set up on all machines at once. Later changes are made on one machine after the other, so that a wrong setting stops only one of
     // them.
@@ -77,10 +76,10 @@ function configureBalancers(
  */
 export function reconcileBalancer(
   view: View,
-  after: readonly string[],
-  claimOf: (on: HostId) => string,
+  after: StepKeys,
+  claimOf: (on: HostId) => StepKey,
   add: AddStep,
-): readonly string[] {
+): StepKeys {
   const installed = balancerPackages(view, add);
   const begin = (on: HostId) => installed(on, isKnown(view, on) ? after : [...after, claimOf(on)]);
   return configureBalancers(view, begin, add, 'requests must move to other API servers before one stops');
@@ -138,7 +137,7 @@ export function balancerLosesMachine(view: View): boolean {
  * Lists the steps that take leaving machines out of the load balancer. First the leaving machines give up the virtual IP. Then the remaining machines get their
  * new lists of peers and backends.
  */
-export function removeFromBalancer({ view, begin, add }: PlanContext, after: readonly string[]): readonly string[] {
+export function removeFromBalancer({ view, begin, add }: PlanContext, after: StepKeys): StepKeys {
   const out = releaseVirtualIp(view, begin, after, add);
   const why = 'removed machines are no longer peers';
   const told = configureBalancers(view, (on) => [...begin(on), ...out], add, why);
@@ -147,15 +146,10 @@ export function removeFromBalancer({ view, begin, add }: PlanContext, after: rea
 }
 
 /** Moves the virtual IP away from leaving machines before the remaining machines remove them from the list of peers. */
-function releaseVirtualIp(
-  view: View,
-  begin: (on: HostId) => readonly string[],
-  after: readonly string[],
-  add: AddStep,
-): readonly string[] {
+function releaseVirtualIp(view: View, begin: (on: HostId) => StepKeys, after: StepKeys, add: AddStep): StepKeys {
   const { loadBalancer } = view.desired;
   if (loadBalancer === null) return [];
-  const leave = (hosts: readonly HostId[], before: readonly string[]): readonly string[] =>
+  const leave = (hosts: readonly HostId[], before: StepKeys): StepKeys =>
     hosts.map((host) => add(loadBalancerLeave, host, before, 'the others take over while it still runs'));
   const serving = leavingBalancers(view);
   const others = reachableLeavers(view).filter(({ role, host }) => role !== 'worker' && !serving.includes(host));
@@ -175,10 +169,10 @@ function startRemainingBalancers(
   view: View,
   balancer: HaproxyKeepalived,
   leaving: readonly HostId[],
-  begin: (on: HostId) => readonly string[],
-  after: readonly string[],
+  begin: (on: HostId) => StepKeys,
+  after: StepKeys,
   add: AddStep,
-): readonly string[] {
+): StepKeys {
   const hosts = runningFirst(view, balancer);
   const added = hosts.filter((host) => !isKnown(view, host));
   // Lists the existing load balancer machines in the order of the last apply, because the order determines their VRRP priorities. This way their configuration
@@ -203,7 +197,7 @@ function startRemainingBalancers(
  * Lists the load balancer's steps that can run once the first API server is up. Returns the keys of the steps that must finish before other nodes join the
  * cluster.
  */
-export function verifyEndpoint(view: View, first: HostId, after: readonly string[], add: AddStep): readonly string[] {
+export function verifyEndpoint(view: View, first: HostId, after: StepKeys, add: AddStep): StepKeys {
   if (view.desired.endpoint === null) return after;
   const moved = updateKubeVip(view, [first], after, add);
   // Only the control planes in `endpointWatchers` test the endpoint. If `first` is not one of them, no test is added here, because they may not have joined the
@@ -214,12 +208,7 @@ export function verifyEndpoint(view: View, first: HostId, after: readonly string
 }
 
 /** Lists the steps in which the other control planes test their own connection to the endpoint. This is needed with a user-provided load balancer. */
-export function verifyEndpointFromOthers(
-  view: View,
-  first: HostId,
-  after: readonly string[],
-  add: AddStep,
-): readonly string[] {
+export function verifyEndpointFromOthers(view: View, first: HostId, after: StepKeys, add: AddStep): StepKeys {
   const others = endpointWatchers(view.desired).filter((on) => on !== first);
   const why = 'each machine has its own network path to the endpoint';
   return others.map((on) => add(controlPlaneEndpoint, on, after, why, { state: 'answers' }));
@@ -228,9 +217,9 @@ export function verifyEndpointFromOthers(
 export function updateKubeVip(
   { desired: { loadBalancer } }: View,
   hosts: readonly HostId[],
-  after: readonly string[],
+  after: StepKeys,
   add: AddStep,
-): readonly string[] {
+): StepKeys {
   if (loadBalancer?.kind !== 'kube-vip') return [];
   const why = 'the virtual IP can then survive the loss of a machine';
   return hosts.map((on) => add(kubeVip, on, after, why, { config: 'admin' }));

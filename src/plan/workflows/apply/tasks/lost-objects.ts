@@ -2,10 +2,10 @@ import type { View } from '../../../../facts/types.ts';
 import { liveCluster } from '../../../../state/cluster-view.ts';
 import { lostObjects } from '../../../../state/control-plane/lost-objects.ts';
 import { objectsChecked, objectsPutBack } from '../../../../steps/kubernetes/kubeadm/objects-put-back.ts';
-import type { AddStep, Candidate } from '../../../candidate.ts';
+import type { AddStep, Candidate, StepKeys } from '../../../candidate.ts';
 
 /** Lists the step that puts back deleted objects of `kubeadm init`. Returns its key, or `after` if nothing is lost. */
-export function putBackObjects(view: View, after: readonly string[], add: AddStep): readonly string[] {
+export function putBackObjects(view: View, after: StepKeys, add: AddStep): StepKeys {
   const on = liveCluster(view)?.through;
   if (on === undefined || !view.desired.controlPlanes.has(on) || lostObjects(view).length === 0) return after;
   return [add(objectsPutBack, on, after, 'pods, administrators and joining machines need them')];

@@ -1,5 +1,6 @@
 import { hasKubelet } from '../../../../desired/needed-programs.ts';
 import { paths } from '../../../../desired/paths.ts';
+import type { Leaving } from '../../../../desired/types.ts';
 import type { View } from '../../../../facts/types.ts';
 import type { HostId } from '../../../../model/ids.ts';
 import { isBootstrapped } from '../../../../ports/vault.ts';
@@ -8,7 +9,9 @@ import { desiredNode } from '../../../../state/cluster-view.ts';
 import { factIfKnown, fileExists } from '../../../../state/fact.ts';
 import { hasRepairableCertificates } from '../../../../state/keys/certificates.ts';
 import { flagsWithNodeName, hasMoved, wrongNodeName } from '../../../../state/nodes/kubelet-flags.ts';
+import { isUnreachable } from '../../../../state/nodes/leaving-machine.ts';
 import { machineFacts } from '../../../../state/nodes/reboot.ts';
+import { situationOf } from '../../../../state/situation.ts';
 import { isContainerdDown, runsOtherContainerd } from '../../../../state/software/bundle-runtime.ts';
 import { changeOn, hasOldKubelet, isUnfinished, workersBehind } from '../../../../state/software/workers-behind.ts';
 import { etcdCertificates } from '../../../../steps/etcd/etcd-certificates.ts';
@@ -32,15 +35,15 @@ import { podNetworkFile } from '../../../../steps/machine/pod-network-file.ts';
 import { machineProxy } from '../../../../steps/machine/proxy.ts';
 import { runtimeBesidePackages } from '../../../../steps/machine/runtime-beside-packages.ts';
 import { bundleImages, bundlePrograms, containerRuntime, runtimePrograms } from '../../../../steps/machine/software.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import { writeComponentFiles } from './component-files.ts';
 
 /**
  * Returns a function that adds the step `hostRecord` for a machine. That step writes host.json, which names the machine's cluster. A second call for the same
  * machine adds nothing.
  */
-export function claims(after: readonly string[], add: AddStep): (on: HostId) => string {
-  const made = new Map<HostId, string>();
+export function claims(after: StepKeys, add: AddStep): (on: HostId) => StepKey {
+  const made = new Map<HostId, StepKey>();
   return (on) => {
     const claim = made.get(on) ?? add(hostRecord, on, after, 'written before anything else', { state: 'claim' });
     made.set(on, claim);
@@ -52,9 +55,9 @@ export function claims(after: readonly string[], add: AddStep): (on: HostId) => 
 export function repairCertificates(
   view: View,
   hosts: readonly HostId[],
-  claimOf: (on: HostId) => string,
+  claimOf: (on: HostId) => StepKey,
   add: AddStep,
-): ReadonlyMap<HostId, string> {
+): ReadonlyMap<HostId, StepKey> {
   const damaged = isBootstrapped(view.desired.cluster.phase)
     ? hosts.filter((on) => hasRepairableCertificates(view, on))
     : [];
@@ -63,7 +66,7 @@ export function repairCertificates(
 }
 
 /** Lists the steps for the kubelet, kubeadm and the container runtime. Returns the keys of the last steps. */
-export function installSoftware(view: View, on: HostId, claimed: readonly string[], add: AddStep): readonly string[] {
+export function installSoftware(view: View, on: HostId, claimed: StepKeys, add: AddStep): StepKeys {
   const begin = configureSources(view, on, claimed, add);
   // A worker with an older version gets its binaries during its upgrade. It needs the images earlier, for example for kube-proxy.
   if (workersBehind(view).has(on)) return importImages(view, on, begin, add);
@@ -84,11 +87,8 @@ export function installSoftware(view: View, on: HostId, claimed: readonly string
  * Returns a function that adds the step `packages` for a dedicated load balancer machine, and returns the keys that its load balancer must wait for. Other
  * machines get that step from {@link installSoftware}. A second call for the same machine adds nothing.
  */
-export function balancerPackages(
-  view: View,
-  add: AddStep,
-): (on: HostId, after: readonly string[]) => readonly string[] {
-  const made = new Map<HostId, string>();
+export function balancerPackages(view: View, add: AddStep): (on: HostId, after: StepKeys) => StepKeys {
+  const made = new Map<HostId, StepKey>();
   return (on, after) => {
     if (view.desired.software.source !== 'packages' || hasKubelet(view.desired, on)) return after;
     const key = made.get(on) ?? add(packages, on, after, 'spec.software.source is packages');
@@ -98,7 +98,7 @@ export function balancerPackages(
 }
 
 /** Adds the step that imports the bundle's images to the plan. If containerd is not running, earlier steps replace it with the bundle's containerd. */
-export function importImages(view: View, on: HostId, after: readonly string[], add: AddStep): readonly string[] {
+export function importImages(view: View, on: HostId, after: StepKeys, add: AddStep): StepKeys {
   if (view.desired.software.source !== 'bundle') return after;
   const begin =
     isContainerdDown(view, on) && !keepsRuntime(view, on)
@@ -108,7 +108,7 @@ export function importImages(view: View, on: HostId, after: readonly string[], a
 }
 
 /** Lists the steps that install the bundle's containerd on a node before its kubelet changes, if the node runs a different containerd. */
-export function upgradeRuntime(view: View, on: HostId, after: readonly string[], add: AddStep): readonly string[] {
+export function upgradeRuntime(view: View, on: HostId, after: StepKeys, add: AddStep): StepKeys {
   const why = 'the new kubelet may need the new containerd';
   if (!needsNewRuntime(view, on)) return after;
   return view.desired.software.source === 'bundle'
@@ -122,12 +122,12 @@ export function needsNewRuntime(view: View, on: HostId): boolean {
   return software.source === 'packages' ? software.runtime !== undefined : runsOtherContainerd(view, on);
 }
 
-function installRuntime(on: HostId, after: readonly string[], why: string, add: AddStep): readonly string[] {
+function installRuntime(on: HostId, after: StepKeys, why: string, add: AddStep): StepKeys {
   return [add(containerRuntime, on, [add(runtimePrograms, on, after, why)], why)];
 }
 
 /** Lists the steps that give the machine access to packages and images. */
-function configureSources(view: View, on: HostId, begin: readonly string[], add: AddStep): readonly string[] {
+function configureSources(view: View, on: HostId, begin: StepKeys, add: AddStep): StepKeys {
   const { proxy, registries } = view.desired.config.spec;
   const files = factIfKnown(view.facts, on, 'files');
   const has = (path: string): boolean => files !== undefined && fileExists(files, path);
@@ -149,20 +149,14 @@ function configureSources(view: View, on: HostId, begin: readonly string[], add:
 
 /** The keys of the steps that prepare a machine as a node. */
 export interface PreparedNode {
-  software: readonly string[];
+  software: StepKeys;
   /** The keys of the last of these steps. After them kubeadm may run. */
-  ready: readonly string[];
+  ready: StepKeys;
 }
 
-export function prepareNode(
-  view: View,
-  on: HostId,
-  begin: readonly string[],
-  claim: string,
-  add: AddStep,
-): PreparedNode {
-  const install = (after: readonly string[]) => configuredRuntime(view, on, installSoftware(view, on, after, add), add);
-  const merge = (after: readonly string[]) =>
+export function prepareNode(view: View, on: HostId, begin: StepKeys, claim: StepKey, add: AddStep): PreparedNode {
+  const install = (after: StepKeys) => configuredRuntime(view, on, installSoftware(view, on, after, add), add);
+  const merge = (after: StepKeys) =>
     concernsDropIns(view, on)
       ? [add(containerdSettings, on, after, 'the field containerd in cluster.yaml decides them')]
       : after;
@@ -193,7 +187,7 @@ export function prepareNode(
  * the host name equals the node's name and no other step writes the kubelet's flags.
  * A plan that an older keelson has saved may lack this step. Such a plan can still run if no other step waits for this one.
  */
-function pinNodeName(view: View, on: HostId, after: string, add: AddStep): readonly string[] {
+function pinNodeName(view: View, on: HostId, after: StepKey, add: AddStep): StepKeys {
   if (flagsWithNodeName(view, on) === null && wrongNodeName(view, on) === null) return [];
   const key = add(nodeName, on, [after], 'a host name can change at any boot');
   const isNamedRight = machineFacts(view, on)?.hostname.toLowerCase() === desiredNode(view, on).name;
@@ -201,7 +195,15 @@ function pinNodeName(view: View, on: HostId, after: string, add: AddStep): reado
 }
 
 /** Configures containerd if it comes from a package. A containerd from a bundle is already configured. */
-function configuredRuntime(view: View, on: HostId, installed: readonly string[], add: AddStep): readonly string[] {
+function configuredRuntime(view: View, on: HostId, installed: StepKeys, add: AddStep): StepKeys {
   if (view.desired.software.source !== 'packages') return installed;
   return [add(nodeRuntime, on, installed, 'the package does not configure containerd for Kubernetes')];
+}
+
+/** Returns the machines that are to be removed from the cluster and are still reachable. New machines join before these machines leave. */
+export function reachableLeavers(view: View): readonly Leaving[] {
+  if (situationOf(view).etcd === 'stopped') return [];
+  const order: readonly Leaving['role'][] = ['worker', 'control-plane', 'load-balancer', 'etcd'];
+  const rank = ({ role }: Leaving): number => order.indexOf(role);
+  return view.desired.leaving.filter(({ host }) => !isUnreachable(view, host)).toSorted((a, b) => rank(a) - rank(b));
 }

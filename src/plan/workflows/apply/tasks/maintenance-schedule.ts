@@ -3,15 +3,15 @@ import type { View } from '../../../../facts/types.ts';
 import { etcdCertificates } from '../../../../steps/etcd/etcd-certificates.ts';
 import { etcdClientCertificate } from '../../../../steps/kubernetes/control-plane/etcd-client-certificate.ts';
 import { awaitsCertificates, endedTimers, upkeepSchedule } from '../../../../steps/upkeep/upkeep-schedule.ts';
-import type { AddStep, Candidate } from '../../../candidate.ts';
+import type { AddStep, Candidate, StepKeys } from '../../../candidate.ts';
 
 /** Lists the steps that enable or disable automatic maintenance on the machines. `earlier` has the steps that the plan lists before them. */
 export function scheduleMaintenance(
   view: View,
-  after: readonly string[],
+  after: StepKeys,
   add: AddStep,
   earlier: readonly Candidate[],
-): readonly string[] {
+): StepKeys {
   const hosts = view.desired.machines.map(({ id }) => id);
   const issuing = [etcdCertificates.kind, etcdClientCertificate.kind];
   const issuedOn = new Set(earlier.filter(({ kind }) => issuing.includes(kind)).map(({ on }) => on));

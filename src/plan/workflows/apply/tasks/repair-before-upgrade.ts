@@ -7,7 +7,7 @@ import { situationOf } from '../../../../state/situation.ts';
 import { hasBegun } from '../../../../state/software/upgrade.ts';
 import { apiServersBack } from '../../../../steps/kubernetes/control-plane/api-servers-back.ts';
 import { rightsGiven } from '../../../../steps/objects/rights-given.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKeys } from '../../../candidate.ts';
 import { joinNewMembers } from '../phases/external-etcd.ts';
 import { clearEtcdAlarms } from './etcd-space.ts';
 import { claims } from './machines.ts';
@@ -21,11 +21,11 @@ import { revokeRights } from './revocation.ts';
  */
 export interface UpgradeRepairs {
   /** The keys of the steps that come first. These steps make etcd accept writes, remove dead machines, and put certificates in place. */
-  readonly cleared: readonly string[];
+  readonly cleared: StepKeys;
   /** Adds the steps that replace lost etcd members and join new ones. No member may restart until these steps are done. */
-  readonly completeEtcd: (after: readonly string[]) => readonly string[];
+  readonly completeEtcd: (after: StepKeys) => StepKeys;
   /** Adds the steps that renew certificates and kubeconfigs, which need working control planes. Also adds the step that updates RBAC permissions. */
-  readonly renew: (after: readonly string[]) => readonly string[];
+  readonly renew: (after: StepKeys) => StepKeys;
 }
 
 /**

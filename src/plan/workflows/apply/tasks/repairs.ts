@@ -7,21 +7,21 @@ import { situationOf } from '../../../../state/situation.ts';
 import { joinedControlPlanes } from '../../../../state/software/upgrade.ts';
 import { etcdCertificates } from '../../../../steps/etcd/etcd-certificates.ts';
 import { etcdMemberReplace } from '../../../../steps/etcd/etcd-member-join.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import { removeDeadMachines } from '../phases/remove-machines.ts';
 import { repairCertificates } from './machines.ts';
 
 /** The repairs with which every plan for control planes begins, in their order. */
 export interface Repairs {
   /** The keys of the steps that replace damaged or expired certificates, for each machine with an etcd member. */
-  readonly repaired: ReadonlyMap<HostId, string>;
+  readonly repaired: ReadonlyMap<HostId, StepKey>;
   /** The keys of the steps that remove dead machines from the cluster. */
-  readonly forgotten: readonly string[];
+  readonly forgotten: StepKeys;
   /**
    * Lists the steps that replace stacked etcd members with lost or damaged data, one member at a time. Returns the key of the last of these steps, or `after`
    * if there are none. `ready` returns the keys of the steps that must finish before a machine can run a member.
    */
-  readonly replaceLost: (after: readonly string[], ready: (on: HostId) => readonly string[]) => readonly string[];
+  readonly replaceLost: (after: StepKeys, ready: (on: HostId) => StepKeys) => StepKeys;
   /** Control planes that have lost their stacked member, and must join again with kubeadm, which creates a new one. */
   readonly rejoining: readonly HostId[];
   /** The control planes whose components can run after these repairs. */
@@ -32,7 +32,7 @@ export interface Repairs {
 export function repairCluster(
   view: View,
   members: readonly { host: HostId }[],
-  { after, claimOf }: { after: readonly string[]; claimOf: (on: HostId) => string },
+  { after, claimOf }: { after: StepKeys; claimOf: (on: HostId) => StepKey },
   add: AddStep,
 ): Repairs {
   const { goal, api } = situationOf(view);

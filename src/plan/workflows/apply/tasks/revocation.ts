@@ -2,13 +2,13 @@ import type { View } from '../../../../facts/types.ts';
 import { OPERATOR } from '../../../../model/ids.ts';
 import { situationOf } from '../../../../state/situation.ts';
 import { rightsRevoked } from '../../../../steps/access/rights-revoked.ts';
-import { type AddStep, type Candidate, candidateList } from '../../../candidate.ts';
+import { type AddStep, type Candidate, candidateList, type StepKeys } from '../../../candidate.ts';
 
 /**
  * Lists the step that revokes permissions. No other step may depend on this one, because a saved plan must still be able to run even if it was saved without
  * this step.
  */
-export function revokeRights(view: View, after: readonly string[], add: AddStep): void {
+export function revokeRights(view: View, after: StepKeys, add: AddStep): void {
   if (situationOf(view).api === 'answers')
     add(rightsRevoked, OPERATOR, after, 'revoking permissions must not wait for any machine');
 }

@@ -14,6 +14,7 @@ import { etcdBootstrapped } from '../../../../steps/etcd/etcd-cluster.ts';
 import { etcdMemberFound, etcdMemberRun } from '../../../../steps/etcd/etcd-member.ts';
 import { etcdMemberAddress } from '../../../../steps/etcd/etcd-member-address.ts';
 import { hostRecord } from '../../../../steps/machine/host-record.ts';
+import type { StepKeys } from '../../../candidate.ts';
 import type { PlanContext } from '../phases/prepare-hosts.ts';
 
 /**
@@ -21,10 +22,7 @@ import type { PlanContext } from '../phases/prepare-hosts.ts';
  * static pod manifest ever needs `--initial-cluster-state=new`, and `kubeadm join` does not have to add a member. `own` has the keys of the steps that prepare
  * the first control plane.
  */
-export function bootstrapMembers(
-  { view, add, stacked, ready }: PlanContext,
-  own: readonly string[],
-): readonly string[] {
+export function bootstrapMembers({ view, add, stacked, ready }: PlanContext, own: StepKeys): StepKeys {
   const { nodes, cluster } = view.desired;
   if (!stacked || isBootstrapped(cluster.phase)) return [];
   const begins = add(bootstrapBegins, OPERATOR, own, 'no machine holds data: a cluster may be bootstrapped');
@@ -47,25 +45,25 @@ function runsEtcd(view: View, on: HostId): boolean {
  * members whose manifest differs get a new one, one member at a time.
  */
 export function setInitialClusterExisting(
-  { view, add, repaired, standing, upkeep, begin }: PlanContext,
+  { view, add, repaired, existing, maintenance, begin }: PlanContext,
   members: readonly { host: HostId }[],
-  after: readonly string[],
-): readonly string[] {
+  after: StepKeys,
+): StepKeys {
   const founded = isBootstrapped(view.desired.cluster.phase)
     ? after
     : [add(etcdBootstrapped, OPERATOR, after, 'from now on an empty data directory means lost data')];
   const why = 'a wiped machine is then never mistaken for a new one';
-  let previous: readonly string[] = members.map(({ host }) =>
+  let previous: StepKeys = members.map(({ host }) =>
     add(hostRecord, host, [...founded, ...begin(host)], why, { state: 'founded' }),
   );
-  const stands = new Set(standing.map(({ host }) => host));
+  const stands = new Set(existing.map(({ host }) => host));
   // Healthy members are disturbed only after the unhealthy ones are repaired.
   const rank = (on: HostId): number => repairRank(view, on) ?? 2;
   const there = members.filter(({ host }) => !isNew(view, host) && lossOf(view, host) === null);
   for (const { host } of there.toSorted((a, b) => rank(a.host) - rank(b.host))) {
     const isHealthy = memberHealth(view, host) === null;
     // Broken components are repaired before a healthy etcd member restarts. That restart interrupts its API server, which may be the only working one.
-    if (isHealthy) previous = upkeep.restore(previous);
+    if (isHealthy) previous = maintenance.restore(previous);
     // `stands` holds the machines on which kubeadm has finished. The other machines need no certificate step, because kubeadm itself issues their missing
     // certificates.
     if (stands.has(host) && !repaired.has(host))

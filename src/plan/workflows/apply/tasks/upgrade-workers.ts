@@ -11,17 +11,12 @@ import { packagesUpgraded } from '../../../../steps/upgrade/next-packages.ts';
 import { upgradePrepared } from '../../../../steps/upgrade/upgrade-prepared.ts';
 import { upgradeRemoved } from '../../../../steps/upgrade/upgrade-removed.ts';
 import { workerUpgraded } from '../../../../steps/upgrade/worker-upgraded.ts';
-import type { AddStep } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import { inBatches } from '../../batches.ts';
 import { needsNewRuntime, upgradeRuntime } from './machines.ts';
 
 /** Lists the upgrades of the workers that still run an older version. They come last, so that no other work waits for a drain. */
-export function upgradeOutdatedWorkers(
-  view: View,
-  held: ReadonlySet<HostId>,
-  after: readonly string[],
-  add: AddStep,
-): void {
+export function upgradeOutdatedWorkers(view: View, held: ReadonlySet<HostId>, after: StepKeys, add: AddStep): void {
   const hop = workersChangeOf(view, held);
   const { etcd, api } = situationOf(view);
   // No worker is upgraded while the API or etcd is unusable, or during a rebuild from a backup. A further plan follows in these cases, and repairs come first.
@@ -38,20 +33,20 @@ export function upgradeOutdatedWorkers(
 export function upgradeWorkers(
   view: View,
   hop: VersionChange,
-  prepared: ReadonlyMap<HostId, string>,
-  after: readonly string[],
+  prepared: ReadonlyMap<HostId, StepKeys>,
+  after: StepKeys,
   add: AddStep,
-): ReadonlyMap<HostId, string> {
+): ReadonlyMap<HostId, StepKey> {
   // A worker whose upgrade was interrupted comes first, so that no other worker is disturbed until this one works again.
   const rank = (on: HostId): number => (isUnfinished(view, on) || isInMaintenance(view, on) ? 0 : 1);
   const hosts = [...prepared.keys()].filter((on) => canChange(view, on, hop)).toSorted((a, b) => rank(a) - rank(b));
   const atOnce = workersAtOnce(view);
   // A faulty containerd must not reach all workers, but the disruption budget does not limit the steps that replace containerd. So the first `atOnce` workers
   // get the new containerd, and each further worker waits until an earlier one is upgraded. In a downgrade, containerd changes in the next plan.
-  const renewed: string[] = [];
-  const addWorker = (on: HostId, before: readonly string[]): string => {
+  const renewed: StepKey[] = [];
+  const addWorker = (on: HostId, before: StepKeys): StepKey => {
     const isRenewed = !isDowngrade(hop) && needsNewRuntime(view, on);
-    const begin = [prepared.get(on) ?? '', ...before];
+    const begin = [...(prepared.get(on) ?? []), ...before];
     const needs = isRenewed
       ? upgradeRuntime(view, on, begin.concat(renewed[renewed.length - atOnce] ?? []), add)
       : begin;
@@ -75,11 +70,10 @@ function canChange(view: View, on: HostId, hop: VersionChange): boolean {
   return present === null || compareVersions(present, hop.to) === 0 || !hasReached(present, hop);
 }
 
-/** Lists the steps that prepare a node for each version on the upgrade path (`hops`). Returns the key of the last step. */
-export function prepare(on: HostId, hops: readonly VersionChange[], after: readonly string[], add: AddStep): string {
+/** Lists the steps that prepare a node for each version on the upgrade path (`hops`). */
+export function prepare(on: HostId, hops: readonly VersionChange[], after: StepKeys, add: AddStep): StepKeys {
   const why = 'settings that the new components reject are found before anything is stopped';
-  const [last = ''] = hops.reduce((before, hop) => [add(upgradePrepared, on, before, why, hop)], after);
-  return last;
+  return hops.reduce((before, hop) => [add(upgradePrepared, on, before, why, hop)], after);
 }
 
 /**
@@ -87,11 +81,11 @@ export function prepare(on: HostId, hops: readonly VersionChange[], after: reado
  * That earlier step switches the node to the new binaries without installing packages. Returns the new step's key, or `upgraded` if the cluster does not use
  * packages.
  */
-export function installPackages(view: View, on: HostId, hop: VersionChange, upgraded: string, add: AddStep): string {
+export function installPackages(view: View, on: HostId, hop: VersionChange, upgraded: StepKey, add: AddStep): StepKey {
   if (view.desired.software.source !== 'packages') return upgraded;
   return add(packagesUpgraded, on, [upgraded], 'the machine already runs their binaries by then', hop);
 }
 
-export function removeStaged(on: HostId, after: readonly string[], add: AddStep): void {
+export function removeStaged(on: HostId, after: StepKeys, add: AddStep): void {
   add(upgradeRemoved, on, after, 'the disk may need the space');
 }

@@ -1,0 +1,18 @@
+import { OPERATOR } from '../../../../model/ids.ts';
+import { clusterIdentity } from '../../../../steps/etcd/cluster-identity.ts';
+import { vaultReseal } from '../../../../steps/vault/vault-reseal.ts';
+import type { StepKey } from '../../../candidate.ts';
+import type { ModeInput } from '../modes.ts';
+import { clearEtcdAlarms } from '../tasks/etcd-space.ts';
+import { revokeRights } from '../tasks/revocation.ts';
+
+/** Lists the steps that give the cluster its identity in the vault, and those that must wait for no machine. */
+export function identifyCluster({ view, after, add }: ModeInput): StepKey {
+  const identified = add(clusterIdentity, OPERATOR, after, 'everything else refers to the cluster’s identity');
+  const [writable = identified] = clearEtcdAlarms(view, [identified], add);
+  revokeRights(view, [writable], add);
+  const { vault } = view.facts;
+  if (vault.is === 'known' && vault.value.is === 'open' && vault.value.reseal !== null)
+    add(vaultReseal, OPERATOR, [writable], 'spec.vault.recipients says who can open it');
+  return writable;
+}
