@@ -11,7 +11,6 @@ import type { VaultState } from '../../ports/vault.ts';
 import { backupSettings } from '../../render/backup-files.ts';
 import { diffLines } from '../../steps/lib/diff.ts';
 import { makeVault } from '../../steps/lib/make-vault.ts';
-import { noParams } from '../../steps/lib/params.ts';
 import { type Change, defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { backupSecret } from '../facts/backup.ts';
 import type { EtcdClusterView, SetDesired } from '../facts/view.ts';
@@ -31,7 +30,6 @@ export const setBackup = defineStep<Record<string, never>, Readonly<Record<strin
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
-  parse: noParams,
   title: () => 'schedule backups',
   reads: () => ['kube'],
   judge: (_params, view): StepVerdict => {

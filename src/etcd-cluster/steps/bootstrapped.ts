@@ -1,4 +1,3 @@
-import { noParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { bootstrappedObject } from '../render/bootstrap.ts';
@@ -10,7 +9,6 @@ export const setBootstrapped = defineStep<Record<string, never>, Readonly<Record
   risk: 'safe',
   attempts: 5,
   settleMs: 10_000,
-  parse: noParams,
   title: () => 'forbid members to start without data',
   reads: () => ['kube'],
   judge: (_params, { desired: { founded, config } }): StepVerdict => {

@@ -1,6 +1,6 @@
 import { KeelsonError } from '../../model/errors.ts';
 import type { Condition } from '../../model/kube-shapes.ts';
-import { nameParam } from '../../steps/lib/params.ts';
+import { textParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { outdatedLeaves } from '../state/certificates.ts';
@@ -12,7 +12,7 @@ export const setCertificateReissued = defineStep<{ certificate: string }, { cert
   risk: 'safe',
   attempts: 3,
   settleMs: 120_000,
-  parse: nameParam('certificate'),
+  parse: textParams('certificate'),
   title: ({ certificate }) => `have certificate ${certificate} issued by the new CA`,
   reads: () => ['kube'],
   judge: ({ certificate }, view): StepVerdict => {

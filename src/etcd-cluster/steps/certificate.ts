@@ -6,7 +6,7 @@ import { publicKeySha256 } from '../../model/x509.ts';
 import type { CertificatePair } from '../../ports/issuer.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { makeVault } from '../../steps/lib/make-vault.ts';
-import { nameParam } from '../../steps/lib/params.ts';
+import { textParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { type SetLeaf, secretObject } from '../render/certificates.ts';
@@ -21,7 +21,7 @@ export const setCertificate = defineStep<{ certificate: string }, { certificate:
   risk: 'safe',
   attempts: 2,
   settleMs: 10_000,
-  parse: nameParam('certificate'),
+  parse: textParams('certificate'),
   title: ({ certificate }) => `issue certificate ${certificate}`,
   reads: () => ['kube'],
   judge: (params, view): StepVerdict => {

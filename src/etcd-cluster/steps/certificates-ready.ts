@@ -1,4 +1,3 @@
-import { noParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { etcdClusterFacts, isTrue, unmet } from '../state/set.ts';
@@ -12,9 +11,7 @@ export const setCertificatesReady = defineStep<Record<string, never>, Readonly<R
     kind: 'set-certificates-ready',
     traits: { onlyWaits: true },
     risk: 'safe',
-    attempts: 1,
     settleMs: 120_000,
-    parse: noParams,
     title: () => 'wait until the certificates are issued',
     reads: () => ['kube'],
     judge: (_params, view): StepVerdict => {

@@ -1,4 +1,3 @@
-import { noParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { outdatedLeaves } from '../state/certificates.ts';
@@ -10,10 +9,8 @@ export const setCertificatesShown = defineStep<Record<string, never>, Readonly<R
     kind: 'set-certificates-shown',
     traits: { onlyWaits: true },
     risk: 'safe',
-    attempts: 1,
     // The timeout is long, because a kubelet updates mounted Secrets only about once a minute.
     settleMs: 300_000,
-    parse: noParams,
     title: () => 'wait until all members show their new certificates',
     reads: () => ['kube'],
     judge: (_params, view): StepVerdict => {

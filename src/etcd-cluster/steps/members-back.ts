@@ -1,4 +1,3 @@
-import { noParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
@@ -14,7 +13,6 @@ export const setMembersBack = defineStep<Record<string, never>, Readonly<Record<
   risk: 'safe',
   attempts: 5,
   settleMs: 60_000,
-  parse: noParams,
   title: () => 'restart the members that have lost their pods',
   reads: () => ['kube'],
   judge: (_params, view): StepVerdict => {

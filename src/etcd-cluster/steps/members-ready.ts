@@ -1,4 +1,4 @@
-import { nameParam, noParams } from '../../steps/lib/params.ts';
+import { noParams, textParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
@@ -12,10 +12,9 @@ import { checkVolumeOwners } from './volume-owner.ts';
 export const setMembersReady = defineStep<{ members?: string }, { members?: string }, EtcdClusterView>({
   kind: 'set-members-ready',
   risk: 'safe',
-  attempts: 1,
   settleMs: 600_000,
   parse: (params) =>
-    params !== null && Object(params).members !== undefined ? nameParam('members')(params) : noParams(params),
+    params !== null && Object(params).members !== undefined ? textParams('members')(params) : noParams(params),
   title: () => 'wait until all members are ready',
   reads: () => ['kube'],
   judge: ({ members }, view): StepVerdict => {

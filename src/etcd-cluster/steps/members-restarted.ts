@@ -3,7 +3,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { minorOf } from '../../model/version.ts';
-import { nameParam } from '../../steps/lib/params.ts';
+import { textParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
@@ -35,9 +35,8 @@ import { removeObject } from './writes.ts';
 export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }, EtcdClusterView>({
   kind: 'set-members-restarted',
   risk: 'disruptive',
-  attempts: 1,
   settleMs: 600_000,
-  parse: nameParam('pods'),
+  parse: textParams('pods'),
   title: () => 'start the stopped members with the new settings',
   reads: () => ['kube'],
   judge: ({ pods }, view): StepVerdict => {

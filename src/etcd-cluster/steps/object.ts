@@ -5,7 +5,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { yamlText } from '../../render/yaml.ts';
 import { diffLines } from '../../steps/lib/diff.ts';
-import { nameParam } from '../../steps/lib/params.ts';
+import { textParams } from '../../steps/lib/params.ts';
 import { type Change, defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import type { ObjectFact } from '../facts/objects.ts';
@@ -24,7 +24,7 @@ export const setObject = defineStep<{ object: string }, { object: string }, Etcd
   risk: 'safe',
   attempts: 5,
   settleMs: 10_000,
-  parse: nameParam('object'),
+  parse: textParams('object'),
   title: ({ object }) => `apply ${object}`,
   reads: () => ['kube'],
   judge: ({ object }, view): StepVerdict => {

@@ -1,6 +1,5 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { finding } from '../../model/finding.ts';
-import { noParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import { type EtcdClusterView, readPods } from '../facts/view.ts';
@@ -20,7 +19,6 @@ export const setRebuilt = defineStep<Record<string, never>, Readonly<Record<stri
   risk: 'disruptive',
   attempts: 3,
   settleMs: 60_000,
-  parse: noParams,
   title: () => 'restart the bootstrap, with the current settings',
   reads: () => ['kube'],
   judge: (_params, view): StepVerdict => {

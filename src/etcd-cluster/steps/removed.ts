@@ -1,4 +1,4 @@
-import { nameParam } from '../../steps/lib/params.ts';
+import { textParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { objectNames } from '../render/names.ts';
@@ -13,7 +13,7 @@ export const setRemoved = defineStep<{ object: string }, { object: string }, Etc
   risk: 'destructive',
   attempts: 3,
   settleMs: 180_000,
-  parse: nameParam('object'),
+  parse: textParams('object'),
   title: ({ object }) => `remove ${object}`,
   reads: () => ['kube'],
   judge: ({ object }, view): StepVerdict => {

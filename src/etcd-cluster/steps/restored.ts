@@ -2,6 +2,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { revisionBump } from '../../steps/etcd/bring-data.ts';
+import { textParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import { type EtcdClusterView, readPods } from '../facts/view.ts';
@@ -44,14 +45,8 @@ const POLL_MS = 500;
 export const setRestored = defineStep<Params, Params, EtcdClusterView>({
   kind: 'set-restored',
   risk: 'destructive',
-  attempts: 1,
   settleMs: 600_000,
-  parse: (params) => {
-    const { file, bytes, createdAt, revision, token } = (params ?? {}) as Partial<Params>;
-    for (const value of [file, bytes, createdAt, revision, token])
-      if (typeof value !== 'string') throw new KeelsonError('internal', 'a planned restore does not name its backup');
-    return { file, bytes, createdAt, revision, token } as Params;
-  },
+  parse: textParams('file', 'bytes', 'createdAt', 'revision', 'token'),
   title: ({ createdAt }) => `restore the backup from ${createdAt}`,
   reads: () => ['kube'],
   judge: ({ token }, view): StepVerdict => {

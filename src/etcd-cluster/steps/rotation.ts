@@ -1,5 +1,5 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
-import { noParams, wordParam } from '../../steps/lib/params.ts';
+import { wordParam } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { passWords, stampOf, stateOf, type Word, wordOf } from '../../steps/rotation/pass-names.ts';
 import { passTexts } from '../../steps/rotation/rotation-moved.ts';
@@ -40,7 +40,6 @@ function toClients(to: Word, secret: string): readonly string[] {
 export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, EtcdClusterView>({
   kind: 'set-rotation-moved',
   risk: 'safe',
-  attempts: 1,
   settleMs: 10_000,
   parse: (params) => ({ to: wordParam(params, 'to', passWords) }),
   title: ({ to }) => passTexts[to].title,
@@ -64,10 +63,8 @@ export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, EtcdClust
 export const setRotationProved = defineStep<None, Readonly<None>, EtcdClusterView>({
   kind: 'set-rotation-proved',
   risk: 'safe',
-  attempts: 1,
   // The wait is long, because a kubelet updates the Secrets in a member's pod only about once a minute.
   settleMs: 300_000,
-  parse: noParams,
   title: () => 'verify this pass on every member',
   reads: () => ['kube'],
   judge: (_params, view): StepVerdict => {
@@ -80,9 +77,7 @@ export const setRotationProved = defineStep<None, Readonly<None>, EtcdClusterVie
 export const setRotationEnded = defineStep<None, Readonly<None>, EtcdClusterView>({
   kind: 'set-rotation-ended',
   risk: 'safe',
-  attempts: 1,
   settleMs: 10_000,
-  parse: noParams,
   title: () => 'forget the dropped CA',
   reads: () => ['kube'],
   judge: (_params, view): StepVerdict =>

@@ -1,5 +1,4 @@
 import { KeelsonError } from '../../model/errors.ts';
-import { noParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { trustObject } from '../render/certificates.ts';
@@ -12,7 +11,6 @@ export const setTrust = defineStep<Record<string, never>, Readonly<Record<string
   risk: 'safe',
   attempts: 5,
   settleMs: 10_000,
-  parse: noParams,
   title: () => 'publish the CAs that members trust',
   reads: () => ['kube'],
   judge: (_params, view): StepVerdict => {

@@ -1,4 +1,3 @@
-import { noParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
@@ -11,7 +10,6 @@ export const setUpdatesHeld = defineStep<Record<string, never>, Readonly<Record<
   risk: 'safe',
   attempts: 5,
   settleMs: 10_000,
-  parse: noParams,
   title: () => 'stop the StatefulSet from restarting members by itself',
   reads: () => ['kube'],
   judge: (_params, view): StepVerdict => {

@@ -1,4 +1,3 @@
-import { noParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { etcdClusterFacts } from '../state/set.ts';
@@ -7,9 +6,6 @@ import { etcdClusterFacts } from '../state/set.ts';
 export const setVaultRetired = defineStep<Record<string, never>, Readonly<Record<string, never>>, EtcdClusterView>({
   kind: 'set-vault-retired',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'archive the CA in the vault',
   reads: () => ['kube'],
   judge: (_params, view): StepVerdict =>

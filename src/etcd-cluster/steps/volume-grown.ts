@@ -1,5 +1,5 @@
 import { KeelsonError } from '../../model/errors.ts';
-import { nameParam } from '../../steps/lib/params.ts';
+import { textParams } from '../../steps/lib/params.ts';
 import { defineStep, type StepVerdict } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import { grownClaim, whyNotGrown } from '../facts/storage.ts';
@@ -19,7 +19,7 @@ export const setVolumeGrown = defineStep<{ claim: string }, { claim: string }, E
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
-  parse: nameParam('claim'),
+  parse: textParams('claim'),
   title: ({ claim }) => `let volume ${claim} grow`,
   reads: () => ['kube'],
   judge: ({ claim }, view): StepVerdict => {

@@ -5,7 +5,6 @@ import { bindingText, type Grant, grantsIn, subjectText } from '../../model/rbac
 import { liveCluster } from '../../state/cluster-view.ts';
 import { holdersText, replacingGrants, revokedGrants } from '../../state/control-plane/revoked-rights.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
 const keyOf = (grant: Grant): string => `${bindingText(grant)} ${subjectText(grant)}`;
@@ -23,7 +22,6 @@ export const rightsRevoked = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
-  parse: noParams,
   title: () => 'revoke permissions',
   reads: () => ['kube'],
   judge: (_params, view) => {

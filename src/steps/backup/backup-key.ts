@@ -1,15 +1,11 @@
 import { BACKUP_SSH_KEY } from '../../desired/backup.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
 /** Creates the key with which machines log in to the SSH targets of backups. */
 export const backupKey = defineStep({
   kind: 'backup-key',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'create the SSH key for backups in the vault',
   reads: () => ['vault'],
   judge: (_params, { facts }) => {

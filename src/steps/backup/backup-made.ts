@@ -10,7 +10,7 @@ import { readFiles } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { nameParam } from '../lib/params.ts';
+import { textParams } from '../lib/params.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
@@ -27,9 +27,8 @@ export const backupMade = defineStep<{ after: string }, { after: string }>({
   kind: 'backup-made',
   traits: { besideEtcd: true },
   risk: 'safe',
-  attempts: 1,
   settleMs: 5_000,
-  parse: nameParam('after'),
+  parse: textParams('after'),
   title: (_params, on) => `back up etcd from ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }],
   judge: ({ after }, view, on) => {

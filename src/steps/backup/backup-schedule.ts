@@ -22,7 +22,6 @@ import { factOf, fileExists } from '../../state/fact.ts';
 import { lackingPrograms, toInstallByHand } from '../../state/software/lacking-programs.ts';
 import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
@@ -39,7 +38,6 @@ export const backupSchedule = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 5_000,
-  parse: noParams,
   title: (_params, on) => `schedule backups on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'machine' }, 'vault'],
   judge: (_params, view, on) => {

@@ -4,7 +4,6 @@ import { reverseLink } from '../../ports/commands/conversion/conversion.ts';
 import { ownByRoot } from '../../ports/commands/files/files.ts';
 import { hasLinkedPki, othersDirectories } from '../../state/adoption/conversion.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -16,8 +15,6 @@ export const directoriesConverted = defineStep({
   kind: 'directories-converted',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `lay out /etc/kubernetes on ${on} as kubeadm does`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) =>

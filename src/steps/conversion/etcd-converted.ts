@@ -24,7 +24,6 @@ import { etcdStarts } from '../etcd/etcd-starts.ts';
 import { resignLeadership } from '../etcd/leadership.ts';
 import { tryMember } from '../etcd/try-member.ts';
 import { awaitApiServer } from '../kubernetes/control-plane/api-server.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
@@ -41,7 +40,6 @@ export const etcdConverted = defineStep({
   risk: 'disruptive',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   // No API server stops: the API servers still use all etcd members, not only this one.
   stops: () => [],
   title: (_params, on) => `convert etcd on ${on} from ${ETCD_SERVICE} to a static pod`,

@@ -12,7 +12,6 @@ import { factOf, fileExists, textOn } from '../../state/fact.ts';
 import { isMarked } from '../../state/owner.ts';
 import { kubeletUnit } from '../kubernetes/kubelet/restart-kubelet.ts';
 import { fileChanges } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type PreviousFile, previousFiles, restartService } from '../lib/service.ts';
@@ -26,9 +25,7 @@ export const kubeletConverted = defineStep({
   kind: 'kubelet-converted',
   traits: { sparesEtcd: true },
   risk: 'disruptive',
-  attempts: 1,
   settleMs: 10_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `start the kubelet of ${on} from kubeadm’s files`,
   reads: (_params, on) => [...(['files', 'units', 'traits'] as const).map((fact) => ({ on, fact })), 'kube', 'vault'],

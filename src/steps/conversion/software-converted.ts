@@ -2,7 +2,6 @@ import { installerPaths, SET_ASIDE } from '../../desired/installers.ts';
 import { setAside } from '../../ports/commands/conversion/conversion.ts';
 import { replacedSources, uncopiedPrograms } from '../../state/adoption/adopted-software.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
@@ -16,8 +15,6 @@ export const softwareConverted = defineStep({
   traits: { sparesEtcd: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `take over the Kubernetes software on ${on}`,
   reads: (_params, on) => [
     ...(['files', 'units', 'artefacts', 'foundSoftware', 'traits'] as const).map((fact) => ({ on, fact })),

@@ -12,8 +12,6 @@ export const batchBegins = defineStep<Batch, Batch>({
   kind: 'batch-begins',
   traits: { besideEtcd: true, leavesNoTrace: true },
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: textParams('nodes', 'pause'),
   title: ({ nodes }) => `begin the batch of ${joinWords(nodes.split(','))}`,
   reads: () => [],

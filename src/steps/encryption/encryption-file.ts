@@ -8,7 +8,6 @@ import { encryptionText } from '../../ports/encryption.ts';
 import { factOf } from '../../state/fact.ts';
 import { encryptionFilesIn, hasEncryptionFile } from '../../state/keys/encrypting-servers.ts';
 import { attributeChanges, verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
@@ -18,8 +17,6 @@ export const encryptionFilePlaced = defineStep({
   kind: 'encryption-file-placed',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `give ${on} the encryption keys`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => {
@@ -42,8 +39,6 @@ export const encryptionFilesRemoved = defineStep({
   kind: 'encryption-files-removed',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `remove old encryption keys from ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => verdictFor(formerFiles(view, on).map((path) => ({ summary: `remove ${path}` }))),

@@ -1,6 +1,5 @@
 import { noteDigest, noteIn, proofOf, withKeysOf } from '../../state/keys/encryption.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { keysFrom, readNote, writeNote } from './note.ts';
 
@@ -10,7 +9,6 @@ export const encryptionKept = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
-  parse: noParams,
   title: () => 'include the sealed encryption keys in backups',
   reads: () => ['etcd', 'vault'],
   judge: (_params, view) => {

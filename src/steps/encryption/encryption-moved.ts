@@ -15,7 +15,7 @@ import {
   switchedOff,
 } from '../../state/keys/encryption.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { hostsParam, noParams, textParams, wordParam } from '../lib/params.ts';
+import { hostsParam, textParams, wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { keysFrom } from './note.ts';
 
@@ -42,8 +42,6 @@ function ofServers(hosts: readonly HostId[]): readonly FactRef[] {
 export const encryptionMoved = defineStep<Params, Stored>({
   kind: 'encryption-moved',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: (params) => ({
     to: wordParam(params, 'to', encryptionPasses),
     serial: Number(textParams('serial')(params).serial),
@@ -102,7 +100,6 @@ export const encryptionInUse = defineStep<readonly HostId[], { hosts: string }>(
   kind: 'encryption-in-use',
   traits: { onlyWaits: true },
   risk: 'safe',
-  attempts: 1,
   settleMs: 30_000,
   parse: hostsParam,
   title: () => 'verify that all API servers have the same encryption keys',
@@ -114,9 +111,6 @@ export const encryptionInUse = defineStep<readonly HostId[], { hosts: string }>(
 export const encryptionRotated = defineStep({
   kind: 'encryption-rotated',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'end the rotation of the encryption key',
   reads: () => ['vault'],
   judge: (_params, { desired }) =>
@@ -135,9 +129,6 @@ export const encryptionRotated = defineStep({
 export const encryptionGivenUp = defineStep({
   kind: 'encryption-given-up',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'encryption: return to your own keys',
   reads: () => ['vault'],
   judge: (_params, { desired }) =>

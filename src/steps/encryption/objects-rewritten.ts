@@ -11,7 +11,7 @@ import { resignLeadership } from '../etcd/leadership.ts';
 import { replyOrThrow } from '../etcd/member-reply.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams, wordParam } from '../lib/params.ts';
+import { wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { changeNote, servingMember } from './note.ts';
 
@@ -149,7 +149,6 @@ export const formerValuesCleared = defineStep({
   risk: 'disruptive',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `clear the old values of objects from etcd’s database on ${on}`,
   reads: () => ['etcd', 'vault'],

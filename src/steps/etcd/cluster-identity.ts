@@ -5,7 +5,6 @@ import type { Desired } from '../../desired/types.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { isBootstrapped, type VaultState } from '../../ports/vault.ts';
 import { makeVault } from '../lib/make-vault.ts';
-import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { recordJoining } from '../vault/joining.ts';
 
@@ -13,9 +12,6 @@ import { recordJoining } from '../vault/joining.ts';
 export const clusterIdentity = defineStep({
   kind: 'cluster-identity',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'create the cluster’s identity and the etcd CA in the vault',
   reads: () => ['vault'],
   judge: (_params, { facts, desired }) => {
@@ -111,9 +107,6 @@ function isToChange(vault: VaultState, { caCertificate }: Desired): boolean {
 export const bootstrapBegins = defineStep({
   kind: 'founding-begins',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'record in the vault that the bootstrap of etcd begins',
   reads: () => ['vault'],
   judge: (_params, { desired }) =>

@@ -12,7 +12,6 @@ import { lossOf } from '../../state/etcd/lost-member.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { hostOf, knowsFormerCa, leafProblems, repairsOnly } from '../../state/keys/certificates.ts';
 import { attributeChanges, fileChanges, verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
@@ -31,8 +30,6 @@ export const etcdCertificates = defineStep({
   traits: { sparesEtcd: true, renews: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `issue and place etcd’s certificates on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => {

@@ -5,7 +5,6 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 
@@ -17,9 +16,6 @@ export const MARKER_KEY = 'keelson/cluster';
 export const etcdBootstrapped = defineStep({
   kind: 'etcd-founded',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'check that all members of etcd vote in one cluster, and record its id',
   reads: () => ['vault'],
   judge: (_params, { desired }) =>
@@ -41,8 +37,6 @@ export const etcdHandover = defineStep({
   kind: 'etcd-handover',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'check a write and a read through every member of etcd',
   reads: () => ['vault'],
   judge: (_params, { desired }) =>

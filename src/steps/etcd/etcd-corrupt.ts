@@ -4,7 +4,6 @@ import { finding } from '../../model/finding.ts';
 import { corruptMembers, isCorrupt } from '../../state/etcd/corrupt-members.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { whenConnected } from '../lib/when-connected.ts';
 import { resignLeadership } from './leadership.ts';
@@ -20,7 +19,6 @@ export const etcdCorrupt = defineStep({
   risk: 'destructive',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   stops: () => [],
   title: () => 'remove corrupt members from etcd, and disarm its alarm',
   reads: () => ['etcd'],

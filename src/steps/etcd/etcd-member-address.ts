@@ -9,7 +9,6 @@ import { currentLists } from '../../state/etcd/member-lists.ts';
 import { formerPeerUrl } from '../../state/etcd/moved-member.ts';
 import { moveOf } from '../../state/network/relocation.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
 /** Updates the peer URL of a moved member in etcd's member list. Otherwise the other members keep using the old address. */
@@ -19,7 +18,6 @@ export const etcdMemberAddress = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
-  parse: noParams,
   title: (_params, on) => `tell the members of etcd the new address of ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'etcd', 'vault'],
   judge: (_params, view, on) => {

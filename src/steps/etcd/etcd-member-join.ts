@@ -11,8 +11,7 @@ import { damageOf, type Loss, lossOf } from '../../state/etcd/lost-member.ts';
 import { isLetGo, isToJoin } from '../../state/etcd/new-member.ts';
 import { formerCluster } from '../../state/etcd/set-aside-data.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
-import { type Change, defineStep, type StepVerdict } from '../lib/types.ts';
+import { type Change, defineStep, type NoParams, type StepVerdict } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { joinMember } from './join-member.ts';
 import { resignLeadership } from './leadership.ts';
@@ -20,7 +19,7 @@ import { othersHaveSameData, retryStart } from './unreadable-data.ts';
 
 const POLL_MS = 200;
 
-function etcdMemberReads(_params: unknown, on: HostId): readonly FactRef[] {
+function etcdMemberReads(_params: NoParams, on: HostId): readonly FactRef[] {
   const facts = (['files', 'record', 'manifests', 'etcdData', 'etcdProcess'] as const).map((fact) => ({ on, fact }));
   return [...facts, 'etcd', 'vault'];
 }
@@ -32,7 +31,6 @@ export const etcdMemberJoin = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 30_000,
-  parse: noParams,
   title: (_params, on) => `add ${on} to the members of etcd`,
   reads: etcdMemberReads,
   judge: (_params, view, on) =>
@@ -54,7 +52,6 @@ export const etcdMemberReplace = defineStep({
   risk: 'destructive',
   attempts: 3,
   settleMs: 30_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `let etcd on ${on} rejoin, with the data of the others`,
   reads: etcdMemberReads,
@@ -118,7 +115,7 @@ function letGo(view: View, on: HostId): readonly string[] {
   return [`${data} to ${folder}`, 'add a new member, which copies the data of the others'];
 }
 
-async function beginAnew(_params: unknown, ctx: StepContext, view: View, on: HostId): Promise<void> {
+async function beginAnew(_params: NoParams, ctx: StepContext, view: View, on: HostId): Promise<void> {
   if (lossOf(view, on) === 'damaged') {
     await othersHaveSameData(ctx, view, on);
     if (await retryStart(ctx, view, on)) return;

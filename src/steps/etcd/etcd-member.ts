@@ -35,7 +35,6 @@ import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { awaitApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { awaitHealthCheck } from '../kubernetes/control-plane/await-health-check.ts';
 import { fileChanges, verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep, type StepVerdict } from '../lib/types.ts';
@@ -56,7 +55,6 @@ export const etcdMemberFound = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   title: (_params, on) => `bootstrap etcd on ${on}`,
   reads: (_params, on) => [
     { on, fact: 'files' },
@@ -111,7 +109,6 @@ export const etcdMemberRun = defineStep({
   // With a stacked etcd, the kubelet first asks the local API server to delete the old pod. While etcd is down, that request has to time out. On a busy machine
   // this takes up to 2 minutes.
   settleMs: 300_000,
-  parse: noParams,
   // With a stacked etcd, the machine's API server is unavailable while the member restarts. This does not count during etcd's bootstrap, because etcd has no
   // clients yet.
   stops: (_params, { desired: { config, cluster } }) =>

@@ -10,7 +10,6 @@ import { etcdQuota, isFull, spaceBounds, wastedSpace } from '../../state/etcd/et
 import { careOrder } from '../../state/etcd/quorum.ts';
 import { downMinority } from '../../state/minority.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { resignLeadership } from './leadership.ts';
 import { replyOrThrow } from './member-reply.ts';
@@ -27,7 +26,6 @@ export const etcdSpace = defineStep({
   risk: 'disruptive',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   stops: () => [],
   title: () => 'free space in etcd, and disarm its alarm',
   reads: () => ['etcd'],
@@ -68,9 +66,7 @@ export const etcdSpace = defineStep({
 export const etcdDefragment = defineStep({
   kind: 'etcd-defragment',
   risk: 'disruptive',
-  attempts: 1,
   settleMs: 10_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `defragment etcd’s database on ${on}`,
   reads: () => ['etcd'],

@@ -25,7 +25,6 @@ import { restartReplacesEtcd } from '../../state/nodes/pod-cgroup.ts';
 import { etcdReplaced } from '../kubernetes/kubelet/pods-replaced.ts';
 import { kubeletUnit } from '../kubernetes/kubelet/restart-kubelet.ts';
 import { fileChanges, folderChanges, restartRisk } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { previousFiles, restartService } from '../lib/service.ts';
@@ -46,7 +45,6 @@ export const kubeletService = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 60_000,
-  parse: noParams,
   title: (_params, on) => `run the kubelet on ${on}, for etcd alone`,
   reads: (_params, on) => [
     { on, fact: 'files' },

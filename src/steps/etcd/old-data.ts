@@ -6,7 +6,6 @@ import { removePaths } from '../../ports/commands/files/files.ts';
 import { canPutBack, copiedTo, keptOn } from '../../state/etcd/set-aside-data.ts';
 import { factOf } from '../../state/fact.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { placeMember } from './etcd-member.ts';
@@ -20,7 +19,6 @@ export const oldDataRemoved = defineStep({
   risk: 'destructive',
   attempts: 2,
   settleMs: 5_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `remove the old data that earlier restores kept on ${on}`,
   reads: (_params, on) => [{ on, fact: 'etcdData' }],
@@ -46,7 +44,6 @@ export const oldDataBack = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 5_000,
-  parse: noParams,
   title: (_params, on) => `put etcd’s data back on ${on}`,
   reads: (_params, on) => [...(['files', 'etcdData', 'etcdProcess'] as const).map((fact) => ({ on, fact })), 'vault'],
   judge: (_params, view, on) => {

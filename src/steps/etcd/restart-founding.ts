@@ -10,7 +10,7 @@ import { kubeadmConfigOn } from '../../state/etcd/kubeadm-config.ts';
 import { givenUpBy, tokenInstead } from '../../state/etcd/replaced-cluster-id.ts';
 import { factIfKnown, factOf, fileExists, textOn } from '../../state/fact.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { hostsParam, noParams } from '../lib/params.ts';
+import { hostsParam } from '../lib/params.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 
@@ -43,7 +43,6 @@ export const bootstrapStop = defineStep({
   risk: 'disruptive',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `stop etcd on ${on}, to bootstrap it again`,
   reads: (_params, on) => traceReads(on),
@@ -65,7 +64,6 @@ export const bootstrapClear = defineStep({
   risk: 'destructive',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `remove the data of etcd on ${on}, which never had a quorum`,
   reads: (_params, on) => traceReads(on),
@@ -91,8 +89,6 @@ export const bootstrapClear = defineStep({
 export const bootstrapRestart = defineStep<{ hosts: readonly HostId[] }, { hosts: string }>({
   kind: 'founding-restart',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: (params) => ({ hosts: hostsParam(params) }),
   title: () => 'begin the bootstrap of etcd again, with a new token',
   reads: ({ hosts }) => ['vault', ...hosts.flatMap((on) => traceReads(on))],

@@ -8,7 +8,6 @@ import { furtherImage, memberImage } from '../../state/etcd/restore-image.ts';
 import { factOf } from '../../state/fact.ts';
 import { verdictFor } from '../lib/compare.ts';
 import { keepImages } from '../lib/keep-images.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { importImages, missingImages } from '../machine/software.ts';
 
@@ -19,7 +18,6 @@ export const restoreImage = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   title: (_params, on) => `fetch the image for restores of etcd on ${on}`,
   reads: (_params, on) => (['images', 'manifests'] as const).map((fact) => ({ on, fact })),
   judge: (_params, view, on) => {

@@ -33,15 +33,6 @@ export function wordParam<W extends string>(params: unknown, key: string, words:
   return word;
 }
 
-/** Returns the parser of a step whose only param is a name. */
-export function nameParam<K extends string>(key: K): (params: unknown) => Record<K, string> {
-  return (params) => {
-    const name = (params as Record<string, unknown> | null)?.[key];
-    if (typeof name !== 'string') throw new KeelsonError('internal', `a planned step’s param ${key} is no name`);
-    return { [key]: name } as Record<K, string>;
-  };
-}
-
 /** Returns the parser of a step whose params are all strings. */
 export function textParams<K extends string>(...keys: readonly K[]): (params: unknown) => Record<K, string> {
   return (params) => {

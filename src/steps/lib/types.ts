@@ -3,6 +3,7 @@ import type { FactRef, View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { StepContext } from '../../ports/step-context.ts';
+import { noParams } from './params.ts';
 
 export type Risk = 'safe' | 'disruptive' | 'destructive';
 
@@ -35,14 +36,6 @@ export interface FollowUp {
   when: string;
   /** The machines whose work is already known to be left for the next plan. */
   hosts: readonly HostId[];
-}
-
-export interface StepLimits {
-  risk: Risk;
-  /** The maximum number of attempts to run `apply`. */
-  attempts: number;
-  /** How long to wait after `apply` until `judge` returns `satisfied`, in milliseconds. */
-  settleMs: number;
 }
 
 /** Properties of a kind of step, which the planner, the safety rules and `status` use. A property that does not apply is omitted. */
@@ -87,16 +80,19 @@ export type StoredParams = Readonly<Record<string, string>>;
  * The definition of one kind of step. The value of `kind` must never change, because journals and saved plans contain it. All functions except `apply` are
  * pure. After `apply`, the same `judge` verifies the result with fresh facts.
  */
-export interface StepKind<P, V = View> extends Omit<StepLimits, 'settleMs'> {
+export interface StepKind<P, V = View> {
   kind: string;
+  risk: Risk;
+  /** The maximum number of attempts to run `apply`; by default one. */
+  attempts?: number;
   traits?: StepTraits;
   /**
    * After `apply`, `judge` is polled until it returns `satisfied`. This is the timeout for that polling, in milliseconds. Use a function when the timeout
-   * depends on the step's params.
+   * depends on the step's params. By default `judge` is asked once.
    */
-  settleMs: number | ((params: P) => number);
-  /** Parses the params from a plan. Throws when they are invalid. */
-  parse: (params: unknown) => P;
+  settleMs?: number | ((params: P) => number);
+  /** Parses the params from a plan. Throws when they are invalid. A step without params leaves it out. */
+  parse?: (params: unknown) => P;
   /** Returns the step's title, which both the plan and the progress output show. */
   title: (params: P, on: HostId) => string;
   /** The facts that `judge` needs. An unknown fact blocks the step. */
@@ -107,8 +103,11 @@ export interface StepKind<P, V = View> extends Omit<StepLimits, 'settleMs'> {
   apply: (params: P, ctx: StepContext, view: V, on: HostId) => Promise<void>;
 }
 
-export interface BoundStep<V = View> extends StepLimits {
+export interface BoundStep<V = View> {
   kind: string;
+  risk: Risk;
+  attempts: number;
+  settleMs: number;
   title: string;
   reads: readonly FactRef[];
   stops: (view: V) => readonly Service[];
@@ -136,21 +135,24 @@ export interface Step<S extends StoredParams = StoredParams, V = View> {
  */
 type StatesStops<V> = V extends View ? { risk: 'safe' } | { stops: unknown } : unknown;
 
+export type NoParams = Readonly<Record<string, never>>;
+
 /** Defines a kind of step. If the type parameter `S` is omitted, the step takes no params. */
-export function defineStep<P, S extends StoredParams = Readonly<Record<string, never>>, V = View>(
-  kind: StepKind<P, V> & StatesStops<V>,
+export function defineStep<P = NoParams, S extends StoredParams = NoParams, V = View>(
+  kind: StepKind<P, V> & StatesStops<V> & ([P] extends [NoParams] ? unknown : { parse: unknown }),
 ): Step<S, V> {
+  const { parse = noParams as (params: unknown) => P, attempts = 1, settleMs = 0 } = kind;
   return {
     kind: kind.kind,
     traits: kind.traits ?? {},
     bind: (raw, on) => {
-      const params = kind.parse(raw);
+      const params = parse(raw);
       return {
         kind: kind.kind,
         risk: kind.risk,
-        attempts: kind.attempts,
-        settleMs: typeof kind.settleMs === 'number' ? kind.settleMs : kind.settleMs(params),
-        isSettleSet: typeof kind.settleMs !== 'number',
+        attempts,
+        settleMs: typeof settleMs === 'number' ? settleMs : settleMs(params),
+        isSettleSet: typeof settleMs !== 'number',
         title: kind.title(params, on),
         reads: kind.reads(params, on),
         stops: (view) => kind.stops?.(params, view, on) ?? [],

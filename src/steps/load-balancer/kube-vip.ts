@@ -42,7 +42,6 @@ export const kubeVip = defineStep<Params, Params>({
   risk: 'safe',
   // There is no retry: the first attempt waits long enough, and a second one would interrupt the virtual IP again.
   attempts: 1,
-  settleMs: 0,
   parse: (params) => ({
     config: wordParam(params, 'config', ['admin', 'super-admin']),
     ...('former' in Object(params) && formerParams(params)),

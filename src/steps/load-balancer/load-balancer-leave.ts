@@ -1,13 +1,11 @@
 import { paths } from '../../desired/paths.ts';
-import type { Program } from '../../desired/units.ts';
-import { HAPROXY, KEEPALIVED } from '../../desired/units.ts';
+import { HAPROXY, KEEPALIVED, type Program } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { factOf } from '../../state/fact.ts';
 import { isMarked } from '../../state/owner.ts';
-import { noParams } from '../lib/params.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { servesOthers } from './balancer-owner.ts';
@@ -30,7 +28,6 @@ export const loadBalancerLeave = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 15_000,
-  parse: noParams,
   title: (_params, on) => `take ${on} out of the load balancer`,
   reads: (_params, on) => [
     { on, fact: 'files' },

@@ -44,7 +44,6 @@ export const loadBalancerPods = defineStep<FormerParams, FormerParams>({
   kind: 'load-balancer-pods',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
   parse: formerParams,
   title: ({ former }, on) =>
     former === 'drop'

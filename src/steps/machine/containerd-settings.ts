@@ -27,7 +27,6 @@ import { isKnownMachine } from '../../state/nodes/known-machine.ts';
 import { isContainerdDown } from '../../state/software/bundle-runtime.ts';
 import { replacedSettings } from '../../state/software/containerd-additions.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { containerdService, previousFiles, restartService, type Service } from '../lib/service.ts';
@@ -43,9 +42,7 @@ export const containerdSettings = defineStep({
   kind: 'containerd-settings',
   traits: { sparesEtcd: true },
   risk: 'disruptive',
-  attempts: 1,
   settleMs: 10_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `merge the drop-ins into containerd’s configuration on ${on}`,
   reads: (_params, on) => [{ on, fact: 'machine' }, { on, fact: 'files' }, { on, fact: 'units' }, 'vault'],

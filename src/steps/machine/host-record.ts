@@ -21,7 +21,6 @@ export const hostRecord = defineStep<Params, Params>({
   kind: 'host-record',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
   parse: (params) => ({ state: wordParam(params, 'state', ['claim', 'founded']) }),
   title: ({ state }, on) =>
     state === 'claim' ? `mark ${on} as a machine of this cluster` : `record on ${on} the id of its etcd cluster`,

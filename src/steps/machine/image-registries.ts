@@ -12,7 +12,6 @@ import { factOf, fileExists } from '../../state/fact.ts';
 import { registryFiles, registryFolders } from '../../state/software/registry-files.ts';
 import { unheardRegistries } from '../../state/software/unheard-registries.ts';
 import { fileChanges, verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
@@ -27,8 +26,6 @@ export const imageRegistries = defineStep({
   traits: { besideEtcd: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `configure the image registries for containerd on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'runtime' }, { on, fact: 'tools' }, 'vault'],
   judge: (_params, view, on) => {

@@ -12,7 +12,6 @@ import type { StepContext } from '../../ports/step-context.ts';
 import { isAdoptedMachine } from '../../state/adoption/adopted.ts';
 import { factIfKnown, factOf, textOn } from '../../state/fact.ts';
 import { fileChanges, verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
@@ -22,8 +21,6 @@ export const nodeSystem = defineStep({
   kind: 'node-system',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `set kernel modules and sysctls for pods on ${on}`,
   reads: (_params, on) => [
     { on, fact: 'files' },

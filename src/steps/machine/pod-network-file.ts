@@ -5,7 +5,6 @@ import { flannelCniConfig } from '../../render/flannel.ts';
 import { factOf } from '../../state/fact.ts';
 import { CNI_FOLDER, foreignNetwork } from '../../state/network/foreign-networks.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -19,8 +18,6 @@ export const podNetworkFile = defineStep({
   traits: { besideEtcd: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `keep the cluster’s pods off other CNI networks on ${on}`,
   reads: (_params, on) => [
     { on, fact: 'files' },

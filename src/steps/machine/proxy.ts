@@ -15,7 +15,6 @@ import type { StepContext } from '../../ports/step-context.ts';
 import { proxyDropIn, proxyVariables } from '../../render/proxy.ts';
 import { factOf, fileExists, newerThan } from '../../state/fact.ts';
 import { fileChanges, restartRisk, verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { containerdService, type PreviousFile, restartService } from '../lib/service.ts';
@@ -29,7 +28,6 @@ export const machineProxy = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 60_000,
-  parse: noParams,
   title: (_params, on) => `set the proxy of ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, 'vault'],
   judge: (_params, view, on) => {

@@ -19,7 +19,6 @@ import { containerdDropIn } from '../../render/systemd.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { isKnownMachine } from '../../state/nodes/known-machine.ts';
 import { fileChanges, verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { containerdService, restartService } from '../lib/service.ts';
@@ -37,9 +36,7 @@ export const runtimeBesidePackages = defineStep({
   kind: 'runtime-beside-packages',
   traits: { sparesEtcd: true },
   risk: 'disruptive',
-  attempts: 1,
   settleMs: 60_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `run the bundle’s containerd on ${on}`,
   reads: (_params, on) => [

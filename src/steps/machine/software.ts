@@ -21,7 +21,6 @@ import { bundledContainerd, runsOtherContainerd } from '../../state/software/bun
 import { withAdditions } from '../../state/software/containerd-additions.ts';
 import { changeOn } from '../../state/software/workers-behind.ts';
 import { fileChanges, restartRisk, verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { containerdService, previousFiles, restartService } from '../lib/service.ts';
@@ -80,8 +79,6 @@ function placesPrograms(kind: string, what: string, takes: (program: string) => 
     traits: { sparesEtcd: true },
     risk: 'safe',
     attempts: 2,
-    settleMs: 0,
-    parse: noParams,
     title: (_params, on) => `place the bundle’s ${what} on ${on}`,
     reads: (_params, on) => [
       { on, fact: 'artefacts' },
@@ -128,7 +125,6 @@ export const containerRuntime = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 60_000,
-  parse: noParams,
   title: (_params, on) => `run containerd on ${on}`,
   reads: (_params, on) => [
     { on, fact: 'machine' },
@@ -201,7 +197,6 @@ export const bundleImages = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   title: (_params, on) => `import the bundle’s images on ${on}`,
   reads: (_params, on) => [
     { on, fact: 'images' },

@@ -11,7 +11,6 @@ import type { StepContext } from '../../ports/step-context.ts';
 import { answerService, forwardService, metricsScript, metricsSocket } from '../../render/monitoring/units.ts';
 import { factIfKnown, factOf, fileExists } from '../../state/fact.ts';
 import { fileChanges, verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { previousFiles, restartService, serviceOf } from '../lib/service.ts';
@@ -24,7 +23,6 @@ export const metricsPorts = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 5_000,
-  parse: noParams,
   title: (_params, on) => `serve metrics at the address of ${on}`,
   reads: (_params, on) => [
     { on, fact: 'files' },

@@ -8,7 +8,6 @@ import { CLEARED_FOR, hasOldNetwork, networkChange, wantsCilium } from '../../st
 import { NETWORK_SEEN } from '../../state/network/network-seen.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { removeFromKernel } from '../machine/reset-host.ts';
@@ -32,7 +31,6 @@ export const nodeCleared = defineStep({
   risk: 'destructive',
   attempts: 2,
   settleMs: 5_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `take ${on} off the old pod network`,
   reads: () => ['vault', 'kube'],

@@ -13,7 +13,7 @@ import { flannelParts } from '../../render/flannel.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { hasOldNetwork, type NetworkChange, networkChange, presentNodes } from '../../state/network/network-change.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
-import { nameParam } from '../lib/params.ts';
+import { textParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { isKept } from '../objects/dropped-objects.ts';
@@ -30,8 +30,7 @@ export const oldNetworkRemoved = defineStep<{ name: string }, { name: string }>(
   traits: { changesCluster: true, seenByApi: true, besideEtcd: true, leavesNoTrace: true },
   risk: 'destructive',
   attempts: 3,
-  settleMs: 0,
-  parse: nameParam('name'),
+  parse: textParams('name'),
   stops: () => [],
   title: ({ name }) => `remove the pod network ${name}`,
   reads: () => ['vault', 'kube'],

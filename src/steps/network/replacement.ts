@@ -13,7 +13,6 @@ import { factOf } from '../../state/fact.ts';
 import { networkChange, REPLACED_BY } from '../../state/network/network-change.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { bundledImages } from '../machine/software.ts';
 import { mustRemove, titleOf } from '../objects/manifest-changes.ts';
@@ -25,7 +24,6 @@ export const networkImages = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   title: (_params, on) => `pull the images of the new pod network on ${on}`,
   reads: (_params, on) => [{ on, fact: 'images' }],
   judge: (_params, view, on) => verdictFor(missingImages(view, on).map((image) => ({ summary: `pull ${image}` }))),
@@ -53,9 +51,6 @@ function missingImages(view: View, on: HostId): readonly string[] {
 export const networkChangeBegun = defineStep({
   kind: 'pod-network-change-begun',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'record in the vault that the pod network is being replaced',
   reads: () => ['vault'],
   judge: (_params, view) => {
@@ -73,8 +68,6 @@ export const networkChangeEnded = defineStep({
   kind: 'pod-network-change-ended',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'finish the replacement of the pod network',
   reads: () => ['vault', 'kube'],
   judge: (_params, view) => {

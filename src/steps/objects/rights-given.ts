@@ -11,7 +11,6 @@ import { amountsOf, POD_SECURITY, READERS } from '../../render/rights.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { mustApply, mustRemove } from './manifest-changes.ts';
 import { changeFactOf, warningsOf } from './manifest-plan.ts';
@@ -27,7 +26,6 @@ export const rightsGiven = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
-  parse: noParams,
   title: () => 'apply role bindings and resource quotas',
   reads: () => ['kube'],
   judge: (_params, view) => {

@@ -35,8 +35,6 @@ export function parseRequest(params: unknown): RebootRequest {
 export const rebootBegun = defineStep<RebootRequest, StoredRequest>({
   kind: 'reboot-begun',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: parseRequest,
   title: () => 'record in the vault which machines are to reboot',
   reads: () => ['vault'],
@@ -64,8 +62,6 @@ export function awaitsReboot({ boots }: RebootRequest, view: View): boolean {
 export const rebootEnded = defineStep<RebootRequest, StoredRequest>({
   kind: 'reboot-ended',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: parseRequest,
   title: () => 'record in the vault that all rebooted machines are back',
   reads: () => ['vault'],

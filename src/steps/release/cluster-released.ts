@@ -3,7 +3,6 @@ import { KeelsonError } from '../../model/errors.ts';
 import { isReleased } from '../../state/adoption/release.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
 /**
@@ -14,8 +13,6 @@ export const releaseRecorded = defineStep({
   kind: 'release-recorded',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'record in the vault that keelson no longer manages the cluster',
   reads: () => ['vault'],
   judge: (_params, view) =>
@@ -31,8 +28,6 @@ export const etcdKeysRemoved = defineStep({
   traits: { leavesNoTrace: true },
   risk: 'safe',
   attempts: 3,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'remove keelson’s records from etcd',
   reads: () => ['etcd', 'vault'],
   judge: () => verdictFor([{ summary: `delete the keys below ${PREFIX}` }]),

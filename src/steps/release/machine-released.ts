@@ -21,7 +21,6 @@ import { factOf, fileExists } from '../../state/fact.ts';
 import { isListedNode } from '../../state/nodes/known-machine.ts';
 import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
@@ -37,7 +36,6 @@ export const machineReleased = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   title: (_params, on) => `hand ${on} back to kubeadm`,
   reads: (_params, on) => [{ on, fact: 'record' }, { on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => {

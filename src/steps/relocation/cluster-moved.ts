@@ -13,7 +13,6 @@ import { haveAllMoved, movedServer, moveOf, movesIn } from '../../state/network/
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { verdictFor } from '../lib/compare.ts';
 import { changeConfigMap } from '../lib/config-map.ts';
-import { noParams } from '../lib/params.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { awaitNode } from './await-node.ts';
@@ -26,7 +25,6 @@ export const serverMoved = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
-  parse: noParams,
   title: () => 'update the API’s address in kubeadm’s ConfigMaps',
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {
@@ -76,8 +74,6 @@ export const networkMoved = defineStep({
   traits: { leavesNoTrace: true },
   risk: 'safe',
   attempts: 3,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `give the new addresses to the network pods on ${on}`,
   reads: () => ['kube', 'vault'],
   judge: (_params, view, on) => {

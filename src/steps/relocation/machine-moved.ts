@@ -16,7 +16,6 @@ import { etcdCertificates } from '../etcd/etcd-certificates.ts';
 import { issueCertificates } from '../kubernetes/control-plane/api-server-certificate.ts';
 import { kubeconfigPath } from '../kubernetes/control-plane/control-plane-kubeconfigs.ts';
 import { fileChanges } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
@@ -40,7 +39,6 @@ export const machineMoved = defineStep({
   risk: 'disruptive',
   attempts: 2,
   settleMs: 30_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `let ${on} use the new addresses`,
   reads: (_params, on) => [...(['files', 'units', 'node', 'etcdData'] as const).map((fact) => ({ on, fact })), 'vault'],

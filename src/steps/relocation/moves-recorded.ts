@@ -11,8 +11,6 @@ type Work = { work: 'begin' | 'end' };
 export const movesRecorded = defineStep<Work, Work>({
   kind: 'moves-recorded',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: (params) => ({ work: wordParam(params, 'work', ['begin', 'end']) }),
   title: ({ work }) => `record in the vault ${work === 'begin' ? 'the new addresses' : 'that the move is complete'}`,
   reads: () => ['vault'],

@@ -13,7 +13,7 @@ import { factOf } from '../../state/fact.ts';
 import { hostOf } from '../../state/keys/certificates.ts';
 import { movedMembers, moveOf, needsOldAddresses } from '../../state/network/relocation.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams, wordParam } from '../lib/params.ts';
+import { wordParam } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
@@ -32,7 +32,6 @@ export const oldPeers = defineStep<Work, Work>({
   traits: { leavesNoTrace: true, sparesEtcd: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
   parse: (params) => ({ work: wordParam(params, 'work', ['begin', 'end']) }),
   title: ({ work }, on) => `${work === 'begin' ? 'forward' : 'stop forwarding'} etcd’s old peer addresses on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'etcd', 'vault'],
@@ -63,9 +62,7 @@ export const quorumBack = defineStep({
   kind: 'etcd-quorum-back',
   traits: { onlyWaits: true },
   risk: 'safe',
-  attempts: 1,
   settleMs: 30_000,
-  parse: noParams,
   title: () => 'wait until etcd has a quorum',
   reads: () => ['etcd'],
   judge: (_params, view) =>

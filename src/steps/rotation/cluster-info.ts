@@ -4,7 +4,6 @@ import { isClusterInfoOld } from '../../state/keys/cluster-trust.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { verdictFor } from '../lib/compare.ts';
 import { changeConfigMap } from '../lib/config-map.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
 /** Writes the trusted Kubernetes CAs to the ConfigMap cluster-info, from which kubeadm reads them at a join. Nothing else ever updates them there. */
@@ -14,7 +13,6 @@ export const clusterInfo = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   title: () => 'publish the CAs that joining machines must trust',
   reads: () => ['kube', 'vault'],
   judge: (_params, view) =>

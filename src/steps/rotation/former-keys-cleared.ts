@@ -16,7 +16,6 @@ import { liveCluster } from '../../state/cluster-view.ts';
 import { lastRotationOf } from '../../state/keys/cluster-trust.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { deletePods, mustPatch, restartPods } from './restart-pods.ts';
 import { awaitNamespaces } from './trust-published.ts';
@@ -31,7 +30,6 @@ export const formerKeysCleared = defineStep({
   risk: 'disruptive',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   stops: () => [],
   title: () => 'take dropped keys out of the cluster’s objects',
   reads: () => ['kube', 'vault'],

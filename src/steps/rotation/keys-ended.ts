@@ -8,8 +8,6 @@ import { verifyKeys } from './key-proof.ts';
 export const keysEnded = defineStep<{ hosts: readonly HostId[] }, { hosts: string }>({
   kind: 'keys-ended',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: (params) => ({ hosts: hostsParam(params) }),
   title: () => 'verify that the dropped keys are refused, and forget them',
   reads: ({ hosts }) => [

@@ -70,8 +70,6 @@ const STOLEN =
 export const keysMoved = defineStep<Params, { to: Word; names: string; stolen: 'yes' | 'no' }>({
   kind: 'keys-moved',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: (params) => {
     const given = textParams('names')(params).names.split(',');
     const stolen = wordParam(params, 'stolen', ['yes', 'no']) === 'yes';

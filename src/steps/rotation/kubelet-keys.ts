@@ -9,7 +9,6 @@ import { kubeconfigOf } from '../kubernetes/kubelet/node-kubeconfig.ts';
 import { runningConfig } from '../kubernetes/kubelet/node-kubelet.ts';
 import { restartKubelet } from '../kubernetes/kubelet/restart-kubelet.ts';
 import { restartRisk, verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
@@ -23,7 +22,6 @@ export const kubeletKeys = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   title: (_params, on) => `give the kubelet of ${on} the cluster’s current keys`,
   reads: (_params, on) => [
     { on, fact: 'files' },

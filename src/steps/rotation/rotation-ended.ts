@@ -10,8 +10,6 @@ import { verifyEtcdCas } from './proof.ts';
 export const rotationEnded = defineStep<{ hosts: readonly HostId[] }, { hosts: string }>({
   kind: 'rotation-ended',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: (params) => ({ hosts: hostsParam(params) }),
   title: () => 'verify that certificates of the dropped CA are refused, and forget that CA',
   reads: ({ hosts }) => [

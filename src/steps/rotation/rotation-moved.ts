@@ -60,8 +60,6 @@ const crossSigned: Readonly<Partial<Record<Word, readonly string[]>>> = {
 export const rotationMoved = defineStep<{ to: Word; cross: boolean }, { to: Word; cross?: 'yes' }>({
   kind: 'rotation-moved',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: (params) => ({ to: wordParam(params, 'to', passWords), cross: Object(params).cross === 'yes' }),
   title: ({ to }) => passTexts[to].title,
   reads: () => ['vault', 'etcd'],

@@ -1,7 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import { memberLags } from '../../state/keys/rotation.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
 /**
@@ -12,9 +11,7 @@ export const rotationSettled = defineStep({
   kind: 'rotation-settled',
   traits: { onlyWaits: true, besideEtcd: true },
   risk: 'safe',
-  attempts: 1,
   settleMs: 180_000,
-  parse: noParams,
   title: () => 'wait until all API servers are back',
   reads: () => ['etcd', 'kube', 'vault'],
   judge: (_params, view) => {

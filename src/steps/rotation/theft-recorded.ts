@@ -9,8 +9,6 @@ import { defineStep } from '../lib/types.ts';
 export const theftRecorded = defineStep<readonly KeyId[], { keys: string }>({
   kind: 'theft-recorded',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: (params) => textParams('keys')(params).keys.split(','),
   title: (keys) => `record as stolen: ${joinWords(namesOf(keys))}`,
   reads: () => ['vault'],

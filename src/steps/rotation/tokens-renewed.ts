@@ -1,7 +1,6 @@
 import { liveCluster } from '../../state/cluster-view.ts';
 import { tokenHolders, tokenMark } from '../../state/keys/cluster-trust.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { restartPods } from './restart-pods.ts';
 
@@ -15,7 +14,6 @@ export const tokensRenewed = defineStep({
   risk: 'disruptive',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   stops: () => [],
   title: () => 'give the pod network and add-ons new tokens',
   reads: () => ['kube', 'vault'],

@@ -9,7 +9,6 @@ import type { StepContext } from '../../ports/step-context.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { restartMark, trustLacks } from '../../state/keys/cluster-trust.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep, type StepVerdict } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { mustPatch, restartPods } from './restart-pods.ts';
@@ -28,7 +27,6 @@ export const trustPublished = defineStep({
   attempts: 2,
   // API servers publish their CAs at least once a minute, so 90 s is long enough to wait for that.
   settleMs: 90_000,
-  parse: noParams,
   stops: () => [],
   title: () => 'give pods and extension API servers the cluster’s current keys',
   reads: () => ['kube', 'vault'],

@@ -37,7 +37,6 @@ export const packagesUpgraded = defineStep<{ from: string; to: string }, StoredH
   traits: { besideEtcd: true, sparesEtcd: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
   parse: hopParams,
   title: ({ to }, on) => `install the packages of Kubernetes ${to} on ${on}`,
   reads: (_params, on) => [

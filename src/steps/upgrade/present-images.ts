@@ -6,7 +6,6 @@ import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { factOf } from '../../state/fact.ts';
 import { nodeImages } from '../../state/software/bundle-images.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { importImages } from '../machine/software.ts';
 
@@ -19,7 +18,6 @@ export const presentImages = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   title: (_params, on) => `fetch the cluster’s current kube-proxy image on ${on}`,
   reads: (_params, on) => [{ on, fact: 'images' }, { on, fact: 'files' }, 'kube'],
   judge: (_params, view, on) => {

@@ -37,7 +37,6 @@ import { parseOrThrow, tryKubeletConfig } from './try-settings.ts';
 const common = {
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
   parse: hopParams,
   reads: (_params: unknown, on: HostId) =>
     [

@@ -6,7 +6,6 @@ import { pinImages } from '../../ports/commands/software/software.ts';
 import { removeUpgrade } from '../../ports/commands/upgrade/other-version.ts';
 import { furtherImage, memberImage } from '../../state/etcd/restore-image.ts';
 import { factIfKnown, fileExists } from '../../state/fact.ts';
-import { noParams } from '../lib/params.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { bundledImages } from '../machine/software.ts';
@@ -21,8 +20,6 @@ export const upgradeRemoved = defineStep({
   traits: { besideEtcd: true, sparesEtcd: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `remove what the upgrade has left on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => {

@@ -10,8 +10,6 @@ import { hopParams, type StoredHop } from './hop.ts';
 export const versionRecorded = defineStep<{ from: string; to: string }, StoredHop>({
   kind: 'version-recorded',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: hopParams,
   title: ({ to }) => `record in the vault that the cluster runs Kubernetes ${to}`,
   reads: () => ['vault'],

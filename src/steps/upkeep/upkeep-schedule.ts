@@ -21,7 +21,6 @@ import { recordedEncryption } from '../../state/keys/encryption.ts';
 import { renewalWindow } from '../../state/keys/renewal.ts';
 import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
-import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
@@ -39,7 +38,6 @@ export const upkeepSchedule = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 5_000,
-  parse: noParams,
   title: (_params, on) => `schedule maintenance and renewals on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, 'vault'],
   judge: (_params, view, on) => {

@@ -32,8 +32,6 @@ interface Params {
 export const inventory = defineStep<Params, { forget?: string; settings?: 'keep' }>({
   kind: 'inventory',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   /**
    * `forget` lists the machines to remove from the inventory. A listed machine is kept if it has not left the cluster yet.
    * `settings: keep` leaves the recorded node settings unchanged, and records no new machines. The planner sets it when the cluster's state could not be read,

@@ -22,7 +22,6 @@ export const vaultCopied = defineStep<{ after: string }, { after: 'inventory' | 
   traits: { besideEtcd: true, mayWait: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
   parse: textParams('after'),
   title: (_params, on) => `bring the records of the vault on ${on} up to date`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],

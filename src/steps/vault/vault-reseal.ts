@@ -1,6 +1,5 @@
 import { type Finding, finding } from '../../model/finding.ts';
 import type { Reseal } from '../../ports/vault.ts';
-import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
 /**
@@ -11,8 +10,6 @@ export const vaultReseal = defineStep({
   kind: 'vault-reseal',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'encrypt the vault for the recipients of cluster.yaml',
   reads: () => ['vault'],
   judge: (_params, { facts }) => {

@@ -9,8 +9,6 @@ import { defineStep } from '../lib/types.ts';
 export const vaultRetire = defineStep<{ hosts: readonly HostId[] }, { hosts: string }>({
   kind: 'vault-retire',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: (params) => ({ hosts: hostsParam(params) }),
   title: () => 'archive the cluster’s records in the vault',
   reads: ({ hosts }) => ['vault', ...hosts.map((on) => ({ on, fact: 'record' as const }))],

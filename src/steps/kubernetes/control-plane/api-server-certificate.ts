@@ -34,7 +34,6 @@ export const apiServerCertificate = defineStep<FormerParams, FormerParams>({
   kind: 'api-server-certificate',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
   parse: formerParams,
   title: ({ former }, on) =>
     former === 'drop'

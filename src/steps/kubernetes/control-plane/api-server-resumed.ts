@@ -12,7 +12,6 @@ export const apiServerResumed = defineStep<{ from: string }, { from: string }>({
   traits: { besideEtcd: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
   parse: textParams('from'),
   title: (_params, on) => `start the API server on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],

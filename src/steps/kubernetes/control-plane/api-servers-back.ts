@@ -4,7 +4,6 @@ import { liveCluster } from '../../../state/cluster-view.ts';
 import { wasCleared } from '../../../state/control-plane/control-plane.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { awaitApiServer } from './api-server.ts';
 
@@ -16,9 +15,7 @@ export const apiServersBack = defineStep({
   kind: 'api-servers-back',
   traits: { onlyWaits: true },
   risk: 'safe',
-  attempts: 1,
   settleMs: 30_000,
-  parse: noParams,
   title: () => 'wait until an API server is ready',
   reads: () => ['kube'],
   judge: (_params, view) => {

@@ -10,7 +10,6 @@ import { publicKeySha256 } from '../../../model/x509.ts';
 import { factOf } from '../../../state/fact.ts';
 import { keepsOneCa, readersOfChangedKeys, rotationFiles } from '../../../state/keys/key-files.ts';
 import { attributeChanges, fileChanges, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { companyCaChange, storeChain, takeCa } from './company-ca.ts';
@@ -20,9 +19,6 @@ import { prepareRestart } from './control-plane-component.ts';
 export const clusterKeys = defineStep({
   kind: 'cluster-keys',
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'create the Kubernetes CAs and the service account key in the vault',
   reads: () => ['vault'],
   judge: (_params, { desired }) => {
@@ -70,8 +66,6 @@ export const controlPlaneKeys = defineStep({
   kind: 'control-plane-keys',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `place the control plane’s shared keys on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => {

@@ -10,7 +10,6 @@ import type { StepContext } from '../../../ports/step-context.ts';
 import { manifestImage } from '../../../render/manifest.ts';
 import { factIfKnown, factOf } from '../../../state/fact.ts';
 import { attributeChanges, folderChanges, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
@@ -26,8 +25,6 @@ export const componentFiles = defineStep({
   traits: { besideEtcd: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `place the files of the control plane’s components on ${on}`,
   reads: (_params, on) => [
     { on, fact: 'files' },
@@ -54,8 +51,6 @@ export const componentFilesRemoved = defineStep({
   traits: { besideEtcd: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `remove the old files of the control plane’s components on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }],
   judge: (_params, view, on) => verdictFor(unusedFileSets(view, on).map((path) => ({ summary: `remove ${path}` }))),

@@ -37,7 +37,6 @@ type Params = { state: 'open' | 'answers' };
 export const controlPlaneEndpoint = defineStep<Params, Params>({
   kind: 'control-plane-endpoint',
   risk: 'safe',
-  attempts: 1,
   settleMs: 10_000,
   parse: (params) => ({ state: wordParam(params, 'state', ['open', 'answers']) }),
   title: ({ state }, on) =>

@@ -8,7 +8,6 @@ import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
 import { isRotated, oldKubeconfigs } from '../../../state/keys/key-files.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { isRestartLeft, kubeVipConfig, withKubeVipRestart } from '../../load-balancer/kube-vip.ts';
@@ -25,8 +24,6 @@ export const controlPlaneKubeconfigs = defineStep({
   traits: { putsBack: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `create missing kubeconfigs on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, 'kube', 'vault'],
   judge: (_params, view, on) => {

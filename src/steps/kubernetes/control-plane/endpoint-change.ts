@@ -23,7 +23,7 @@ import { isRelocating } from '../../../state/network/relocation.ts';
 import { blockedRestart } from '../../drain/displaced-pods.ts';
 import { verdictFor } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
-import { type ClientParams, clientParams, noParams } from '../../lib/params.ts';
+import { type ClientParams, clientParams } from '../../lib/params.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep } from '../../lib/types.ts';
 import { mustPatch } from '../../rotation/restart-pods.ts';
@@ -40,8 +40,6 @@ export const endpointReached = defineStep<ClientParams, ClientParams>({
   kind: 'endpoint-reached',
   traits: { leavesNoTrace: true, seenByApi: true },
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
   parse: clientParams,
   title: ({ from }, on) =>
     from === undefined
@@ -67,7 +65,6 @@ export const endpointPublished = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   title: () => 'give the cluster its new endpoint',
   reads: () => ['kube'],
   judge: (_params, view) => {
@@ -156,7 +153,6 @@ export const endpointChangeEnded = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   title: () => 'record that all nodes use the new endpoint',
   reads: () => ['kube'],
   judge: (_params, view) =>

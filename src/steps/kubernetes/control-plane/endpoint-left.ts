@@ -17,7 +17,6 @@ import {
   unmanagedNodes,
 } from '../../../state/network/former-endpoint.ts';
 import { isSameAddress } from '../../../state/network/virtual-ip.ts';
-import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { retryWhenApiReady } from './api-server.ts';
@@ -29,9 +28,6 @@ export const endpointResolved = defineStep({
   kind: 'endpoint-resolved',
   traits: { leavesNoTrace: true, seenByApi: true },
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `check on ${on} that the API’s DNS names have left the old virtual IP`,
   reads: () => ['kube'],
   judge: (_params, view) => ({ is: 'needed', changes: [{ summary: `look up ${joinWords(keptNames(view))}` }] }),
@@ -56,9 +52,6 @@ export const endpointLeft = defineStep({
   kind: 'endpoint-left',
   traits: { leavesNoTrace: true, seenByApi: true },
   risk: 'safe',
-  attempts: 1,
-  settleMs: 0,
-  parse: noParams,
   title: () => 'check that the cluster no longer uses the old endpoint',
   reads: () => ['kube'],
   judge: (_params, view) => {

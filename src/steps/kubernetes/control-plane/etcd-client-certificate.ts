@@ -13,7 +13,6 @@ import { desiredNode } from '../../../state/cluster-view.ts';
 import { factOf, fileExists } from '../../../state/fact.ts';
 import { leafProblems } from '../../../state/keys/certificates.ts';
 import { attributeChanges, fileChanges, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 
@@ -25,8 +24,6 @@ export const etcdClientCertificate = defineStep({
   kind: 'etcd-client-certificate',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `issue and place ${on}’s client certificate for etcd`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => {

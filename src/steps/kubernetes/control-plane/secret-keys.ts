@@ -17,7 +17,6 @@ import { memberHealth } from '../../../state/etcd/member-health.ts';
 import { factIfKnown, factOf, fileExists } from '../../../state/fact.ts';
 import { replyOrThrow } from '../../etcd/member-reply.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep } from '../../lib/types.ts';
@@ -30,8 +29,6 @@ export const secretKeys = defineStep({
   kind: 'secret-keys',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `give ${on} the keys that encrypt Secrets`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, 'etcd', 'vault'],
   judge: (_params, view, on) => {

@@ -2,7 +2,6 @@ import { removePaths } from '../../../ports/commands/files/files.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
 import { liveCluster } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
-import { noParams } from '../../lib/params.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep, type StepVerdict } from '../../lib/types.ts';
 
@@ -17,8 +16,6 @@ export const superAdminRemoved = defineStep({
   traits: { seenByApi: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `remove super-admin.conf from ${on}`,
   reads: (_params, on) => [{ on, fact: 'node' }, 'kube', 'vault'],
   judge: (_params, view, on): StepVerdict => {

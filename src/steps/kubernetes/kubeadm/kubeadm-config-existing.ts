@@ -3,7 +3,6 @@ import { withEtcdArguments } from '../../../render/cluster-configuration.ts';
 import { liveCluster } from '../../../state/cluster-view.ts';
 import { verdictFor } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
-import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
 
@@ -18,7 +17,6 @@ export const kubeadmConfigExisting = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   title: () => 'tell kubeadm that etcd exists, in its ConfigMap',
   reads: () => ['kube'],
   judge: (_params, view) => {

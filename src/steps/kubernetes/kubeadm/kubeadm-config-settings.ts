@@ -6,7 +6,6 @@ import { withRunningSettings } from '../../../state/running-settings.ts';
 import { verdictFor } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
 import { diffLines } from '../../lib/diff.ts';
-import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
 
@@ -20,7 +19,6 @@ export const kubeadmConfigSettings = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   title: () => 'write the control plane’s settings to kubeadm’s ConfigMap',
   reads: () => ['kube'],
   judge: (_params, view) => {

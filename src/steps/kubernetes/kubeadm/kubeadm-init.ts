@@ -23,7 +23,6 @@ import { factOf } from '../../../state/fact.ts';
 import { serverLags } from '../../../state/keys/rotation.ts';
 import { memberConfigChanges, recordMemberConfig } from '../../etcd/etcd-member.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep, type StepVerdict } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
@@ -46,7 +45,6 @@ export const kubeadmInit = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 120_000,
-  parse: noParams,
   title: (_params, on) => `create the first control plane on ${on}`,
   reads: (_params, on) => [
     { on, fact: 'node' },

@@ -5,7 +5,6 @@ import type { HostId } from '../../../model/ids.ts';
 import { makeDirectory, removePaths } from '../../../ports/commands/files/files.ts';
 import { factIfKnown, factOf } from '../../../state/fact.ts';
 import { fileChanges, folderChanges, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep } from '../../lib/types.ts';
@@ -17,8 +16,6 @@ export const kubeadmPatches = defineStep({
   kind: 'kubeadm-patches',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `place the patches for kubeadm on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }],
   judge: (_params, view, on) => {

@@ -19,7 +19,6 @@ import { effectOf, type LostObject, lostObjects, nameOfObject } from '../../../s
 import { factOf } from '../../../state/fact.ts';
 import { endpointUrl } from '../../../state/network/endpoint-change.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
@@ -37,7 +36,6 @@ export const objectsPutBack = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   title: () => 'put back the missing objects of kubeadm init',
   reads: (_params, on) => [{ on, fact: 'runtime' }, 'kube', 'vault'],
   stops: () => [],
@@ -64,7 +62,6 @@ export const objectsChecked = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   title: () => 'check that the missing objects are back',
   reads: (_params, on) => [{ on, fact: 'runtime' }, 'kube', 'vault'],
   judge: (_params, view) => (lostObjects(view).length === 0 ? { is: 'satisfied' } : { is: 'needed', changes: [] }),

@@ -9,7 +9,6 @@ import { desiredNode, liveCluster, liveNodeNamed } from '../../../state/cluster-
 import { factOf } from '../../../state/fact.ts';
 import { isNodeGone } from '../../../state/nodes/known-machine.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep, type StepVerdict } from '../../lib/types.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
@@ -30,7 +29,6 @@ export const workerJoin = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 60_000,
-  parse: noParams,
   title: (_params, on) => `join the worker ${on}`,
   reads: (_params, on) => [{ on, fact: 'node' }, { on, fact: 'files' }, 'kube', 'vault'],
   judge: (_params, view, on): StepVerdict => {

@@ -12,7 +12,6 @@ import { readAt } from '../../../state/keys/certificates.ts';
 import { hasLostKubeletCertificate } from '../../../state/keys/lost-kubelet-certificate.ts';
 import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
 import { restartRisk, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep } from '../../lib/types.ts';
 import { runningConfig } from './node-kubelet.ts';
@@ -29,7 +28,6 @@ export const kubeletCertificate = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 60_000,
-  parse: noParams,
   title: (_params, on) => `issue the certificate of ${on}’s kubelet again`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'vault'],
   judge: (_params, view, on) => {

@@ -12,7 +12,6 @@ import { recordedKubelet } from '../../../state/nodes/own-kubelet.ts';
 import { verdictFor } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
 import { diffLines } from '../../lib/diff.ts';
-import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
@@ -30,7 +29,6 @@ export const kubeletConfig = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   title: () => 'write the kubelets’ settings to kubeadm’s ConfigMap',
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {

@@ -5,7 +5,6 @@ import type { HostId } from '../../../model/ids.ts';
 import { closeFile } from '../../../ports/commands/files/files.ts';
 import { factOf, fileExists } from '../../../state/fact.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep } from '../../lib/types.ts';
 
@@ -18,8 +17,6 @@ export const kubeletFilesClosed = defineStep({
   traits: { besideEtcd: true, mayWait: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `let only root read the kubelet’s files on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }],
   judge: (_params, view, on) =>

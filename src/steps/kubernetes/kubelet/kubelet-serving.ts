@@ -19,7 +19,6 @@ import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
 import { workersBehind } from '../../../state/software/workers-behind.ts';
 import { blockedRestart, mustKeepPods } from '../../drain/displaced-pods.ts';
 import { restartRisk, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { defineStep } from '../../lib/types.ts';
 import { restartKubelet } from './restart-kubelet.ts';
@@ -37,7 +36,6 @@ export const kubeletServing = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 5_000,
-  parse: noParams,
   stops: (_params, view, on) =>
     view.desired.controlPlanes.has(on) && replacesPods(view, on) ? ['kube-apiserver'] : [],
   title: (_params, on) => `sign the serving certificate of ${on}’s kubelet`,

@@ -13,7 +13,6 @@ import { endpointChange, endpointUrl, isToMove } from '../../../state/network/en
 import { flannelAddress } from '../../../state/network/flannel-address.ts';
 import { flagsWithAddress } from '../../../state/nodes/kubelet-flags.ts';
 import { fileChanges, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
@@ -35,7 +34,6 @@ export const nodeAddress = defineStep({
   risk: 'disruptive',
   attempts: 2,
   settleMs: 120_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `give the node ${on} its new address`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'kube', 'vault'],

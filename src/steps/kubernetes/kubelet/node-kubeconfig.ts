@@ -11,7 +11,6 @@ import { desiredNode, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
 import { isNodeGone } from '../../../state/nodes/known-machine.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 
 const PATH = paths.kubeletKubeconfig;
@@ -24,8 +23,6 @@ export const nodeKubeconfig = defineStep({
   kind: 'node-kubeconfig',
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `give the kubelet of ${on} its kubeconfig back`,
   reads: (_params, on) => [{ on, fact: 'node' }, 'kube', 'vault'],
   judge: (_params, view, on) => verdictFor(kubeconfigLost(view, on) ? [{ summary: `create ${PATH} (600)` }] : []),

@@ -35,7 +35,6 @@ import {
 } from '../../drain/displaced-pods.ts';
 import { drainNode, returnNode } from '../../drain/drain-node.ts';
 import { fileChanges, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { POLL_MS, STARTS_MS } from '../../lib/service.ts';
@@ -61,9 +60,7 @@ export const nodeKubeletConfig = defineStep({
   kind: 'node-kubelet-config',
   traits: { sparesEtcd: (view, on) => !nodeRestartReplacesPods(view, on), seenByApi: true },
   risk: 'disruptive',
-  attempts: 1,
   settleMs: 10_000,
-  parse: noParams,
   stops: (_params, view, on) =>
     view.desired.controlPlanes.has(on) && nodeRestartReplacesPods(view, on) ? ['kube-apiserver'] : [],
   title: (_params, on) => `run the kubelet of ${on} as configured`,

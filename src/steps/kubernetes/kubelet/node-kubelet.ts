@@ -13,7 +13,6 @@ import { recordedKubelet } from '../../../state/nodes/own-kubelet.ts';
 import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
 import { hasOldKubelet } from '../../../state/software/workers-behind.ts';
 import { fileChanges, restartRisk, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
@@ -33,7 +32,6 @@ export const nodeKubelet = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 60_000,
-  parse: noParams,
   title: (_params, on) => `prepare the kubelet of ${on} for kubeadm`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'vault'],
   judge: (_params, view, on) => {

@@ -2,7 +2,6 @@ import { KUBELET } from '../../../desired/units.ts';
 import { factOf } from '../../../state/fact.ts';
 import { flagsWithNodeName, wrongNodeName } from '../../../state/nodes/kubelet-flags.ts';
 import { fileChanges, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { defineStep } from '../../lib/types.ts';
 import { runningConfig } from './node-kubelet.ts';
@@ -15,7 +14,6 @@ export const nodeName = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   stops: (_params, view, on) =>
     view.desired.controlPlanes.has(on) && wrongNodeName(view, on) !== null ? ['kube-apiserver'] : [],
   title: (_params, on) => `make the node name of ${on} independent of its host name`,

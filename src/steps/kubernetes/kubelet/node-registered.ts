@@ -7,7 +7,6 @@ import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
 import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
 import { restartRisk, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { restartKubelet } from './restart-kubelet.ts';
 
@@ -21,7 +20,6 @@ export const nodeRegistered = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 60_000,
-  parse: noParams,
   title: (_params, on) => `have the kubelet of ${on} register its node again`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'kube', 'vault'],
   judge: (_params, view, on) => {

@@ -15,7 +15,6 @@ import { withAdditions } from '../../../state/software/containerd-additions.ts';
 import { containerdLacks, unfitContainerd } from '../../../state/software/containerd-needs.ts';
 import { isKeelsonsToWrite, isSomebodysConfig } from '../../../state/software/containerd-owner.ts';
 import { fileChanges, restartRisk, verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { containerdService, previousFiles, restartService } from '../../lib/service.ts';
@@ -32,7 +31,6 @@ export const nodeRuntime = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 60_000,
-  parse: noParams,
   title: (_params, on) => `configure containerd on ${on} for Kubernetes`,
   reads: (_params, on) => [
     { on, fact: 'machine' },

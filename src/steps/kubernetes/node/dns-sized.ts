@@ -10,7 +10,6 @@ import { liveCluster } from '../../../state/cluster-view.ts';
 import { lostObjects } from '../../../state/control-plane/lost-objects.ts';
 import { dnsReplicasFor, sizeAfterPlan } from '../../../state/network/dns-size.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
 
@@ -29,7 +28,6 @@ export const dnsSized = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   title: () => 'scale CoreDNS to the size of the cluster',
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {

@@ -3,7 +3,6 @@ import { KeelsonError } from '../../../model/errors.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
 import { liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { defineStep, type StepVerdict } from '../../lib/types.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
 
@@ -18,7 +17,6 @@ export const joinTokensRemoved = defineStep({
   risk: 'safe',
   attempts: 2,
   settleMs: 10_000,
-  parse: noParams,
   title: () => 'remove keelson’s leftover bootstrap tokens',
   reads: () => ['kube', 'vault'],
   judge: (_params, view): StepVerdict => {

@@ -50,7 +50,6 @@ export const kubeProxyConfig = defineStep<ClientParams, ClientParams>({
   kind: 'kube-proxy-config',
   traits: { changesCluster: true, seenByApi: true },
   risk: 'disruptive',
-  attempts: 1,
   settleMs: 5_000,
   parse: clientParams,
   stops: () => [],

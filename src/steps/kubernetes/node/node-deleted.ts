@@ -3,8 +3,7 @@ import { liveCluster } from '../../../state/cluster-view.ts';
 import { verdictFor } from '../../lib/compare.ts';
 import { defineStep, type StepVerdict } from '../../lib/types.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
-import type { NodeParams, StoredNode } from './node-params.ts';
-import { isOtherMachine, nodeParams, whichNode } from './node-params.ts';
+import { isOtherMachine, type NodeParams, nodeParams, type StoredNode, whichNode } from './node-params.ts';
 
 /**
  * Deletes the Node of a machine that leaves the cluster. This step runs last, after the kubelet has been stopped. Otherwise a running kubelet would lose its

@@ -18,8 +18,7 @@ import { waitUntil } from '../../lib/wait.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
 import { kubeletReports } from '../kubelet/kubelet-reports.ts';
 import { cordon, OUT_OF_SERVICE, taintText } from './cordon.ts';
-import type { StoredNode } from './node-params.ts';
-import { isOtherMachine, type NodeParams, nodeParams } from './node-params.ts';
+import { isOtherMachine, type NodeParams, nodeParams, type StoredNode } from './node-params.ts';
 
 interface Params extends NodeParams {
   /** `up`, the default: the machine can be reached, and its kubelet stops its pods. `away`: the machine cannot be reached, and will not come back. */

@@ -12,7 +12,6 @@ import { hasOldNetwork } from '../../../state/network/network-change.ts';
 import { isNetworkSeen, networkSeenOn } from '../../../state/network/network-seen.ts';
 import { machineFacts } from '../../../state/nodes/reboot.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
@@ -29,9 +28,7 @@ export const nodeNetwork = defineStep({
   kind: 'node-network',
   traits: { seenByApi: true },
   risk: 'safe',
-  attempts: 1,
   settleMs: 5_000,
-  parse: noParams,
   title: (_params, on) => `check that ${on} reaches Services and DNS`,
   reads: () => ['kube'],
   judge: (_params, view, on) => {

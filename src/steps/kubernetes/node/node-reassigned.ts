@@ -18,7 +18,6 @@ import {
 } from '../../drain/displaced-pods.ts';
 import { drainNode, returnNode } from '../../drain/drain-node.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { whichNode } from './node-params.ts';
 import { nodeSettings, setNode, wantedLabels } from './node-settings.ts';
@@ -30,7 +29,6 @@ export const nodeReassigned = defineStep({
   risk: 'disruptive',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `label and taint the node ${on}`,
   reads: () => ['kube'],

@@ -10,7 +10,6 @@ import { isClosedForKubelet, LEAVING, leavingMarks } from '../../../state/nodes/
 import { hasRebooted } from '../../../state/nodes/reboot.ts';
 import { isNotBack, workersBehind } from '../../../state/software/workers-behind.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
 import { markControlPlane } from '../control-plane/mark-control-plane.ts';
@@ -37,7 +36,6 @@ export const nodeSettings = defineStep({
   risk: 'safe',
   attempts: 3,
   settleMs: 5_000,
-  parse: noParams,
   title: (_params, on) => `label and taint the node ${on}`,
   reads: () => ['kube'],
   judge: (_params, view, on) => {

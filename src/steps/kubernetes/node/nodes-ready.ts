@@ -30,7 +30,6 @@ export const nodesReady = defineStep<
   kind: 'nodes-ready',
   traits: { onlyWaits: true },
   risk: 'safe',
-  attempts: 1,
   settleMs: 30_000,
   parse: (params) => ({ ...waitParam(params), ...optionalHosts({ except: Object(params).except }, 'except') }),
   title: ({ except }) => `wait until every ${except === null ? 'node' : 'worker'} is Ready`,

@@ -4,7 +4,6 @@ import { runRead } from '../../../ports/answer.ts';
 import { readFiles, removePaths } from '../../../ports/commands/files/files.ts';
 import { otherProxyUsers, ownProxyOn } from '../../../state/adoption/own-proxies.ts';
 import { verdictFor } from '../../lib/compare.ts';
-import { noParams } from '../../lib/params.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep } from '../../lib/types.ts';
 
@@ -17,8 +16,6 @@ export const ownProxyRemoved = defineStep({
   traits: { seenByApi: true, mayWait: true },
   risk: 'safe',
   attempts: 2,
-  settleMs: 0,
-  parse: noParams,
   title: (_params, on) => `stop the proxy for the API on ${on}`,
   reads: (_params, on) => [{ on, fact: 'traits' }, 'kube'],
   judge: (_params, view, on) => {

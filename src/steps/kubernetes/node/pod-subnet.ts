@@ -1,6 +1,5 @@
 import { leaveFormerSubnet } from '../../../ports/commands/node/pod-subnet.ts';
 import { formerSubnet, subnetOf } from '../../../state/network/pod-subnet.ts';
-import { noParams } from '../../lib/params.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { defineStep, type StepVerdict } from '../../lib/types.ts';
 
@@ -12,9 +11,7 @@ export const podSubnet = defineStep({
   kind: 'pod-subnet',
   traits: { sparesEtcd: true },
   risk: 'disruptive',
-  attempts: 1,
   settleMs: 60_000,
-  parse: noParams,
   stops: () => [],
   title: (_params, on) => `restart pods on ${on} that have addresses of another node`,
   reads: (_params, on) => [{ on, fact: 'node' }, 'kube'],
