@@ -1,10 +1,10 @@
 import { nodesOf } from '../desired/nodes.ts';
-import { appliedInventory } from '../facts/inventory.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { type Finding, holdsSteps } from '../model/finding.ts';
 import { hostId } from '../model/ids.ts';
 import { beingAdopted } from '../plan/refusals/ownership/adoption.ts';
 import type { IntentOf } from '../plan/types.ts';
+import { workflowOf } from '../plan/workflows/index.ts';
 import { NO_HISTORY } from '../ports/history.ts';
 import { revokedGrants } from '../state/control-plane/revoked-rights.ts';
 import { theftWork } from '../state/history.ts';
@@ -115,27 +115,13 @@ async function planIntent(
 ): Promise<Planned> {
   const { subject, ports } = context;
   const { policy, probedRun, saveBeforeUpgrade } = deps;
-  if (intent.kind === 'back-up' && subject.config.spec.backup === undefined)
-    throw new KeelsonError('usage', '--to-targets needs backup targets, but cluster.yaml has no spec.backup', {
-      action: 'Leave out --to-targets to save the backup on this computer.',
-    });
-  if (intent.kind === 'prepare' && subject.config.spec.software.source === 'preinstalled')
-    throw new KeelsonError(
-      'usage',
-      'keelson prepare cannot put binaries or images on the machines, because spec.software.source is preinstalled',
-      {
-        action:
-          'Install the new version’s binaries and images yourself. Then run keelson plan to see what would stop the upgrade.',
-      },
-    );
+  const { checkUsage } = workflowOf(intent);
+  checkUsage?.(subject.config);
   const make = () => makePlan(subject, ports, intent, signal, policy);
   const made =
     onWait === undefined ? await make() : await planWithMembersBack(make, { clock: ports.clock, note: onWait, signal });
   const { view } = made;
-  if (intent.kind === 'prepare' && made.result.ok && appliedInventory(view) === undefined)
-    throw new KeelsonError('usage', 'keelson prepare is for the upgrade of a cluster, but no apply has finished yet', {
-      action: 'Run keelson apply to create the cluster.',
-    });
+  if (made.result.ok) checkUsage?.(subject.config, view);
   const { result, found, skipped = [] } = await checkSteps(made, intent, ports, signal, policy);
   const { held = [] } = 'held' in intent ? intent : {};
   // A machine that the user has excluded is not reported as unreachable.

@@ -1,8 +1,6 @@
 import type { FactRef, View } from '../facts/types.ts';
-import type { Finding } from '../model/finding.ts';
-import { refusal } from '../model/finding.ts';
-import type { HostId } from '../model/ids.ts';
-import { OPERATOR } from '../model/ids.ts';
+import { type Finding, refusal } from '../model/finding.ts';
+import { type HostId, OPERATOR } from '../model/ids.ts';
 
 /** Returns a refusal for the first fact that could not be read. An unknown fact must never be treated as absent. */
 export function factProblem(refs: readonly FactRef[], view: View, on: HostId): Finding | null {

@@ -1,7 +1,6 @@
 import { appliedInventory } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
-import type { Finding } from '../model/finding.ts';
-import { finding } from '../model/finding.ts';
+import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { isInReboot } from '../state/nodes/reboot.ts';

@@ -1,7 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
-import type { Finding } from '../../model/finding.ts';
-import { refusal } from '../../model/finding.ts';
+import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { resetProblem } from '../../steps/machine/reset-problem.ts';
 import type { IntentOf } from '../types.ts';

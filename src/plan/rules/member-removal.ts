@@ -1,6 +1,5 @@
 import type { View } from '../../facts/types.ts';
-import type { Finding } from '../../model/finding.ts';
-import { refusal } from '../../model/finding.ts';
+import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { isBootstrapped } from '../../ports/vault.ts';

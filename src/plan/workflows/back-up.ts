@@ -1,5 +1,7 @@
+import type { ClusterConfig } from '../../config/schema.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import { leaderOf } from '../../state/etcd/quorum.ts';
 import { textOn } from '../../state/fact.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
@@ -17,4 +19,11 @@ export function backUpCandidates(view: View): readonly Candidate[] {
   const after = endOf(textOn(view, first.host, paths.backupDone));
   add(backupMade, first.host, [], 'you asked for a backup', { after: String(after) });
   return found;
+}
+
+export function checkBackUpUsage({ spec }: ClusterConfig): void {
+  if (spec.backup === undefined)
+    throw new KeelsonError('usage', '--to-targets needs backup targets, but cluster.yaml has no spec.backup', {
+      action: 'Leave out --to-targets to save the backup on this computer.',
+    });
 }

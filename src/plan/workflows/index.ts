@@ -1,3 +1,4 @@
+import type { ClusterConfig } from '../../config/schema.ts';
 import { unusedCas } from '../../desired/company-ca-problems.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
@@ -40,8 +41,8 @@ import { applyRefusals } from './apply/refusals.ts';
 import { withoutRestoreImage } from './apply/tasks/backups.ts';
 import { atNextPass } from './apply/tasks/encryption.ts';
 import { revocationCandidates } from './apply/tasks/revocation.ts';
-import { backUpCandidates } from './back-up.ts';
-import { prepareCandidates, prepareWarnings } from './prepare.ts';
+import { backUpCandidates, checkBackUpUsage } from './back-up.ts';
+import { checkPrepareUsage, prepareCandidates, prepareWarnings } from './prepare.ts';
 import { rebootCandidates, rebootWarnings } from './reboot.ts';
 import { releaseCandidates } from './release.ts';
 import { resetCandidates, resetWarnings } from './reset.ts';
@@ -55,6 +56,8 @@ import { afterTheft } from './rotation-records.ts';
 import { survivorCandidates } from './survivors.ts';
 
 interface Workflow<I extends Intent> {
+  /** Throws if the command makes no sense. It is asked before the machines are read, and again with the view of a plan that is not refused. */
+  readonly checkUsage?: (config: ClusterConfig, view?: View) => void;
   /** The reasons to refuse the whole plan. Each workflow lists the reasons that it checks. */
   readonly refusals: readonly PlanRefusal<I>[];
   readonly stages: (view: View, intent: I, policy: Policy) => readonly Stage[];
@@ -91,6 +94,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     awaited: (view, intent) => awaitedOnWorkers(view, excludedNodes(view, intent)),
   },
   prepare: {
+    checkUsage: checkPrepareUsage,
     refusals: applyRefusals.map((refuses) => (view: View) => refuses(view, { kind: 'apply' })),
     stages: (view, intent) => [{ view, candidates: prepareCandidates(view, intent) }],
     warnings: prepareWarnings,
@@ -122,6 +126,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     stages: (view) => [{ view, candidates: adoptCandidates(view) }],
   },
   'back-up': {
+    checkUsage: checkBackUpUsage,
     refusals: [duplicateHosts, ownership],
     stages: (view) => [{ view, candidates: backUpCandidates(view) }],
   },

@@ -1,4 +1,7 @@
+import type { ClusterConfig } from '../../config/schema.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isKnown } from '../../state/last-applied.ts';
@@ -56,4 +59,18 @@ function sameVersion(view: View): readonly Finding[] {
 function withSoftware(view: View): readonly HostId[] {
   const { machines } = view.desired;
   return machines.filter(({ id, role }) => role !== 'load-balancer' && isKnown(view, id)).map(({ id }) => id);
+}
+
+export function checkPrepareUsage({ spec }: ClusterConfig, view?: View): void {
+  if (spec.software.source === 'preinstalled') {
+    const message =
+      'keelson prepare cannot put binaries or images on the machines, because spec.software.source is preinstalled';
+    const action =
+      'Install the new version’s binaries and images yourself. Then run keelson plan to see what would stop the upgrade.';
+    throw new KeelsonError('usage', message, { action });
+  }
+  if (view !== undefined && appliedInventory(view) === undefined)
+    throw new KeelsonError('usage', 'keelson prepare is for the upgrade of a cluster, but no apply has finished yet', {
+      action: 'Run keelson apply to create the cluster.',
+    });
 }

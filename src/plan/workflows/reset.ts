@@ -1,9 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import { errorCodes } from '../../model/codes.ts';
-import type { Finding } from '../../model/finding.ts';
-import { finding } from '../../model/finding.ts';
-import type { HostId } from '../../model/ids.ts';
-import { OPERATOR } from '../../model/ids.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { joinWords } from '../../model/text.ts';
 import { recordedHosts } from '../../ports/vault.ts';
 import { liveCluster } from '../../state/cluster-view.ts';

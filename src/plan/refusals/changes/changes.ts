@@ -1,8 +1,7 @@
 import { isSameCertificate } from '../../../desired/authority.ts';
 import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
-import type { Finding } from '../../../model/finding.ts';
-import { refusal } from '../../../model/finding.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';

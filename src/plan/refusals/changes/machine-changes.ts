@@ -1,6 +1,5 @@
 import type { DesiredMachine } from '../../../desired/types.ts';
-import type { Finding } from '../../../model/finding.ts';
-import { refusal } from '../../../model/finding.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
 import type { InventoryHost } from '../../../ports/vault.ts';
 
 /** Refuses changes of machines that an apply cannot make. Adding and removing machines is allowed. */

@@ -1,7 +1,6 @@
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
-import type { Finding } from '../../../model/finding.ts';
-import { refusal } from '../../../model/finding.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { holdsData } from '../../../state/etcd/new-member.ts';

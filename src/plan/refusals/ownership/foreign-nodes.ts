@@ -1,8 +1,7 @@
 import type { Node } from '../../../desired/nodes.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { HostFacts, NodeFact, View } from '../../../facts/types.ts';
-import type { Finding } from '../../../model/finding.ts';
-import { refusal } from '../../../model/finding.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { isDropped, keyIds } from '../../../ports/history.ts';
 import { kubeadmBegan } from '../../../state/cluster-complete.ts';

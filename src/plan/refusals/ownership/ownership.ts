@@ -1,7 +1,6 @@
 import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
-import type { Finding } from '../../../model/finding.ts';
-import { refusal } from '../../../model/finding.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { trustsAnother } from '../../../state/nodes/node-remains.ts';

@@ -1,8 +1,7 @@
 import { staticPodComponents } from '../../../desired/components.ts';
 import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
-import type { Finding } from '../../../model/finding.ts';
-import { refusal } from '../../../model/finding.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { quote } from '../../../model/shell-word.ts';
 import { compareVersions, isSameMinor, minorOf } from '../../../model/version.ts';

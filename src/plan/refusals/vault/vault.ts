@@ -1,6 +1,5 @@
 import type { ErrorCode } from '../../../model/codes.ts';
-import type { Finding } from '../../../model/finding.ts';
-import { refusal } from '../../../model/finding.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
 import { isReleased } from '../../../state/adoption/release.ts';
 import type { PlanRefusal } from '../types.ts';
 
