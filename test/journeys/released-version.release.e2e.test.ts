@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -9,6 +9,7 @@ import { KILLED } from '../e2e/keelson-process.ts';
 import { createNodes, kubectl, withVirtualIp } from '../e2e/nodes.ts';
 import { expectNewest, wantNewest } from '../e2e/upgrade-cases.ts';
 import { applyStored } from '../released/apply-stored.ts';
+import { readMachines } from '../released/machines-file.ts';
 import { openStoredCluster } from '../released/stored-cluster.ts';
 import { journey } from './journey.ts';
 
@@ -38,7 +39,7 @@ it('each released version refuses a vault that has a history of rotations', { ti
   const folder = mkdtempSync(join(tmpdir(), 'keelson-newer-vault-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(join(root, 'test/released/ae86eed2/paused-etcd-ca'), folder, { recursive: true });
-  const stored = await openStoredCluster(folder, JSON.parse(readFileSync(join(folder, 'machines.json'), 'utf8')));
+  const stored = await openStoredCluster(folder, readMachines(folder));
   await stored.sim.clock.advance(15_000);
   while (stored.sim.vault.rotation)
     expect(await applyStored(stored, 'cluster.yaml', { intent: { kind: 'rotate' } })).toMatchObject({ is: 'done' });

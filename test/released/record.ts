@@ -1,4 +1,4 @@
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseEtcdCluster } from '../../src/config/parse.ts';
 import { hostId } from '../../src/model/ids.ts';
@@ -15,6 +15,7 @@ import { type Applied, describeApplied } from '../scenarios/sim/apply.ts';
 import { restoreWith } from '../scenarios/sim/restoring.ts';
 import { adoptStored } from './adopt-stored.ts';
 import { applyStored, intent, pausedRotations, planStored } from './apply-stored.ts';
+import { writeMachines } from './machines-file.ts';
 import { filesIn, openStoredCluster, type StoredCluster } from './stored-cluster.ts';
 
 // Records clusters as this version leaves them, for all versions that follow: node test/released/record.ts NAME
@@ -53,7 +54,7 @@ for (const cluster of ['adopted', ...readdirSync(inputs)]) {
   sim.kube.settle();
   const violations = sim.check();
   if (violations.length > 0) throw new Error(violations.join('\n'));
-  writeFileSync('machines.json', `${JSON.stringify(sim.recorded(), null, 1)}\n`);
+  writeMachines('.', sim.recorded());
   if (existsSync('changed.yaml')) await savePlan(stored);
   process.stdout.write(`${folder}\n`);
 }

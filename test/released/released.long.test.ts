@@ -12,11 +12,11 @@ import { publicHalvesIn } from '../../src/model/trusted.ts';
 import { readSavedPlan } from '../../src/operations/run/saved-plan.ts';
 import { yamlText } from '../../src/render/yaml.ts';
 import { checkMade } from '../../src/testing/sim/invariants.ts';
-import type { RecordedCluster } from '../../src/testing/sim/recorded.ts';
 import { expectGolden } from '../golden.ts';
 import { memoryFolder } from '../memory-folder.ts';
 import { describeApplied } from '../scenarios/sim/apply.ts';
 import { applyStored, pausedRotations, planStored } from './apply-stored.ts';
+import { readMachines } from './machines-file.ts';
 import { openStoredCluster, type StoredCluster } from './stored-cluster.ts';
 
 const [MEMBERS, CONTROL_PLANES] = [
@@ -114,7 +114,7 @@ function copyOf({ release, cluster }: { release: string; cluster: string }): str
 
 /** Its machines go on from where they were. */
 async function opened(copy: string): Promise<StoredCluster> {
-  const machines = JSON.parse(readFileSync(join(copy, 'machines.json'), 'utf8')) as RecordedCluster;
+  const machines = readMachines(copy);
   const stored = await openStoredCluster(copy, machines);
   stored.sim.startClients();
   await stored.sim.clock.advance(15_000);
