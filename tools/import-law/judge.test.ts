@@ -76,7 +76,6 @@ describe('which folder may import which', () => {
       'src/operations may not import src/testing/b.ts',
     ],
     ['the program the lab', 'src/operations/a.ts', 'lab/b.ts', 'src/operations may not import lab/b.ts'],
-    ['a server the command line', 'src/server/a.ts', 'src/cli/b.ts', 'src/server may not import src/cli/b.ts'],
     ['the library the command line', 'src/index.ts', 'src/cli/b.ts', 'src/index.ts may not import src/cli/b.ts'],
     ['the fakes an adapter', 'src/testing/a.ts', 'src/host/b.ts', 'src/testing may not import src/host/b.ts'],
   ])('refuses that %s imports', (_name, from, to, what) => {

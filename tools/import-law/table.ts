@@ -121,8 +121,6 @@ export const law: Law = {
       ['src/model', 'src/operations', 'src/plan/types.ts', 'package.json'],
       ['@clack/prompts', 'commander', 'yaml'],
     ),
-    // A server shows in a browser what the command line shows at a terminal. Neither may import the other.
-    'src/server': edge(['src/model', 'src/operations', 'src/plan/types.ts']),
     // The manual clock lets the event loop turn, to see whether everything is idle.
     'src/testing': { ...pureArea([...core, ...pods], ['yaml']), pure: ['setImmediate'] },
     // These fakes hold real certificates, because the checks read them.
