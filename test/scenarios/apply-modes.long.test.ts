@@ -1,21 +1,21 @@
 import { expect, it } from 'vitest';
-import { adopted, subjectIn } from '../../../../test/scenarios/adoption/adopting.ts';
-import { type Installer, madeBy } from '../../../../test/scenarios/adoption/installers.ts';
-import { age } from '../../../../test/scenarios/sim/ageing.ts';
-import { apply } from '../../../../test/scenarios/sim/apply.ts';
-import { become } from '../../../../test/scenarios/sim/changing.ts';
-import { spoil } from '../../../../test/scenarios/sim/drift.ts';
-import { runningCluster } from '../../../../test/scenarios/sim/founded.ts';
-import { having } from '../../../../test/scenarios/sim/having.ts';
-import { withOtherNetwork } from '../../../../test/scenarios/sim/other-network.ts';
-import { type ConfigChange, newCluster, type Shape, shapeOf, subjectOf } from '../../../../test/scenarios/sim/world.ts';
-import { hostId } from '../../../model/ids.ts';
-import { makePlan, type Subject } from '../../../operations/run/run.ts';
-import { downMinority } from '../../../state/minority.ts';
-import type { SimCluster } from '../../../testing/sim/cluster.ts';
-import { standardPolicy } from '../../policy.ts';
-import { workflowOf } from '../index.ts';
-import { candidatesWithout } from './minority.ts';
+import { hostId } from '../../src/model/ids.ts';
+import { makePlan, type Subject } from '../../src/operations/run/run.ts';
+import { standardPolicy } from '../../src/plan/policy.ts';
+import { candidatesWithout } from '../../src/plan/workflows/apply/minority.ts';
+import { workflowOf } from '../../src/plan/workflows/index.ts';
+import { downMinority } from '../../src/state/minority.ts';
+import type { SimCluster } from '../../src/testing/sim/cluster.ts';
+import { adopted, subjectIn } from './adoption/adopting.ts';
+import { type Installer, madeBy } from './adoption/installers.ts';
+import { age } from './sim/ageing.ts';
+import { apply } from './sim/apply.ts';
+import { become } from './sim/changing.ts';
+import { spoil } from './sim/drift.ts';
+import { runningCluster } from './sim/founded.ts';
+import { having } from './sim/having.ts';
+import { withOtherNetwork } from './sim/other-network.ts';
+import { type ConfigChange, newCluster, type Shape, shapeOf, subjectOf } from './sim/world.ts';
 
 // The goldens hold each step that a mode lists, needed or not, and the steps that it waits for. `vitest -u` records them again.
 
@@ -167,5 +167,5 @@ async function stepsOf(title: string, [sim, subject]: [SimCluster, Subject]): Pr
 it.each(Object.entries(goldens))('%s lists its steps in order', async (name, cases) => {
   const parts: string[] = [];
   for (const [title, make] of Object.entries(cases)) parts.push(await stepsOf(title, await make()));
-  await expect(parts.join('\n')).toMatchFileSnapshot(`__golden__/${name}.txt`);
+  await expect(parts.join('\n')).toMatchFileSnapshot(`__golden__/apply-modes/${name}.txt`);
 });
