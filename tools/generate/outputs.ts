@@ -4,6 +4,7 @@ import { cliReference } from '../../src/cli/reference.ts';
 import { clusterJsonSchema, etcdClusterJsonSchema } from '../../src/config/json-schema.ts';
 import { configReference, etcdClusterReference } from './config-reference.ts';
 import { errorsReference } from './errors-reference.ts';
+import { stepsReference } from './steps-reference.ts';
 import { withVersions } from './versions.ts';
 
 export interface Output {
@@ -23,6 +24,7 @@ export const outputs: readonly Output[] = [
   { path: 'docs/reference/etcd-cluster.md', make: etcdClusterReference },
   { path: 'docs/reference/errors.md', make: errorsReference },
   { path: 'docs/reference/cli.md', make: cliReference },
+  { path: 'docs/reference/steps.md', make: stepsReference },
   ...withVersions,
 ];
 
