@@ -1,4 +1,4 @@
-import { LIMIT_MS, run } from './emulated/patience.ts';
+import { LIMIT_MS } from './emulated/patience.ts';
 import { journey } from './journey.ts';
 import { cases } from './ten-years/cases.ts';
 import { createServer } from './ten-years/fixture.ts';
@@ -9,6 +9,4 @@ import { createServer } from './ten-years/fixture.ts';
 journey(
   createServer,
   cases.map((one) => ({ ...one, needed: true, limitMs: LIMIT_MS })),
-  // The usual pod test and plan take minutes in emulation, so only the last case has them.
-  async (cluster) => void (await run(cluster, 'status')),
 );

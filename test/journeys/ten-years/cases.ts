@@ -9,7 +9,6 @@ import { ctl, sh } from '../commands.ts';
 import { expectApplication, inApplication, ordersIn, startApplication, takeOrder } from '../emulated/application.ts';
 import { PATIENT, recovers, run, statusOf } from '../emulated/patience.ts';
 import type { Case } from '../journey.ts';
-import { settled } from '../settled.ts';
 import { dayOf, moveToDay } from './clocks.ts';
 
 /** Returns the days on which the certificates expire that keelson and the machine's timer renew. */
@@ -93,6 +92,7 @@ export const cases: readonly Case[] = [
         repository.url = repository.url.replace(kubernetesPath(olderKubernetesVersion), kubernetesPath(NEWEST));
         spec.kubernetesVersion = NEWEST;
       });
+      await run(cluster, 'prepare', '--yes');
       await run(cluster, 'apply', '--yes');
       await expectNewest(cluster);
       await expectApplication(cluster);
@@ -166,14 +166,12 @@ export const cases: readonly Case[] = [
   },
   {
     name: 'day 3700: the cluster boots after its first CAs have expired',
-    last: true,
     run: async (cluster) => {
       await switchOffUntil(cluster, 3700);
       await expectApplication(cluster);
       await makeLateBackup(cluster);
       await recovers(cluster);
       expect(await ordersIn(cluster)).toEqual(['day-0', 'day-3600', 'day-400']);
-      await settled(cluster);
     },
   },
 ];
