@@ -91,8 +91,6 @@ function qemuCommand(base: string, { oneCpu }: MachineRecord, paths: MachinePath
     'root=LABEL=root ro console=ttyS0 quiet',
     // These settings spare an emulated processor much work.
     'mitigations=off nokaslr norandmaps init_on_alloc=0 cryptomgr.notests nowatchdog tsc=reliable',
-    // Go programs often sleep for microseconds, and it is costly to set an emulated timer. A fixed tick sets none.
-    'highres=off nohz=off preempt=none',
     // On a busy computer, systemd would give up on journald and udev after 90 s.
     'systemd.default_timeout_start_sec=600 systemd.default_device_timeout_sec=600 systemd.service_watchdogs=0',
     'systemd.ssh_auto=0 systemd.getty_auto=0',
