@@ -3,6 +3,7 @@ import { hostId } from '../../src/model/ids.ts';
 import { makePlan, type Subject } from '../../src/operations/run/run.ts';
 import { standardPolicy } from '../../src/plan/policy.ts';
 import { candidatesWithout } from '../../src/plan/workflows/apply/minority.ts';
+import { modeOf } from '../../src/plan/workflows/apply/modes.ts';
 import { workflowOf } from '../../src/plan/workflows/index.ts';
 import { downMinority } from '../../src/state/minority.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
@@ -153,10 +154,12 @@ const goldens: Record<string, Record<string, Case>> = {
   },
 };
 
-async function stepsOf(title: string, [sim, subject]: [SimCluster, Subject]): Promise<string> {
+async function stepsOf(golden: string, title: string, [sim, subject]: [SimCluster, Subject]): Promise<string> {
   const [intent, { ports }] = [{ kind: 'apply' } as const, sim.process()];
   const { view, result } = await sim.clock.drive(makePlan(subject, ports, intent, new AbortController().signal));
   const down = downMinority(view);
+  // A case that misses its mode would record the steps of another one.
+  expect(down.length > 0 ? 'minority' : modeOf(view).name, title).toBe(golden.replace(/^converge-.*/, 'converge'));
   const stages = workflowOf(intent).stages(view, intent, standardPolicy);
   const listed = down.length > 0 ? candidatesWithout(view, down) : stages.flatMap(({ candidates }) => candidates);
   const followUp = result.ok ? (result.plan.later?.when ?? 'none') : `refused (${result.refusals[0]?.code})`;
@@ -166,6 +169,6 @@ async function stepsOf(title: string, [sim, subject]: [SimCluster, Subject]): Pr
 
 it.each(Object.entries(goldens))('%s lists its steps in order', async (name, cases) => {
   const parts: string[] = [];
-  for (const [title, make] of Object.entries(cases)) parts.push(await stepsOf(title, await make()));
+  for (const [title, make] of Object.entries(cases)) parts.push(await stepsOf(name, title, await make()));
   await expect(parts.join('\n')).toMatchFileSnapshot(`__golden__/apply-modes/${name}.txt`);
 });
