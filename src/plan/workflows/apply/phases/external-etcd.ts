@@ -22,7 +22,7 @@ import { removeDeadMembers } from './remove-machines.ts';
 
 /**
  * Lists the steps for an etcd on dedicated machines, as in the page "Set up a High Availability etcd Cluster with kubeadm". Returns the `key` of each final
- * step, so that later steps can wait for these steps.
+ * step, or none if etcd has no machines of its own.
  */
 export function setUpExternalEtcd(view: View, identity: StepKey, add: AddStep): StepKeys {
   if (view.desired.members.length === 0 || view.desired.config.spec.etcd.topology !== 'external') return [];

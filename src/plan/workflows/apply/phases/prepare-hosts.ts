@@ -27,7 +27,7 @@ export interface JoinContext {
   readonly encryption: EncryptionKeys;
 }
 
-/** What the phases of a Kubernetes cluster share. */
+/** The phases of a Kubernetes cluster share this context. */
 export interface PlanContext extends JoinContext {
   /** Whether the cluster has been completely set up at least once. */
   readonly wasComplete: boolean;

@@ -18,7 +18,7 @@ export function repairApiServers(context: PlanContext, after: StepKeys): StepKey
   // All API servers get their certificates before anything restarts. A kubelet that has not reached its API server since its start stops no static pod.
   // An adopted member is the exception: it keeps its manifest only until an API server answers, so a later step would restart it unplanned.
   const restartsEtcdFirst = known.some(({ host }) => keepsAdoptedManifest(view, host));
-  const updateEtcd = (after: StepKeys) => (stacked ? setInitialClusterExisting(context, known, after) : after);
+  const updateEtcd = (keys: StepKeys) => (stacked ? setInitialClusterExisting(context, known, keys) : keys);
   const issued = restartsEtcdFirst ? maintenance.issue(updateEtcd(after)) : updateEtcd(maintenance.issue(after));
   // A leaving member keeps its expired certificates, and no component may restart beside it. The next plan removes that member first.
   const onlyIssues = situationOf(view).etcd === 'stopped' && known.some(({ host }) => hasExpiredServer(view, host));
