@@ -1,3 +1,4 @@
+import { type Advice, adviceOf, type REMEDIES, type Remedy } from './advice.ts';
 import { type ErrorCode, errorCodes } from './codes.ts';
 import type { Finding } from './finding.ts';
 import type { HostId } from './ids.ts';
@@ -11,6 +12,7 @@ export interface ErrorDetails {
   step?: string;
   /** The next action for the user, when the general advice in `errorCodes` is not precise enough. */
   action?: string;
+  [REMEDIES]?: readonly Remedy[];
   /** Output that explains the failure: limited in length, without secrets. `-v` shows it, and the journal stores it. */
   output?: string;
   findings?: readonly Finding[];
@@ -48,6 +50,11 @@ export class KeelsonError extends Error {
 
   get action(): string {
     return this.details.action ?? errorCodes[this.code].action;
+  }
+
+  get advice(): Advice {
+    const { action } = this.details;
+    return adviceOf(action === undefined ? errorCodes[this.code] : { ...this.details, action });
   }
 
   /** Returns the error as the terminal, JSON and the journal have it: without the secrets that another program has quoted. */

@@ -1,3 +1,4 @@
+import { type Advice, adviceOf, type REMEDIES, type Remedy } from './advice.ts';
 import { type ErrorCode, errorCodes } from './codes.ts';
 import type { HostId } from './ids.ts';
 import { withoutSecrets } from './redact.ts';
@@ -5,12 +6,11 @@ import { withoutSecrets } from './redact.ts';
 export type Severity = 'error' | 'warning' | 'info';
 
 /** A problem or a fact about a machine or the cluster that a person should know, with the next action. */
-export interface Finding {
+export interface Finding extends Advice {
   code: ErrorCode;
   severity: Severity;
   host?: HostId;
   message: string;
-  action: string;
   /** Set if a file, a chart or the package repository cannot be used: the titles of the steps that wait for it. Empty if no step needs it now. */
   waiting?: readonly string[];
   /** Set by `status` and `inspect` if the finding follows from another one. */
@@ -24,9 +24,10 @@ export function finding(
   code: ErrorCode,
   severity: Severity,
   message: string,
-  { host, action = errorCodes[code].action }: { host?: HostId; action?: string | undefined } = {},
+  { host, action, ...rest }: { host?: HostId; action?: string | undefined; [REMEDIES]?: readonly Remedy[] } = {},
 ): Finding {
-  return { code, severity, ...(host === undefined ? {} : { host }), message: withoutSecrets(message), action };
+  const advice = adviceOf(action === undefined ? errorCodes[code] : { ...rest, action });
+  return { code, severity, ...(host === undefined ? {} : { host }), message: withoutSecrets(message), ...advice };
 }
 
 /** Makes a finding with the reason why keelson refuses to do something. */

@@ -1,0 +1,128 @@
+import type { HostId } from './ids.ts';
+
+/** One thing that a user does: a keelson command, an edit of cluster.yaml, or an action on a machine. */
+export type Move =
+  | { is: 'run'; args: readonly string[] }
+  | { is: 'run-again' }
+  | { is: 'remove-host'; host: HostId }
+  | { is: 'put-host-back'; host: HostId }
+  | { is: 'set'; field: string; value: string }
+  | { is: 'bring-back'; host: HostId }
+  | { is: 'switch-off'; host: HostId }
+  | { is: 'mount'; host: HostId; path: string }
+  | { is: 'make-writable'; host: HostId }
+  | { is: 'shell'; host: HostId; command: string };
+
+/** What keelson cannot see, but a user can find out. */
+export type Condition =
+  | { is: 'permanently-lost'; host: HostId }
+  | { is: 'reinstalled'; host: HostId }
+  | { is: 'disk-lost'; host: HostId };
+
+/** One way out: these moves in order, provided that the condition holds. */
+export interface Remedy {
+  readonly if?: Condition;
+  readonly moves: readonly Move[];
+}
+
+/** The key is a symbol, so that a spread keeps the remedies, and JSON and digests leave them out. */
+export const REMEDIES = Symbol('remedies');
+
+/** The next action for the user. Findings, errors and unknown facts all have this shape. */
+export interface Advice {
+  action: string;
+  [REMEDIES]?: readonly Remedy[];
+}
+
+export const run = (...args: readonly string[]): Move => ({ is: 'run', args });
+export const runAgain: Move = { is: 'run-again' };
+export const removeHost = (host: HostId): Move => ({ is: 'remove-host', host });
+export const putHostBack = (host: HostId): Move => ({ is: 'put-host-back', host });
+export const setField = (field: string, value: string): Move => ({ is: 'set', field, value });
+export const bringBack = (host: HostId): Move => ({ is: 'bring-back', host });
+export const switchOff = (host: HostId): Move => ({ is: 'switch-off', host });
+export const mount = (host: HostId, path: string): Move => ({ is: 'mount', host, path });
+export const makeWritable = (host: HostId): Move => ({ is: 'make-writable', host });
+export const runOn = (host: HostId, command: string): Move => ({ is: 'shell', host, command });
+
+export const ifLost = (host: HostId): Condition => ({ is: 'permanently-lost', host });
+export const ifReinstalled = (host: HostId): Condition => ({ is: 'reinstalled', host });
+export const ifDiskLost = (host: HostId): Condition => ({ is: 'disk-lost', host });
+
+export function wordsFor(part: Move | Condition): string {
+  switch (part.is) {
+    case 'run':
+      return `run keelson ${part.args.join(' ')}`;
+    case 'run-again':
+      return 'run the same command again';
+    case 'remove-host':
+      return `remove ${part.host} from cluster.yaml`;
+    case 'put-host-back':
+      return `put ${part.host} back into cluster.yaml`;
+    case 'set':
+      return `set ${part.field} to ${part.value}`;
+    case 'bring-back':
+      return `bring ${part.host} back`;
+    case 'switch-off':
+      return `switch ${part.host} off`;
+    case 'mount':
+      return `mount ${part.path} on ${part.host}`;
+    case 'make-writable':
+      return `make the disk of ${part.host} writable`;
+    case 'shell':
+      return `run ${part.command} on ${part.host}`;
+    case 'permanently-lost':
+      return `if ${part.host} is permanently lost`;
+    case 'reinstalled':
+      return `if ${part.host} was reinstalled or replaced`;
+    case 'disk-lost':
+      return `if the disk of ${part.host} is lost`;
+  }
+}
+
+function isCondition(part: Move | Condition): part is Condition {
+  return part.is === 'permanently-lost' || part.is === 'reinstalled' || part.is === 'disk-lost';
+}
+
+/**
+ * Writes advice from data: advise`${ifLost(host)}, ${removeHost(host)}, and ${run('apply')}.` Each condition begins a remedy, and the moves after it belong to
+ * that remedy. Nested advice brings its own remedies. Users take the first remedy that applies, so the one that loses least comes first.
+ */
+export function advise(
+  literals: TemplateStringsArray,
+  ...parts: readonly (Move | Condition | Advice | string)[]
+): Required<Advice> {
+  let action = literals[0] ?? '';
+  const remedies: Remedy[] = [];
+  let open: Move[] | null = null;
+  for (const [n, part] of parts.entries()) {
+    if (typeof part === 'string') action += part;
+    else if ('action' in part) {
+      action += part.action;
+      remedies.push(...remediesOf(part));
+      open = null;
+    } else {
+      const words = wordsFor(part);
+      action += /(?:^|\.)\s*$/.test(action) ? words.charAt(0).toUpperCase() + words.slice(1) : words;
+      if (open === null || isCondition(part)) {
+        open = [];
+        remedies.push(isCondition(part) ? { if: part, moves: open } : { moves: open });
+      }
+      if (!isCondition(part)) open.push(part);
+    }
+    action += literals[n + 1] ?? '';
+  }
+  return { action, [REMEDIES]: remedies };
+}
+
+/** Returns the remedies that the text names. Code that replaces the text of a finding thus drops the remedies of the old text. */
+export function remediesOf({ action, [REMEDIES]: remedies = [] }: Advice): readonly Remedy[] {
+  const isNamed = (part: Move | Condition): boolean => action.includes(wordsFor(part).slice(1));
+  return remedies.filter((one) => (one.if === undefined || isNamed(one.if)) && one.moves.every(isNamed));
+}
+
+/** Returns only the advice of a finding, an error or a fact, to hand it on. */
+export function adviceOf(from: Advice): Advice {
+  const remedies = remediesOf(from);
+  return remedies.length === 0 ? { action: from.action } : { action: from.action, [REMEDIES]: remedies };
+}
