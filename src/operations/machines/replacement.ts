@@ -46,7 +46,13 @@ export async function withMachinesForgotten<T>(options: OpenOptions, trust: () =
 /** Records in the vault that the machines with these names are permanently lost, and that other machines replace them. */
 export async function recordReplacements(options: OpenOptions, names: readonly string[]): Promise<void> {
   if (names.length === 0) return;
-  const { vault } = await opened(options);
+  await recordReplaced((await opened(options)).vault, names);
+}
+
+/** Does the work of `recordReplacements` in an open vault. Rejects if a machine cannot be replaced. */
+export async function recordReplaced(vault: Vault, names: readonly string[]): Promise<void> {
+  const inventory = await inventoryOf(vault);
+  if (inventory !== undefined) mayGo(inventory, names);
   await record(vault, names, true);
 }
 

@@ -213,20 +213,38 @@ export class SimCluster {
 
   /** Replaces a permanently lost machine with a fresh one. Also marks it as replaced in the inventory, as the operator would. */
   replace(id: HostId): void {
+    this.reinstall(id).hasOtherHostKey = false;
+    const { inventory } = this.vault;
+    // There is no inventory yet while the cluster is being created.
+    const hosts = inventory?.hosts.map((host) => (host.name === id ? { ...host, replaced: true as const } : host));
+    if (inventory !== null && hosts !== undefined) this.vault.inventory = { ...inventory, hosts };
+  }
+
+  /** Installs the machine's system anew, with another machine id and another host key. Nobody tells keelson. */
+  reinstall(id: HostId): SimMachine {
     this.powerOff(id);
-    const [made] = this.#newMachines().filter((machine) => machine.id === id);
-    if (made === undefined) throw new Error(`${id} is not listed`);
+    const address = this.machines.get(id)?.address;
+    if (address === undefined) throw new Error(`there is no machine ${id}`);
+    const made = this.#newMachine({ name: id, address });
+    made.hasOtherHostKey = true;
     const [next, later] = ['anew', 'anew again'].map((when) => createHash('md5').update(`${id} ${when}`).digest('hex'));
     made.machineId = (this.machines.get(id)?.machineId === next ? later : next) ?? '';
     this.machines.set(id, made);
     this.watch.gone(id);
     this.kube.machineGone(id);
     this.etcd.settle();
-    const { inventory } = this.vault;
-    // There is no inventory yet while the cluster is being created.
-    const hosts = inventory?.hosts.map((host) => (host.name === id ? { ...host, replaced: true as const } : host));
-    if (inventory !== null && hosts !== undefined) this.vault.inventory = { ...inventory, hosts };
     this.note(`${id} is another machine now`);
+    return made;
+  }
+
+  /** Lets the kernel remount the machine's disk read-only, or repairs the disk. etcd exits at its next write. */
+  setReadOnly(id: HostId, readOnly: boolean): void {
+    const machine = this.machines.get(id);
+    if (machine === undefined) return;
+    machine.readOnly = readOnly;
+    if (readOnly) this.etcd.machineDown(id);
+    this.note(`the disk of ${id} is ${readOnly ? 'read-only' : 'writable'}`);
+    this.etcd.settle();
   }
 
   /** Cuts the machine's power without warning. If `backAfterMs` is given, the machine boots again after that time. */
@@ -374,16 +392,14 @@ export class SimCluster {
   }
 
   #newMachines(): SimMachine[] {
+    return this.options.config.spec.hosts.map((host) => this.#newMachine(host));
+  }
+
+  #newMachine({ name, address }: { name: string; address: string }): SimMachine {
     const { config, software } = this.options;
-    return config.spec.hosts.map((host) => {
-      const machine = new SimMachine(
-        hostId(host.name),
-        host.address,
-        createHash('md5').update(host.name).digest('hex'),
-      );
-      installSoftware(machine, software, config.spec.kubernetesVersion, Date.parse(START));
-      return machine;
-    });
+    const machine = new SimMachine(hostId(name), address, createHash('md5').update(name).digest('hex'));
+    installSoftware(machine, software, config.spec.kubernetesVersion, Date.parse(START));
+    return machine;
   }
 
   #adopt(from: SimCluster): void {

@@ -537,7 +537,7 @@ export class SimEtcd {
   /** Opens the data directory as etcd does. The `--initial-*` flags are used only when there is no data. Returns false when etcd fails to start. */
   #open(machine: SimMachine, argv: readonly string[], version: string): boolean {
     const flags = flagsOf(argv);
-    if (refusedByEtcd(argv) !== null || machine.freeBytes < LOG_FILE_BYTES) return false;
+    if (refusedByEtcd(argv) !== null || machine.readOnly || machine.freeBytes < LOG_FILE_BYTES) return false;
     const flag = (name: string): string => flags.get(name) ?? '';
     const text = (name: string): string | undefined => machine.files.get(flag(name))?.content;
     // A simulated machine has no directory /missing, and etcd exits if it cannot open its log.

@@ -145,6 +145,10 @@ export class SimMachine {
   clockSkewMs = 0;
   /** The free space on the machine's only disk. */
   freeBytes = 80_000_000_000;
+  /** Whether the kernel has remounted that disk read-only, as it does after I/O errors. */
+  readOnly = false;
+  /** Whether sshd shows another host key than the vault has recorded. */
+  hasOtherHostKey = false;
   /** The contents of files that keelson must not change, by path. Some of them are in directories that keelson also uses. */
   foreign: ReadonlyMap<string, string> = new Map();
   /** The injected command faults, each with the number of times that it will still occur. */

@@ -14,6 +14,8 @@ import type { InProcess } from './ports.ts';
 
 /** The exit code of a command whose `flock` has timed out. */
 const BUSY = 75;
+/** dash says this, and exits with 2, when a script takes the `flock` on a read-only disk. */
+const READ_ONLY = 'sh: 9: cannot create /var/lib/keelson/.flock: Read-only file system\n';
 
 /** Returns the ports through which one keelson process accesses one simulated machine. */
 export function runMachine(machine: SimMachine, own: InProcess, world: HandlerWorld): Machine {
@@ -27,6 +29,8 @@ export function runMachine(machine: SimMachine, own: InProcess, world: HandlerWo
       effect: (portion) => {
         if (!machine.up || !sim.links.fromOperator(id))
           throw new KeelsonError('host.unreachable', `${id} does not answer`, { host: id });
+        if (machine.hasOtherHostKey)
+          throw new KeelsonError('host.key-changed', `the host key of ${id} has changed`, { host: id });
         return effect(portion);
       },
       ...more,
@@ -46,7 +50,8 @@ export function runMachine(machine: SimMachine, own: InProcess, world: HandlerWo
         return Promise.reject(
           new KeelsonError('host.disk-full', `the lock command on ${id} ran out of disk space`, { host: id }),
         );
-      return reached(command.builder, () => handle(machine, command, world), held);
+      const isRefused = machine.readOnly && !state;
+      return reached(command.builder, () => (isRefused ? fail(2, READ_ONLY) : handle(machine, command, world)), held);
     },
     own.clock,
   );
@@ -78,6 +83,11 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
     return reached(
       what,
       (portion) => {
+        if (machine.readOnly)
+          throw new KeelsonError('host.command-failed', `${what} on ${id} ended with exit code 2`, {
+            host: id,
+            output: READ_ONLY,
+          });
         if (machine.fence !== binding.fence)
           throw new KeelsonError('lock.lost', `another run has taken over ${id}`, { host: id });
         sim.watch.received(id, binding, what);

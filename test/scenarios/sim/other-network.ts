@@ -2,17 +2,10 @@ import { configDigest } from '../../../src/config/digest.ts';
 import { readKubeManifests } from '../../../src/config/fields/kube-manifests.ts';
 import type { KubeObject } from '../../../src/model/kube-object.ts';
 import type { Subject } from '../../../src/operations/run/run.ts';
-import { type Shape, subjectOf } from './world.ts';
-
-const AGENT = `
-apiVersion: apps/v1
-kind: DaemonSet
-metadata: { name: agent, namespace: kube-system }
-spec: { template: { spec: { hostNetwork: true, containers: [{ name: agent, image: "example.com/agent:1" }] } } }
-`;
+import { type Shape, subjectOf, OTHER_NETWORK } from './world.ts';
 
 /** Returns the shape's cluster with a pod network from these manifests. */
-export function withOtherNetwork(shape: Shape, text = AGENT): Subject {
+export function withOtherNetwork(shape: Shape, text = OTHER_NETWORK): Subject {
   const { config, ...rest } = subjectOf(shape);
   const { network } = config.spec;
   const own = {

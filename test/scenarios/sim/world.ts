@@ -1,3 +1,4 @@
+import { readKubeManifests } from '../../../src/config/fields/kube-manifests.ts';
 import { configDigest } from '../../../src/config/digest.ts';
 import { ClusterConfig } from '../../../src/config/schema.ts';
 import { isOfRuntime } from '../../../src/desired/bundle.ts';
@@ -50,6 +51,8 @@ export interface Shape {
   encryption?: readonly Encryptable[];
   /** Whether kubeadm gets a patch for the kubelet of each node. */
   patched?: true;
+  /** Whether the pod network is {@link OTHER_NETWORK}, and not flannel. */
+  otherNetwork?: true;
   /** Whether the API servers verify the kubelets' serving certificates. */
   verifiesKubelets?: true;
   /** Whether cluster.yaml has `spec.hardening`. */
@@ -328,6 +331,7 @@ export function configOf(shape: Shape): ClusterConfig {
     };
   if (shape.tokenKey !== undefined) spec.pki = { ...spec.pki, serviceAccountAlgorithm: shape.tokenKey };
   if (shape.company !== undefined) spec.pki = { ...spec.pki, ...shape.company.pki };
+  if (shape.otherNetwork) spec.network = { cni: { kind: 'manifest', path: './cni.yaml' } };
   if (shape.hardened) spec.hardening = 'cis';
   if (shape.encryption !== undefined) spec.encryption = { resources: [...shape.encryption] };
   if (shape.etcdTag !== undefined) spec.etcd = { ...spec.etcd, imageTag: shape.etcdTag };
@@ -363,10 +367,18 @@ function softwareOf({ source, nodes, version = 'v1.36.3', etcdTag, containerd, s
 /** The line that the patch adds to the kubelet's configuration. */
 export const KUBELET_PATCH = 'podPidsLimit: 4096';
 
-function filesOf({ patched }: Shape, config: ClusterConfig): Subject['files'] {
-  if (patched !== true) return noFiles;
+export const OTHER_NETWORK = `
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: { name: agent, namespace: kube-system }
+spec: { template: { spec: { hostNetwork: true, containers: [{ name: agent, image: "example.com/agent:1" }] } } }
+`;
+
+function filesOf({ patched, otherNetwork }: Shape, config: ClusterConfig): Subject['files'] {
+  const files = otherNetwork ? { ...noFiles, manifests: readKubeManifests(OTHER_NETWORK, './cni.yaml') } : noFiles;
+  if (patched !== true) return files;
   const patch = { name: 'kubeletconfiguration.yaml', content: `${KUBELET_PATCH}\n` };
-  return { ...noFiles, patches: Object.fromEntries(nodesOf(config).map(({ host }) => [host, [patch]])) };
+  return { ...files, patches: Object.fromEntries(nodesOf(config).map(({ host }) => [host, [patch]])) };
 }
 
 const subjects = new Map<string, Subject>();
@@ -383,6 +395,7 @@ export function subjectOf(shape: Shape): Subject {
     shape.containerd,
     shape.sandbox,
     shape.patched,
+    shape.otherNetwork,
     shape.verifiesKubelets,
     shape.hardened,
     ...(shape.through ?? []),
