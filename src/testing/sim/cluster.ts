@@ -20,13 +20,14 @@ import type { KubeadmPlace } from './kubeadm-places.ts';
 import { type Away, SimLinks } from './links.ts';
 import { SimMachine } from './machine.ts';
 import { installSoftware, learnArtefacts } from './machine-software.ts';
+import { mountDisk, unmountDisk } from './mounts.ts';
 import { simPorts } from './ports.ts';
 import { type ProcessOptions, type SimProcess, SimProcesses } from './process.ts';
 import { type Rng, rng } from './random.ts';
 import { recordMachines } from './record-machines.ts';
 import type { RecordedCluster } from './recorded.ts';
 import { restoreMachines } from './restore-machines.ts';
-import { boot } from './systemd.ts';
+import { boot, control, unitOf } from './systemd.ts';
 import { emptyVault, recordedIn, type VaultStore } from './vault.ts';
 import { WriteWatch } from './write-watch.ts';
 
@@ -45,6 +46,7 @@ export interface SimOptions {
 
 const START = '2026-01-01T00:00:00.000Z';
 const CLIENT_EVERY_MS = 600;
+const KUBELET_DIRECTORY = '/var/lib/kubelet';
 
 const rolesIn = rememberedByIdentity(
   ({ spec }: ClusterConfig) => new Map(spec.hosts.map(({ name, roles }) => [name, roles])),
@@ -264,6 +266,7 @@ export class SimCluster {
   powerOn(id: HostId): void {
     const machine = this.machines.get(id);
     if (machine === undefined || machine.up || this.destroyed.has(id)) return;
+    mountDisk(machine);
     boot(machine, this.clock.wallMs());
     this.#heldUntil.delete(id);
     this.note(`${id} is up`);
@@ -307,6 +310,40 @@ export class SimCluster {
   wipe(id: HostId, path: string): void {
     this.machines.get(id)?.remove(path);
     this.note(`${path} on ${id} is gone`);
+    this.etcd.settle();
+  }
+
+  /** Unmounts etcd's data directory, or the kubelet's directory on a machine without a member. The process that uses it ends. A boot mounts it again. */
+  unmount(id: HostId): void {
+    const machine = this.machines.get(id);
+    if (machine === undefined || machine.unmounted !== null) return;
+    const { topology, dataDir } = this.options.config.spec.etcd;
+    const roles: readonly string[] = rolesIn(this.options.config).get(id) ?? [];
+    const isMember = roles.includes(topology === 'stacked' ? 'control-plane' : 'etcd') || this.etcd.data(id);
+    const path = isMember ? dataDir : KUBELET_DIRECTORY;
+    unmountDisk(machine, path, this.clock.wallMs() / 1000);
+    this.note(`${path} on ${id} is unmounted`);
+    this.#restartUser(machine, path);
+  }
+
+  /** Mounts the disk again, and restarts the process that uses it. */
+  mount(id: HostId): void {
+    const machine = this.machines.get(id);
+    const path = machine?.unmounted ?? null;
+    if (machine === undefined || path === null) return;
+    mountDisk(machine);
+    this.note(`${path} on ${id} is mounted`);
+    this.#restartUser(machine, path);
+  }
+
+  isUnmounted(id: HostId): boolean {
+    return (this.machines.get(id)?.unmounted ?? null) !== null;
+  }
+
+  #restartUser(machine: SimMachine, path: string): void {
+    if (path !== KUBELET_DIRECTORY) this.etcd.machineDown(machine.id);
+    else if (machine.up && unitOf(machine, 'kubelet.service').state !== 'inactive')
+      control(machine, 'restart', 'kubelet.service', this.clock.wallMs());
     this.etcd.settle();
   }
 

@@ -253,7 +253,7 @@ export class SimEtcd {
    * set aside, or in a backup.
    */
   removed(id: HostId, data: MemberData): void {
-    const files = [...this.#options.machines.values()].flatMap((machine) => [...machine.files]);
+    const files = [...this.#options.machines.values()].flatMap((machine) => [...machine.files, ...machine.hidden]);
     const logs = new Set(files.flatMap(([path, { content }]) => (path.endsWith('/0.wal') ? [content] : [])));
     const left = [...logs].flatMap((log) => this.dataOf(log)?.log ?? []);
     const kept = new Set([...left, ...[...this.#snapshots.values()].flat()]);

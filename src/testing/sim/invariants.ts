@@ -43,9 +43,9 @@ export function checkState(sim: SimCluster): [Invariant, string][] {
 
 /** Finds changes to files that existed before keelson was used. Some of these files are in directories that keelson also writes to. */
 function foreign({ machines }: SimCluster): string[] {
-  return [...machines.values()].flatMap(({ id, files, foreign: theirs }) =>
+  return [...machines.values()].flatMap(({ id, files, hidden, foreign: theirs }) =>
     [...theirs].flatMap(([path, text]) =>
-      files.get(path)?.content === text ? [] : [`${path} on ${id} is not as it was`],
+      (files.get(path) ?? hidden.get(path))?.content === text ? [] : [`${path} on ${id} is not as it was`],
     ),
   );
 }

@@ -143,6 +143,10 @@ export class SimMachine {
   /** The image of the standalone etcd container that is used during the bootstrap. */
   foundingImage: string | null = null;
   clockSkewMs = 0;
+  /** The mount point of the disk that is not mounted; null if there is none. */
+  unmounted: string | null = null;
+  /** The files that cannot be seen: those of the disk that is not mounted, or those of the root disk that it covers. */
+  hidden: ReadonlyMap<string, SimFile> = new Map();
   /** The free space on the machine's only disk. */
   freeBytes = 80_000_000_000;
   /** Whether the kernel has remounted that disk read-only, as it does after I/O errors. */

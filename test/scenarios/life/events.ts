@@ -313,6 +313,7 @@ function faultLine(fault: Fault): string {
   if (fault.is === 'replace')
     return `another machine takes the place of ${fault.host}, and keelson hosts trust --replace ${fault.host}`;
   if (fault.is === 'wipe') return `${fault.host} loses etcd’s data`;
+  if (fault.is === 'unmount') return `the data disk of ${fault.host} is unmounted`;
   if (fault.is === 'in-kubeadm') return `${fault.what} when kubeadm on ${fault.host} comes to ${fault.place}`;
   if (fault.is === 'restart-leader') return `etcd’s leader has no power for ${seconds(fault.backMs)}`;
   return `the vault is ${fault.to}`;

@@ -30,6 +30,8 @@ export type Fault =
   | { is: 'in-kubeadm'; host: string; place: KubeadmPlace; what: InKubeadm; backMs: number }
   /** The machine's etcd data is lost. This happens only to a cluster in use: before that there is nothing to lose. */
   | { is: 'wipe'; host: string }
+  /** The disk with etcd's data is unmounted, or on a worker the one with the kubelet's. `SimCluster.mount` or a boot mounts it again. */
+  | { is: 'unmount'; host: string }
   /** The leader, whichever it is, loses power for a while. */
   | { is: 'restart-leader'; backMs: number }
   /** The operator's vault directory is lost, or is an old copy; or it is the right one again. */
@@ -66,6 +68,7 @@ export function strike(sim: SimCluster, fault: Fault): void {
   if (fault.is === 'slow') sim.slow(host, fault.ms);
   if (fault.is === 'drift') spoil(sim, host, fault.drift);
   if (fault.is === 'wipe' && sim.vault.identity?.etcd.phase === 'handed-over') sim.wipe(host, '/var/lib/etcd');
+  if (fault.is === 'unmount') sim.unmount(host);
   if (fault.is === 'cut-off') {
     sim.cutOff(host, fault.from);
     void sim.clock.sleep(fault.ms).then(() => sim.heal(host));
