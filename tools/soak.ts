@@ -6,7 +6,7 @@ const PROGRESS_MS = 60_000;
 
 const given = argumentsOrEnd();
 if (given.help) end(USAGE, 0);
-if (given.list) end((await faults()).join('\n'), 0);
+if (given.list) end((await (given.pairs ? namedPairs() : faults())).join('\n'), 0);
 
 const began = performance.now();
 const seen = { tasks: 0, failed: 0, days: 0, kinds: new Set<string>() };
@@ -15,7 +15,7 @@ process.once('SIGINT', () => {
   console.error('The present lives are played to their end. A second Ctrl-C ends at once.');
   interrupted.abort();
 });
-const work = given.planted === undefined ? await playing() : await hunting(given.planted);
+const work = await (given.pairs ? pairing() : given.planted === undefined ? playing() : hunting(given.planted));
 if (given.seed === undefined) console.error(`Playing ${given.jobs} at a time. Ctrl-C ends with the totals.`);
 setInterval(() => console.error(`so far: ${totals()}`), PROGRESS_MS);
 await Promise.all(Array.from({ length: given.jobs }, work));
@@ -31,16 +31,20 @@ function totals(): string {
   const { tasks, failed } = seen;
   const [what, wrong] =
     given.planted === undefined
-      ? [tasks === 1 ? 'life' : 'lives', 'failed']
-      : [tasks === 1 ? 'fault' : 'faults', 'not found'];
-  return `${tasks} ${what} in ${Math.round((performance.now() - began) / 1000)} s, ${failed} ${wrong}`;
+      ? [given.pairs ? ['pair', 'pairs'] : ['life', 'lives'], 'failed']
+      : [['fault', 'faults'], 'not found'];
+  return `${tasks} ${what[tasks === 1 ? 0 : 1]} in ${Math.round((performance.now() - began) / 1000)} s, ${failed} ${wrong}`;
+}
+
+function goesOn(): boolean {
+  const { minutes = Number.POSITIVE_INFINITY } = given;
+  return performance.now() - began < minutes * 60_000 && !interrupted.signal.aborted;
 }
 
 function* seeds(): Generator<number> {
-  const { seed: one, from = 1, minutes = Number.POSITIVE_INFINITY } = given;
+  const { seed: one, from = 1 } = given;
   const usual = given.minutes === undefined ? 2000 : Number.POSITIVE_INFINITY;
   const [first, count] = one === undefined ? [from, given.seeds ?? usual] : [one, 1];
-  const goesOn = (): boolean => performance.now() - began < minutes * 60_000 && !interrupted.signal.aborted;
   for (let seed = first; seed < first + count && goesOn(); seed += 1) yield seed;
 }
 
@@ -57,6 +61,31 @@ async function playing(): Promise<() => Promise<void>> {
       const { lines, failure, days } = await player.play(task);
       if (failure !== undefined) seen.kinds.add(failure);
       seen.days += days;
+      report(lines, failure !== undefined);
+    }
+  };
+}
+
+/** Returns the names of the pairs that have the given words. */
+async function namedPairs(): Promise<readonly string[]> {
+  const { nameOf, pairs } = await import('../test/scenarios/pairs/tables.ts');
+  const named = withWords(pairs.map(nameOf), given.words);
+  const whole = named.filter((name) => name === given.words.join(' '));
+  if (named.length === 0) end(`No pair has the words "${given.words.join(' ')}". --pairs --list shows all.`, 2);
+  return whole.length > 0 ? whole : named;
+}
+
+/** Returns the work of one processor. All CPUs share the pairs. With `--minutes` they come in a random order. */
+async function pairing(): Promise<() => Promise<void>> {
+  const { seed = 1, minutes } = given;
+  const names = await namedPairs();
+  const placed = names.map((name, n) => ({ name, at: minutes === undefined ? n : Math.random() }));
+  const left = placed.toSorted((a, b) => a.at - b.at).values();
+  return async () => {
+    await using player = new Player();
+    for (const { name: pair } of left) {
+      if (!goesOn()) return;
+      const { lines, failure } = await player.play({ is: 'pair', pair, seed, known: [], traces: names.length === 1 });
       report(lines, failure !== undefined);
     }
   };

@@ -7,7 +7,9 @@ export type Move =
   | { is: 'remove-host'; host: HostId }
   | { is: 'put-host-back'; host: HostId }
   | { is: 'set'; field: string; value: string }
+  | { is: 'kubectl'; args: readonly string[] }
   | { is: 'bring-back'; host: HostId }
+  | { is: 'replace-machine'; host: HostId }
   | { is: 'switch-off'; host: HostId }
   | { is: 'mount'; host: HostId; path: string }
   | { is: 'make-writable'; host: HostId }
@@ -39,6 +41,8 @@ export const runAgain: Move = { is: 'run-again' };
 export const removeHost = (host: HostId): Move => ({ is: 'remove-host', host });
 export const putHostBack = (host: HostId): Move => ({ is: 'put-host-back', host });
 export const setField = (field: string, value: string): Move => ({ is: 'set', field, value });
+export const kubectl = (...args: readonly string[]): Move => ({ is: 'kubectl', args });
+export const replaceMachine = (host: HostId): Move => ({ is: 'replace-machine', host });
 export const bringBack = (host: HostId): Move => ({ is: 'bring-back', host });
 export const switchOff = (host: HostId): Move => ({ is: 'switch-off', host });
 export const mount = (host: HostId, path: string): Move => ({ is: 'mount', host, path });
@@ -61,6 +65,10 @@ export function wordsFor(part: Move | Condition): string {
       return `put ${part.host} back into cluster.yaml`;
     case 'set':
       return `set ${part.field} to ${part.value}`;
+    case 'kubectl':
+      return `run kubectl ${part.args.join(' ')}`;
+    case 'replace-machine':
+      return `put another machine in the place of ${part.host}`;
     case 'bring-back':
       return `bring ${part.host} back`;
     case 'switch-off':

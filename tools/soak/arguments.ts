@@ -8,14 +8,15 @@ export const USAGE = `Plays simulated lives of clusters, and prints each one tha
   node tools/soak.ts --seed 7                  plays one life, and prints its trace
   node tools/soak.ts --planted 600 [WORDS]     plants each known fault, or those with these words, and gives lives 600 s of one processor to find it
   node tools/soak.ts --seed 7 WORDS            plays one life with the fault that has these words
-  node tools/soak.ts --list                    lists the faults
+  node tools/soak.ts --pairs [WORDS]           plays all pairs of a change and a fault, or those with these words; one pair prints its trace
+  node tools/soak.ts --list                    lists the faults, or with --pairs the pairs
 
   --life           plays lives of clusters on machines (default)
   --etcd-cluster   plays lives of an etcd on Kubernetes
   --jobs N         uses N processors (default: all)`;
 
 const numbers = ['seed', 'seeds', 'from', 'minutes', 'planted', 'jobs'] as const;
-const flags = ['life', 'etcd-cluster', 'list', 'help'] as const;
+const flags = ['life', 'etcd-cluster', 'pairs', 'list', 'help'] as const;
 
 export interface Arguments
   extends Partial<Record<(typeof numbers)[number], number>>,
@@ -30,6 +31,7 @@ const conflicts: Readonly<Partial<Record<keyof Arguments, readonly (keyof Argume
   seed: ['seeds', 'from', 'minutes', 'planted'],
   planted: ['seeds', 'minutes', 'life', 'etcd-cluster'],
   life: ['etcd-cluster'],
+  pairs: ['life', 'etcd-cluster', 'planted', 'seeds', 'from'],
 };
 
 /** Reads the command line. Throws an error that says what is wrong with it. */
@@ -52,7 +54,7 @@ export function readArguments(args: readonly string[]): Arguments {
     const other = one in given ? others.find((name) => name in given) : undefined;
     if (other !== undefined) throw new Error(`--${one} does not go together with --${other}`);
   }
-  if (words.length > 0 && given.planted === undefined && given.seed === undefined)
+  if (words.length > 0 && given.planted === undefined && given.seed === undefined && given.pairs === undefined)
     throw new Error(`"${words.join(' ')}" would choose a planted fault, which needs --planted or --seed`);
   return given;
 }

@@ -1,3 +1,5 @@
+import { nameOf, pairs } from '../../test/scenarios/pairs/tables.ts';
+import { playPair } from '../../test/scenarios/pairs/play.ts';
 import { setLineOf } from '../../test/scenarios/life/etcd-set-events.ts';
 import { fileText } from '../../test/scenarios/life/etcd-set-file.ts';
 import { liveSetSeed } from '../../test/scenarios/life/etcd-set-play.ts';
@@ -13,8 +15,10 @@ import { shapeText } from '../../test/scenarios/sim/world.ts';
 
 /** A task tells a thread which life to play. */
 export interface Task {
-  is: 'life' | 'etcd-cluster';
+  is: 'life' | 'etcd-cluster' | 'pair';
   seed: number;
+  /** The name of the pair. */
+  pair?: string;
   /** The kinds of failure that need not be made short, or all of them. */
   known: readonly string[] | 'all';
   /** Whether the whole trace is printed. */
@@ -52,7 +56,9 @@ export const portFaults: Readonly<Record<string, Mutation>> = {
 /** The first violations say what is wrong. The others follow from them. */
 const MOST_VIOLATIONS = 3;
 
-export async function play({ is, seed, known, traces }: Task, planted = ''): Promise<Played> {
+export async function play(task: Task, planted = ''): Promise<Played> {
+  const { is, seed, known, traces } = task;
+  if (is === 'pair') return ofPair(task);
   const [whole, shortest] = await (is === 'life' ? ofMachines(seed, portFaults[planted]) : ofPods(seed));
   const { days } = whole;
   if (whole.violations.length === 0) return { lines: traces ? [...storyOf(whole), ...traceOf(whole)] : [], days };
@@ -72,13 +78,24 @@ function storyOf({ born, story }: Told): readonly string[] {
 }
 
 /** Returns the trace, with days and the time of day in place of seconds. */
-function traceOf({ trace }: Told): readonly string[] {
+function traceOf({ trace }: Pick<Told, 'trace'>): readonly string[] {
   const timeOf = (seconds: number): string =>
     `day ${Math.floor(seconds / 86_400)} ${new Date(seconds * 1000).toISOString().slice(11, 23)}`;
   return [
     'the trace:',
     ...trace.map((line) => `  ${line.replace(/^[\d.]+ s/, (at) => timeOf(Number.parseFloat(at)))}`),
   ];
+}
+
+async function ofPair({ pair: name, seed, traces }: Task): Promise<Played> {
+  const pair = pairs.find((one) => nameOf(one) === name);
+  if (pair === undefined) throw new Error(`there is no pair “${name}”`);
+  const { violations, trace } = await playPair(pair, seed);
+  const more = traces ? traceOf({ trace }) : [];
+  if (violations.length === 0) return { lines: more, days: 0 };
+  const broken = violations.slice(0, MOST_VIOLATIONS).map((violation) => `  breaks ${violation}`);
+  const head = `FAILED: node tools/soak.ts --pairs --seed ${seed} ${name}`;
+  return { failure: 'pair', days: 0, lines: [...more, head, ...broken] };
 }
 
 /** Plays a life, and returns it with a function that makes it short. */

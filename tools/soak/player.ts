@@ -46,11 +46,11 @@ export class Player {
   }
 }
 
-function crashed({ is, seed }: Task, error: unknown): Played {
+function crashed({ is, seed, pair }: Task, error: unknown): Played {
   const why = error instanceof Error ? (error.stack ?? error.message) : String(error);
   return {
     failure: CRASH,
     days: 0,
-    lines: [`FAILED: node tools/soak.ts --${is} --seed ${seed}`, `  ${CRASH}: ${why}`],
+    lines: [`FAILED: node tools/soak.ts ${pair === undefined ? `--${is}` : `--pairs ${pair}`} --seed ${seed}`, `  ${CRASH}: ${why}`],
   };
 }

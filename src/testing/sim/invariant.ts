@@ -24,6 +24,7 @@ export const invariants = [
   'upkeep-first',
   'timers-work',
   'status-tells',
+  'no-dead-end',
   'comes-to-its-end',
 ] as const;
 export type Invariant = (typeof invariants)[number];

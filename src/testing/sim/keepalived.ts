@@ -12,11 +12,7 @@ import { KEEPALIVED_CONFIG } from './systemd.ts';
 export function separateHolders(sim: SimCluster): string[] {
   const groups: { machine: SimMachine; peers: readonly string[] }[] = [];
   for (const machine of sim.machines.values()) {
-    if (countsAsDead(sim, machine.id) || outlineOf(machine).isPlain) continue;
-    const unit = machine.units.get('keepalived.service');
-    const config = machine.up && unit?.state === 'active' ? unit.readAtStart.get(KEEPALIVED_CONFIG) : undefined;
-    // keepalived cannot open its socket on an address that the machine no longer has.
-    if ((/unicast_src_ip (\S+)/.exec(config ?? '')?.[1] ?? machine.address) !== machine.address) continue;
+    const config = runningConfig(sim, machine);
     if (config !== undefined) groups.push({ machine, peers: keepalivedPeers(config) });
   }
   return groups.flatMap(({ machine, peers }, n) =>
@@ -25,6 +21,23 @@ export function separateHolders(sim: SimCluster): string[] {
       .filter((other) => !hear(machine, peers, other.machine, other.peers))
       .map((other) => `${machine.id} and ${other.machine.id} both hold the virtual IP: they do not hear each other`),
   );
+}
+
+/** Returns the virtual IP that the machine holds: it is the first one whose keepalived service runs with that address. Static pods are not simulated. */
+export function virtualIpOf(sim: SimCluster, machine: SimMachine): string | undefined {
+  const addressOf = (one: SimMachine): string | undefined =>
+    /virtual_ipaddress \{\s*([^\s/]+)/.exec(runningConfig(sim, one) ?? '')?.[1];
+  const own = addressOf(machine);
+  return [...sim.machines.values()].find((one) => addressOf(one) === own) === machine ? own : undefined;
+}
+
+/** Returns the configuration that the machine's keepalived has loaded, if it takes part in VRRP. */
+function runningConfig(sim: SimCluster, machine: SimMachine): string | undefined {
+  if (countsAsDead(sim, machine.id) || outlineOf(machine).isPlain) return undefined;
+  const unit = machine.units.get('keepalived.service');
+  const config = machine.up && unit?.state === 'active' ? unit.readAtStart.get(KEEPALIVED_CONFIG) : undefined;
+  // keepalived cannot open its socket on an address that the machine no longer has.
+  return (/unicast_src_ip (\S+)/.exec(config ?? '')?.[1] ?? machine.address) === machine.address ? config : undefined;
 }
 
 /** keelson takes a leaving machine for dead if nobody reaches it, or if it has no power. The guide says to wipe it before it returns, so its keepalived does not count from then on. */

@@ -128,9 +128,10 @@ export const nodeHandlers = {
     const hears = (a: string): boolean => a === own || world.reaches(m, a);
     return ok(text(called.map((a) => `${hears(a) ? 'heard' : 'silent'}|${a}`)));
   },
-  'load-balancer-state': (m) => {
+  'load-balancer-state': (m, _c, world) => {
     const length = m.address.includes(':') ? 64 : 24;
-    return ok(text([`address=lo|127.0.0.1/8`, `address=eth0|${m.address}/${length}`]));
+    const held = [world.virtualIpOf(m) ?? []].flat().map((address) => `address=eth0|${address}/${length === 24 ? 32 : 128}`);
+    return ok(text([`address=lo|127.0.0.1/8`, `address=eth0|${m.address}/${length}`, ...held]));
   },
   /** Probes the API endpoint. If no machine has the endpoint's address, it counts as a load balancer that forwards to any ready API server. */
   'probe-endpoint': (m, c, world) => {

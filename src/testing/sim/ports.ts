@@ -1,3 +1,4 @@
+import { virtualIpOf } from './keepalived.ts';
 import type { Ports } from '../../engine/types.ts';
 import type { HostId, RunId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
@@ -51,6 +52,7 @@ export function simPorts(sim: SimCluster, gate: Gate): Ports {
       const to = machineAt(address);
       return to !== undefined && to.id !== from.id && !sim.connected(from.id, to.id);
     },
+    virtualIpOf: (machine) => virtualIpOf(sim, machine),
     reboot: (machine) => sim.reboot(machine),
   };
   const operator = <T>(what: string, effect: () => T): Promise<T> => gate.call({ what, host: null, effect });

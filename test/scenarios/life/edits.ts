@@ -5,6 +5,8 @@ import { type Balancer, type ConfigChange, type Shape, shapeText } from '../sim/
 export type Edit =
   | { adds: Role }
   | { removes: string }
+  /** Lists a machine again that was removed. */
+  | { putsBack: string }
   /** Other machines take the places of these members. */
   | { replaces: readonly string[] }
   | { changes: ConfigChange }
@@ -69,6 +71,7 @@ export function edited(shape: Shape, edit: Edit): Shape | null {
     return changed.includes(edit.restores)
       ? { ...shape, changed: changed.filter((one) => one !== edit.restores) }
       : null;
+  if ('putsBack' in edit) return withHost(shape, edit.putsBack);
   if ('removes' in edit) {
     const role = roles.find((one) => listed(shape, one).includes(edit.removes));
     if (role === undefined || (role !== 'worker' && listed(shape, role).length === 1)) return null;
@@ -103,7 +106,15 @@ export function editLine(edit: Edit): string {
   if ('balancer' in edit) return `cluster.yaml gets the load balancer ${edit.balancer}`;
   if ('changes' in edit) return `cluster.yaml changes ${edit.changes}`;
   if ('restores' in edit) return `cluster.yaml no longer changes ${edit.restores}`;
+  if ('putsBack' in edit) return `cluster.yaml lists ${edit.putsBack} again`;
   return 'removes' in edit ? `cluster.yaml loses ${edit.removes}` : `cluster.yaml gets one more ${edit.adds}`;
+}
+
+function withHost(shape: Shape, host: string): Shape | null {
+  const { nodes, withoutMembers = [] } = shape;
+  const others = (names: readonly string[]) => names.filter((name) => name !== host);
+  if (withoutMembers.includes(host)) return { ...shape, withoutMembers: others(withoutMembers) };
+  return nodes?.without?.includes(host) ? counted({ ...shape, nodes: { ...nodes, without: others(nodes.without) } }) : null;
 }
 
 function withAnother(shape: Shape | null, host: string): Shape | null {

@@ -331,7 +331,7 @@ export function configOf(shape: Shape): ClusterConfig {
     };
   if (shape.tokenKey !== undefined) spec.pki = { ...spec.pki, serviceAccountAlgorithm: shape.tokenKey };
   if (shape.company !== undefined) spec.pki = { ...spec.pki, ...shape.company.pki };
-  if (shape.otherNetwork) spec.network = { cni: { kind: 'manifest', path: './cni.yaml' } };
+  if (shape.otherNetwork) spec.network = { cni: { kind: 'manifest', manifests: ['./cni.yaml'] } };
   if (shape.hardened) spec.hardening = 'cis';
   if (shape.encryption !== undefined) spec.encryption = { resources: [...shape.encryption] };
   if (shape.etcdTag !== undefined) spec.etcd = { ...spec.etcd, imageTag: shape.etcdTag };

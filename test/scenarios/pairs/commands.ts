@@ -1,0 +1,85 @@
+import { asKeelsonError, KeelsonError } from '../../../src/model/errors.ts';
+import type { RunEvent } from '../../../src/model/events.ts';
+import type { Finding } from '../../../src/model/finding.ts';
+import { hostId } from '../../../src/model/ids.ts';
+import { recordReplaced } from '../../../src/operations/machines/replacement.ts';
+import { type RotatedName, rotate } from '../../../src/operations/rotate.ts';
+import { readStatus } from '../../../src/operations/status/status.ts';
+import type { Life } from '../life/life.ts';
+import { type Applied, reported } from '../sim/apply.ts';
+import { fresh, noted, type Process, releaseLock, runOne } from '../sim/commands.ts';
+import { recover } from '../sim/recovering.ts';
+import { targetIn } from '../sim/target.ts';
+import { policy, subjectOf } from '../sim/world.ts';
+
+const HOURS = 12 * 3_600_000;
+const DONE = { is: 'done' } as const;
+const never = new AbortController().signal;
+
+interface Given {
+  life: Life;
+  process: Process;
+  words: readonly string[];
+  event: (event: RunEvent) => void;
+}
+
+const valuesOf = (flag: string, words: readonly string[]) => words.filter((_, n) => words[n - 1] === flag).map(hostId);
+
+/** The commands that advice may name, by their first words. The operator agrees to all that they ask. */
+const commands: Readonly<Record<string, (given: Given) => Promise<Applied>>> = {
+  apply: async ({ life, process, words, event }) => {
+    const { sim, shape, mutation } = life;
+    const request = { event, network: async () => true, except: valuesOf('--except', words) };
+    const ended = await runOne(sim, process, shape, { ...mutation, request });
+    if (ended.is === 'done' || ended.is === 'nothing-to-do') life.applies();
+    return ended;
+  },
+  rotate: ({ life: { sim, shape }, process, words, event }) => {
+    const names = words.filter((word) => !word.startsWith('--')) as RotatedName[];
+    const request = { names, undo: words.includes('--undo'), event, confirm: async () => true };
+    const work = reported(process, () => rotate(targetIn(process, subjectOf(shape)), request));
+    return noted(sim, process, 'rotate', work);
+  },
+  restore: async ({ life, process, words }) => {
+    const { sim, shape, restores, mutation } = life;
+    const file = (['--undo', '--from-member'] as const).find((flag) => words.includes(flag)) ?? 'latest';
+    const flags = { file, reopen: () => fresh(sim, sim.desk, mutation) } as const;
+    const work = restores.run(process, shape, policy, valuesOf('--destroyed', words), flags);
+    return noted(sim, process, 'restore', work);
+  },
+  'hosts trust': async ({ life: { sim }, process, words }) => {
+    const replaced = valuesOf('--replace', words);
+    const unlisted = replaced.find((host) => !sim.lists(host));
+    if (unlisted !== undefined) throw new KeelsonError('usage', `cluster.yaml lists no machine named ${unlisted}`);
+    if (replaced.length > 0) await recordReplaced(process.ports.vault, replaced);
+    for (const machine of sim.machines.values())
+      if (words.includes('--replace-all') || replaced.includes(machine.id)) machine.hasOtherHostKey = false;
+    return DONE;
+  },
+  unlock: ({ life: { sim } }) => releaseLock(sim, sim.desk).then(() => DONE),
+};
+
+/** Runs `keelson ARGS`. Throws if the simulation has no such command. */
+export async function keelson(life: Life, args: readonly string[], event: Given['event'] = () => {}): Promise<Applied> {
+  const { sim, mutation } = life;
+  const line = args.join(' ');
+  sim.note(`$ keelson ${line}`);
+  const failed = (error: unknown): Applied => ({ is: 'failed', error: asKeelsonError(error) });
+  if (line === 'vault recover') return recover(sim, life.shape).then(() => DONE, failed);
+  const [name, command] = Object.entries(commands).find(([first]) => `${line} `.startsWith(`${first} `)) ?? [];
+  if (name === undefined || command === undefined) throw new Error(`the simulation cannot run keelson ${line}`);
+  const process = fresh(sim, sim.desk, mutation);
+  life.watch.seeCommand();
+  const words = args.slice(name.split(' ').length);
+  return sim.clock.drive(command({ life, process, words, event }).catch(failed).finally(process.exit), HOURS);
+}
+
+/** Runs `keelson status`, and returns the findings that keep the cluster from being healthy, the headline first. */
+export async function complaints({ sim, shape, mutation }: Life): Promise<readonly Finding[]> {
+  const { ports, exit } = fresh(sim, sim.desk, mutation);
+  const status = readStatus({ subject: subjectOf(shape), ports }, never).finally(exit);
+  const { healthy, findings } = await sim.clock.drive(status, HOURS);
+  const errors = findings.filter(({ severity }) => severity === 'error');
+  if (!healthy && errors.length === 0) sim.violate('status-tells', 'the cluster is not healthy, and no error says why');
+  return errors;
+}

@@ -1,0 +1,54 @@
+import type { Condition, Move } from '../../../src/model/advice.ts';
+import { edited } from '../life/edits.ts';
+import type { Life } from '../life/life.ts';
+import { deleteNode } from '../sim/fault.ts';
+import { kubeadmReset } from '../sim/kubeadm-reset.ts';
+
+/** The moves that a person makes without keelson. */
+export type ByHand = Exclude<Move, { is: 'run' | 'run-again' }>;
+
+/** Answers what the advice leaves to the user. */
+export function isTrue({ sim }: Life, { is, host }: Condition): boolean {
+  if (is === 'permanently-lost') return sim.destroyed.has(host);
+  // No fault takes a disk away while its machine stays.
+  return is === 'reinstalled' && sim.machines.get(host)?.hasOtherHostKey === true;
+}
+
+/**
+ * Returns the function that makes the move; null if it is impossible, or would change nothing. While the fault `lasts`, nobody can repair a machine.
+ * Throws if the simulation does not know the move.
+ */
+export function byHand(life: Life, move: ByHand, lasts: boolean): (() => void) | null {
+  const { sim, shape } = life;
+  const writing = (other: typeof shape | null) => (other === null ? null : () => life.write(other));
+  if (move.is === 'set' && move.field === 'spec.kubernetesVersion')
+    return writing(edited(shape, { version: move.value }));
+  if (move.is === 'kubectl' && move.args.slice(0, 2).join(' ') === 'delete node')
+    return () => deleteNode(sim, move.args[2] ?? '');
+  if (move.is === 'set' || move.is === 'kubectl') throw new Error(`the simulation cannot ${JSON.stringify(move)}`);
+  const { host } = move;
+  const machine = sim.machines.get(host);
+  const canRepair = !lasts && !sim.destroyed.has(host);
+  switch (move.is) {
+    case 'remove-host':
+      return writing(edited(shape, { removes: host }));
+    case 'put-host-back':
+      return writing(edited(shape, { putsBack: host }));
+    case 'replace-machine':
+      return () => {
+        sim.reinstall(host);
+        sim.destroyed.delete(host);
+      };
+    case 'bring-back':
+      return canRepair && machine?.up === false ? () => sim.powerOn(host) : null;
+    case 'switch-off':
+      return machine?.up === true ? () => sim.destroy(host) : null;
+    case 'mount':
+      return canRepair && sim.isUnmounted(host) ? () => sim.mount(host) : null;
+    case 'make-writable':
+      return canRepair && machine?.readOnly === true ? () => sim.setReadOnly(host, false) : null;
+    case 'shell':
+      if (move.command !== 'kubeadm reset') throw new Error(`the simulation cannot run ${move.command}`);
+      return machine?.up === true && !machine.readOnly ? () => kubeadmReset(sim, host) : null;
+  }
+}

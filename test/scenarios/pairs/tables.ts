@@ -1,0 +1,88 @@
+import { type HostId, hostId } from '../../../src/model/ids.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import type { Edit } from '../life/edits.ts';
+import { type Shape, shapeOf } from '../sim/world.ts';
+
+const [OLD_VERSION, NEW_VERSION] = ['v1.35.4', 'v1.36.3'];
+
+export const clusters = {
+  stacked: { ...shapeOf('stacked-3+2@services', 'packages'), version: OLD_VERSION },
+  external: { ...shapeOf('external-3+2+2', 'bundle'), version: OLD_VERSION },
+  single: { ...shapeOf('stacked-1+2@services', 'packages'), version: OLD_VERSION },
+} satisfies Record<string, Shape>;
+export type ClusterName = keyof typeof clusters;
+
+/** Something that an operator wants. */
+export interface Change {
+  edit?: Edit | ((shape: Shape) => Edit);
+  /** The command's arguments; `apply` by default. */
+  command?: readonly string[];
+  /** The machine that it is about. Faults strike that one, too. */
+  host?: string;
+  /** The clusters in which it makes sense; all by default. */
+  in?: readonly ClusterName[];
+}
+
+export const changes = {
+  'all machines move': { edit: { changes: 'the network of all machines' } },
+  'a control plane moves': { edit: { changes: 'the address of cp-0' }, host: 'cp-0' },
+  'a worker moves': { edit: { changes: 'the address of worker-0' }, host: 'worker-0', in: ['stacked'] },
+  'the endpoint changes': { edit: { changes: 'the address of the endpoint' } },
+  'the pod network is replaced': { edit: (shape) => ({ becomes: { ...shape, otherNetwork: true } }), in: ['stacked'] },
+  'Kubernetes is upgraded': { edit: { version: NEW_VERSION } },
+  'etcd’s CA is rotated': { command: ['rotate', 'etcd-ca'] },
+  'Kubernetes’ CA is rotated': { command: ['rotate', 'kubernetes-ca'], in: ['stacked', 'single'] },
+  'Secrets are encrypted': { edit: { encrypts: ['secrets'] } },
+  'a worker joins': { edit: { adds: 'worker' }, host: 'worker-2', in: ['stacked'] },
+  'a control plane joins': { edit: { adds: 'cp' } },
+  'a worker is removed': { edit: { removes: 'worker-0' }, host: 'worker-0', in: ['stacked'] },
+  'a control plane is removed': { edit: { removes: 'cp-0' }, host: 'cp-0', in: ['stacked', 'external'] },
+} satisfies Record<string, Change>;
+export type ChangeName = keyof typeof changes;
+
+export const faults = {
+  'is down': (sim, host) => sim.powerOff(host),
+  'is permanently lost': (sim, host) => sim.destroy(host),
+  'is reinstalled': (sim, host) => void sim.reinstall(host),
+  'has a read-only disk': (sim, host) => sim.setReadOnly(host, true),
+  'has an unmounted disk': (sim, host) => sim.unmount(host),
+} satisfies Record<string, (sim: SimCluster, host: HostId) => void>;
+export type FaultName = keyof typeof faults;
+
+export const RESTORE = 'an earlier backup is restored';
+
+/** The machines that faults strike in each change. One cluster is enough for workers. */
+const victims: Readonly<Record<ClusterName, readonly string[]>> = {
+  stacked: ['worker-1', 'cp-1'],
+  external: ['etcd-1'],
+  single: ['cp-0'],
+};
+
+export const orders = ['before', 'during', 'after'] as const;
+
+/** A change meets a fault or a restore, which comes before, during or after it. */
+export interface Pair {
+  cluster: ClusterName;
+  change: ChangeName;
+  trouble: { is: FaultName; host: HostId } | { is: typeof RESTORE; host?: undefined };
+  order: (typeof orders)[number];
+}
+
+const keysOf = <T extends object>(table: T) => Object.keys(table) as (keyof T)[];
+
+function troublesOf(cluster: ClusterName, { host: own }: Change): readonly Pair['trouble'][] {
+  const hosts = [...new Set([...victims[cluster], ...(own === undefined ? [] : [own])])].map(hostId);
+  return [{ is: RESTORE }, ...hosts.flatMap((host) => keysOf(faults).map((is) => ({ is, host })))];
+}
+
+export const pairs: readonly Pair[] = keysOf(clusters).flatMap((cluster) =>
+  keysOf(changes).flatMap((change) => {
+    const row: Change = changes[change];
+    if (row.in?.includes(cluster) === false) return [];
+    return troublesOf(cluster, row).flatMap((trouble) => orders.map((order) => ({ cluster, change, trouble, order })));
+  }),
+);
+
+export function nameOf({ cluster, change, trouble: { host, is }, order }: Pair): string {
+  return `${cluster}: ${host === undefined ? '' : `${host} `}${is} ${order === 'during' ? 'while' : order} ${change}`;
+}
