@@ -1,6 +1,7 @@
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { PatchFile } from '../config/fields/kubeadm-patches.ts';
 import type { ClusterConfig, Role } from '../config/schema.ts';
+import type { Finding } from '../model/finding.ts';
 import type { HostRecord } from '../model/host-record.ts';
 import type { HostId } from '../model/ids.ts';
 import type { Encryption } from '../ports/encryption.ts';
@@ -132,8 +133,8 @@ export interface Desired {
   /** The nodes, control planes first. Within each role, nodes that are already in the cluster come first. Empty for an etcd without Kubernetes. */
   nodes: readonly Node[];
   leaving: readonly Leaving[];
-  /** Workers that cannot be reached. They are not in `machines` and `nodes`, so that no step works on them or waits for them. */
-  away: readonly DesiredMachine[];
+  /** The workers that a plan leaves out, with the warning that says why. They are not in `machines` and `nodes`, so that no step works on them or waits for them. */
+  away: readonly (Omit<DesiredMachine, 'record'> & { why?: Finding | undefined })[];
   /** null when no endpoint is configured, because clients use the address of the only control plane. */
   endpoint: Endpoint | null;
   /** null when keelson manages no load balancer. */

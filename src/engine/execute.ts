@@ -1,5 +1,5 @@
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
-import { OPERATOR, type StepId } from '../model/ids.ts';
+import { type HostId, OPERATOR, type StepId } from '../model/ids.ts';
 import type { Plan, PlannedStep } from '../plan/types.ts';
 import { mayStartAfterFailure } from '../plan/workers.ts';
 import { type EventLog, eventLog } from './event-log.ts';
@@ -110,6 +110,7 @@ async function runAll<V>(
   const failed: PlannedStep[] = [];
   const { question } = ctx.deps;
   const inUse = ctx.deps.views.inUse(ctx.deps.view);
+  const isWorker = (host: HostId): boolean => ctx.deps.machines.get(host)?.lock.counts === false;
 
   async function runOne(step: StepRun<V>): Promise<void> {
     const end = await endOf(step, ctx, ended);
@@ -125,7 +126,7 @@ async function runAll<V>(
     for (;;) {
       if (ctx.cancel.aborted || ctx.hard.aborted) break;
       const planned = nextToStart(
-        failed.length === 0 ? left : left.filter(mayStartAfterFailure(failed, plan.steps, inUse)),
+        failed.length === 0 ? left : left.filter(mayStartAfterFailure(failed, isWorker, inUse)),
         [...running.values()].map((r) => r.planned),
         done,
         ctx.deps.limits,

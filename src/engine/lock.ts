@@ -1,4 +1,4 @@
-import { KeelsonError } from '../model/errors.ts';
+import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import type { HostId, RunId } from '../model/ids.ts';
 import { quorumOf } from '../model/quorum.ts';
 import { moment } from '../model/text.ts';
@@ -89,10 +89,12 @@ async function takeOthers(
   { isDead }: AcquireOptions,
   signal: AbortSignal,
 ): Promise<AcquiredLock | number> {
-  const { results, unreachable } = await askAllHosts(others, async (host) => {
+  const take = async (host: LockHost): Promise<LockState> => {
     const answer = await bringNumber(host, lock.holder, signal);
     return answer === 'taken' ? await host.state(signal) : answer;
-  });
+  };
+  // A worker that cannot be locked blocks nobody else. The engine tries again before it writes there.
+  const { results, unreachable } = await askAllHosts(others, take, 'any error');
   signal.throwIfAborted();
   const taken: HostId[] = [];
   const states = new Map<HostId, LockState>();
@@ -200,8 +202,9 @@ async function takeOn(
   try {
     return await host.take(holder, insteadOf, signal);
   } catch (error) {
-    if (!isUnanswered(error)) throw error;
-    return { host: host.id, because: error.message };
+    // No run can write to a read-only machine, and it does not count for the majority.
+    if (!isUnanswered(error) && asKeelsonError(error).code !== 'host.read-only') throw error;
+    return { host: host.id, because: messageOf(error) };
   }
 }
 

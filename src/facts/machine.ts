@@ -30,6 +30,7 @@ export function machineIn(answer: Answer, trip: RoundTrip): MachineFacts {
     cgroup: first('cgroup') === 'cgroup2fs' ? 2 : 1,
     swapKiB: Number(first('swapKiB')) || 0,
     ...(Number(first('cpus')) > 0 ? { load: Number(first('load')), cpus: Number(first('cpus')) } : {}),
+    ...(values.has('readOnly') ? { readOnly: first('readOnly') } : {}),
     ...nextBoot(values),
     ...rebootOf(values),
     missingTools: values.get('missing') ?? [],

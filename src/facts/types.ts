@@ -36,6 +36,8 @@ export interface MachineFacts {
   systemd: string;
   cgroup: 1 | 2;
   swapKiB: number;
+  /** A directory that keelson or the kubelet writes to, if its file system is mounted read-only. */
+  readOnly?: string;
   /** The load average of the last minute. */
   load?: number;
   /** The number of CPUs. */

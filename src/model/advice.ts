@@ -1,14 +1,14 @@
 import type { HostId } from './ids.ts';
 
-/** One thing that a user does: a keelson command, an edit of cluster.yaml, or an action on a machine. */
+/** One thing that a user does: a keelson command, an edit of cluster.yaml, or an action on a machine. `called` stands for the machine in the text. */
 export type Move =
   | { is: 'run'; args: readonly string[] }
   | { is: 'run-again' }
-  | { is: 'remove-host'; host: HostId }
+  | { is: 'remove-host'; host: HostId; called: string }
   | { is: 'put-host-back'; host: HostId }
   | { is: 'set'; field: string; value: string }
   | { is: 'kubectl'; args: readonly string[] }
-  | { is: 'bring-back'; host: HostId }
+  | { is: 'bring-back'; host: HostId; called: string }
   | { is: 'replace-machine'; host: HostId }
   | { is: 'switch-off'; host: HostId }
   | { is: 'mount'; host: HostId; path: string }
@@ -38,12 +38,12 @@ export interface Advice {
 
 export const run = (...args: readonly string[]): Move => ({ is: 'run', args });
 export const runAgain: Move = { is: 'run-again' };
-export const removeHost = (host: HostId): Move => ({ is: 'remove-host', host });
+export const removeHost = (host: HostId, called: string = host): Move => ({ is: 'remove-host', host, called });
 export const putHostBack = (host: HostId): Move => ({ is: 'put-host-back', host });
 export const setField = (field: string, value: string): Move => ({ is: 'set', field, value });
 export const kubectl = (...args: readonly string[]): Move => ({ is: 'kubectl', args });
 export const replaceMachine = (host: HostId): Move => ({ is: 'replace-machine', host });
-export const bringBack = (host: HostId): Move => ({ is: 'bring-back', host });
+export const bringBack = (host: HostId, called: string = host): Move => ({ is: 'bring-back', host, called });
 export const switchOff = (host: HostId): Move => ({ is: 'switch-off', host });
 export const mount = (host: HostId, path: string): Move => ({ is: 'mount', host, path });
 export const makeWritable = (host: HostId): Move => ({ is: 'make-writable', host });
@@ -60,7 +60,7 @@ export function wordsFor(part: Move | Condition): string {
     case 'run-again':
       return 'run the same command again';
     case 'remove-host':
-      return `remove ${part.host} from cluster.yaml`;
+      return `remove ${part.called} from cluster.yaml`;
     case 'put-host-back':
       return `put ${part.host} back into cluster.yaml`;
     case 'set':
@@ -70,7 +70,7 @@ export function wordsFor(part: Move | Condition): string {
     case 'replace-machine':
       return `put another machine in the place of ${part.host}`;
     case 'bring-back':
-      return `bring ${part.host} back`;
+      return `bring ${part.called} back`;
     case 'switch-off':
       return `switch ${part.host} off`;
     case 'mount':

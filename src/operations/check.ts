@@ -11,6 +11,7 @@ import type { ImageTrial } from '../ports/commands/software/image-trial.ts';
 import type { PackageTrial } from '../ports/commands/software/package-trial.ts';
 import { proxyVariables } from '../render/proxy.ts';
 import { factIfKnown } from '../state/fact.ts';
+import { whyUnusable } from '../state/nodes/unusable-machine.ts';
 import { imagePulls } from '../state/software/image-pulls.ts';
 import { packages, trialOf } from '../steps/machine/packages.ts';
 import { checkSteps } from './findings/before-run.ts';
@@ -155,7 +156,8 @@ export function blockingFindings({ findings }: Pick<CheckReport, 'findings'>): F
 export function unreached(view: View, host: HostId): Finding[] {
   const fact: Fact<unknown> | undefined = view.facts.hosts.get(host)?.machine;
   if (fact === undefined || fact.is === 'known') return [];
-  return [finding(fact.code ?? 'check.unknown', 'error', sanitizedLine(fact.because), { host, action: fact.action })];
+  const found = whyUnusable(view, host) ?? finding(fact.code ?? 'check.unknown', 'error', fact.because, { host });
+  return [{ ...found, message: sanitizedLine(found.message) }];
 }
 
 /** Whether a finding is only a consequence of an unreachable machine that `lost` already reports. */

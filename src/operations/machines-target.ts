@@ -4,6 +4,7 @@ import { type Finding, holdsSteps } from '../model/finding.ts';
 import { hostId } from '../model/ids.ts';
 import { beingAdopted } from '../plan/refusals/ownership/adoption.ts';
 import type { IntentOf } from '../plan/types.ts';
+import { leavesOut } from '../plan/unreachable.ts';
 import { workflowOf } from '../plan/workflows/index.ts';
 import { NO_HISTORY } from '../ports/history.ts';
 import { revokedGrants } from '../state/control-plane/revoked-rights.ts';
@@ -126,7 +127,7 @@ async function planIntent(
   const { held = [] } = 'held' in intent ? intent : {};
   // A machine that the user has excluded is not reported as unreachable.
   const isLeftOut = (found: Finding): boolean =>
-    holdsSteps(found) || (found.code.startsWith('host.') && !held.some((one) => one === found.host));
+    holdsSteps(found) || (leavesOut(found) && !held.some((one) => one === found.host));
   let away: readonly Finding[] = oneOfEach([...skipped, ...result.warnings.filter(isLeftOut)]);
   let kept = intent.kind === 'apply' || intent.kind === 'revoke' ? revokedGrants(view) : [];
   const revocation = {
@@ -191,7 +192,7 @@ async function planIntent(
     ...testsAfterRun(context, deps, {
       view,
       intent,
-      isWhole: () => away.every((one) => holdsSteps(one) && !one.code.startsWith('host.')),
+      isWhole: () => away.every((one) => holdsSteps(one) && !leavesOut(one)),
     }),
   };
 }

@@ -53,7 +53,7 @@ function planFor(
   now: string,
   only?: readonly Stage[],
 ): PlanResult {
-  const lacks = lacksIn(view, intent);
+  const lacks = lacksIn(view);
   const early = policy.refusals(view, intent);
   const restShown = intent.kind === 'apply' && intent.restartFounding !== true && early.every(isOfOneMachine);
   if (early.length > 0 && !restShown)

@@ -4,6 +4,7 @@ import { holds } from './refusals/holds.ts';
 import { beingAdopted } from './refusals/ownership/adoption.ts';
 import { vault } from './refusals/vault/vault.ts';
 import type { Intent } from './types.ts';
+import { leavesOut, leftOutWorkers } from './unreachable.ts';
 import { workflowOf } from './workflows/index.ts';
 
 /**
@@ -16,7 +17,13 @@ export function planRefusals(view: View, intent: Intent): readonly Finding[] {
   // `apply` is not refused here, so that the user can see its plan during an adoption. keelson refuses later, before it runs that plan.
   const adopting = intent.kind === 'adopt' || intent.kind === 'apply' ? [] : beingAdopted(view);
   if (adopting.length > 0) return adopting;
-  const found = [...workflowOf(intent).refusals, holds].flatMap((ask) => ask(view, intent));
+  const all = [...workflowOf(intent).refusals, holds].flatMap((ask) => ask(view, intent));
+  const workers = leftOutWorkers(view, intent);
+  const wrong = new Set(all.filter(({ code }) => code === 'safety.machine-id').map(({ host }) => host));
+  const found = all
+    .filter((one) => !(one.host !== undefined && workers.has(one.host) && leavesOut(one)))
+    // The disk of a wrong machine says nothing about the member.
+    .filter(({ code, host }) => code !== 'safety.data-gone' || !wrong.has(host));
   // A machine that cannot be reached gets only one finding. All its other facts are unknown for the same reason.
   const machines = view.desired.machines.filter(({ id }) => view.facts.hosts.get(id)?.machine.is === 'unknown');
   const away = new Set<string | undefined>(machines.map(({ id }) => id));

@@ -1,74 +1,115 @@
 import { appliedInventory } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
-import { type Finding, finding } from '../model/finding.ts';
+import { advise, bringBack, ifLost, ifReinstalled, removeHost, run, runAgain } from '../model/advice.ts';
+import type { ErrorCode } from '../model/codes.ts';
+import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
+import { rememberedByIdentity } from '../model/memoize.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { isInReboot } from '../state/nodes/reboot.ts';
+import { whyUnusable } from '../state/nodes/unusable-machine.ts';
 import { postponedFinding, postponedWorkers } from './excluded-nodes.ts';
+import { stillRunning } from './refusals/machine-removal.ts';
+import { foreignNode } from './refusals/ownership/foreign-nodes.ts';
+import { ownershipOf } from './refusals/ownership/ownership.ts';
 import type { Intent } from './types.ts';
 
+// A worker never blocks other machines, because nothing in the cluster depends on it. This file alone decides which workers a command leaves out.
+
+/** The commands that work on workers. Their plans name each worker that they leave out. */
 const LEAVES_OUT: ReadonlySet<Intent['kind']> = new Set(['apply', 'prepare', 'adopt', 'revoke', 'reboot', 'rotate']);
+/** The commands that must account for every machine, because nobody looks after it afterwards. */
+const NEEDS_ALL: ReadonlySet<Intent['kind']> = new Set(['reset', 'release']);
+
+const REASONS: ReadonlySet<ErrorCode> = new Set([
+  'safety.machine-id',
+  'safety.foreign-host',
+  'safety.foreign-control-plane',
+  'leave.not-dead',
+]);
+
+/** Whether the finding is of a kind for which a machine is left out. */
+export function leavesOut({ code }: Finding): boolean {
+  return code.startsWith('host.') || REASONS.has(code);
+}
+
+/** Returns the workers that keelson cannot or must not change, each with the reason. */
+const troubledWorkers = rememberedByIdentity((view: View): ReadonlyMap<HostId, Finding> => {
+  const { cluster, nodes, leaving } = view.desired;
+  if (!isBootstrapped(cluster.phase)) return new Map();
+  // A machine is never left out if the last apply recorded it in another role. A former control plane may still be a voting member of etcd.
+  const others = appliedInventory(view)?.hosts.filter(({ roles }) => !roles.includes('worker')) ?? [];
+  const listed = nodes
+    .filter(({ role, host }) => role === 'worker' && !others.some(({ name }) => name === host))
+    .map((node) => whyUnusable(view, node.host) ?? ownershipOf(view, node.host)[0] ?? foreignNode(view, node)[0]);
+  const running = leaving.filter(({ role }) => role === 'worker').flatMap((one) => stillRunning(view, one));
+  return new Map([...running, ...listed].flatMap((found) => (found?.host === undefined ? [] : [[found.host, found]])));
+});
 
 /**
- * Returns the workers that are unreachable or refuse the login. The intents in `LEAVES_OUT` skip these workers and continue with all other machines, because
- * nothing in the cluster depends on a worker. `reboot` does not skip a worker that has not come back from its reboot, because the next worker would probably
- * not come back either.
+ * Returns the workers that the command neither locks nor changes, each with the reason. `reboot` does not skip a worker that has not come back from its reboot,
+ * because the next worker would probably not come back either.
  */
+export function leftOutWorkers(view: View, intent: Intent): ReadonlyMap<HostId, Finding> {
+  if (NEEDS_ALL.has(intent.kind)) return new Map();
+  const all = troubledWorkers(view);
+  // An adoption proves that cluster.yaml describes each machine that answers.
+  if (intent.kind === 'adopt') return new Map([...all].filter(([, { code }]) => code.startsWith('host.')));
+  if (intent.kind !== 'reboot') return all;
+  return new Map([...all].filter(([host]) => !isInReboot(view, host) || intent.held?.includes(host) === true));
+}
+
+/** Returns those of {@link leftOutWorkers} that the command would otherwise work on. */
 export function unreachableWorkers(view: View, intent: Intent): readonly HostId[] {
-  const { desired, facts } = view;
-  if (!LEAVES_OUT.has(intent.kind) || !isBootstrapped(desired.cluster.phase)) return [];
-  // A machine is never skipped if the last apply recorded it in another role, even if cluster.yaml now lists it as a worker. A former control plane may still
-  // be a voting member of etcd.
-  const others = appliedInventory(view)?.hosts.filter(({ roles }) => !roles.includes('worker')) ?? [];
-  const workers = desired.nodes.filter(
-    ({ role, host }) =>
-      role === 'worker' &&
-      !others.some(({ name }) => name === host) &&
-      !(intent.kind === 'reboot' && isInReboot(view, host) && intent.held?.includes(host) !== true),
-  );
-  return workers.flatMap(({ host }) => {
-    const fact = facts.hosts.get(host)?.machine;
-    // The fact is missing when the machine did not answer earlier, and was therefore not queried again.
-    const isUnreachable = fact === undefined || (fact.is === 'unknown' && fact.code?.startsWith('host.') === true);
-    return isUnreachable ? [host] : [];
-  });
+  return LEAVES_OUT.has(intent.kind) ? [...leftOutWorkers(view, intent).keys()] : [];
 }
 
 /** Returns the view for which a plan is made. It does not include the workers that the plan skips. */
 export function plannedView(all: View, intent: Intent): View {
-  const reached = withoutUnreachable(all, unreachableWorkers(all, intent));
-  return withoutUnreachable(reached, postponedWorkers(reached, intent));
+  const reasons = LEAVES_OUT.has(intent.kind) ? leftOutWorkers(all, intent) : new Map<HostId, Finding>();
+  const reached = without(all, new Map([...reasons].map(([host, why]) => [host, warningOf(all, host, why, intent)])));
+  return without(reached, new Map(postponedWorkers(reached, intent).map((on) => [on, postponedFinding(reached, on)])));
 }
 
-/** Returns the view without the workers in `away`, so that nothing is planned for them. */
+/** Returns a fresh view without the workers that an earlier one lacks. */
+export function asPlanned(view: View, planned: View): View {
+  return without(view, new Map(planned.desired.away.map(({ id, why }) => [id, why])));
+}
+
+/** Returns the view without the machines in `away`, so that nothing is planned for them. */
 export function withoutUnreachable(view: View, away: readonly HostId[]): View {
-  if (away.length === 0) return view;
+  return without(view, new Map(away.map((host) => [host, undefined])));
+}
+
+function without(view: View, away: ReadonlyMap<HostId, Finding | undefined>): View {
+  if (away.size === 0) return view;
   const { desired } = view;
-  const stays = (host: HostId): boolean => !away.includes(host);
+  // The Node of a replaced machine is removed even if its successor is left out, unless the old machine still runs.
+  const leaving = desired.leaving.filter(({ host }) => away.get(host)?.code !== 'leave.not-dead');
+  const unlisted = desired.leaving.filter((one) => !leaving.includes(one) && !one.replaced);
+  const gone = [
+    ...desired.machines.filter(({ id }) => away.has(id)),
+    ...unlisted.map(({ host, address, role }) => ({ id: host, address, role })),
+  ];
   return {
     ...view,
     desired: {
       ...desired,
-      away: [...desired.away, ...desired.machines.filter(({ id }) => !stays(id))],
-      machines: desired.machines.filter(({ id }) => stays(id)),
-      nodes: desired.nodes.filter(({ host }) => stays(host)),
+      away: [...desired.away, ...gone.map(({ id, address, role }) => ({ id, address, role, why: away.get(id) }))],
+      machines: desired.machines.filter(({ id }) => !away.has(id)),
+      nodes: desired.nodes.filter(({ host }) => !away.has(host)),
+      leaving,
     },
   };
 }
 
-const NOT_ASKED = { because: 'it did not answer', code: undefined, action: undefined };
-
 /** Returns the warning about a worker that the plan skips. The warning appears in the plan, and again at the end of the run. */
-export function skippedWorkerWarning(view: View, host: HostId, { kind }: Intent = { kind: 'apply' }): Finding {
-  const fact = view.facts.hosts.get(host)?.machine;
-  if (fact?.is === 'known') return postponedFinding(view, host);
-  const { because, code = 'host.unreachable', action: advice } = fact?.is === 'unknown' ? fact : NOT_ASKED;
-  const found = finding(code, 'error', because, { host, action: advice });
-  const gone =
-    code === 'host.unreachable'
-      ? ` If ${host} is permanently lost, remove it from cluster.yaml. If another machine takes its place, run keelson hosts trust --replace ${host}.`
-      : '';
-  const command = kind === 'revoke' ? 'apply' : kind;
-  const action = `${found.action} keelson still works on all other machines. When ${host} can be reached, run keelson ${command} again.${gone}`;
-  return { ...found, severity: 'warning', action };
+function warningOf(view: View, host: HostId, why: Finding, { kind }: Intent): Finding {
+  const again = kind === 'apply' || kind === 'revoke' ? run('apply') : runAgain;
+  const isListed = view.desired.machines.some(({ id }) => id === host);
+  const advice =
+    why.code === 'host.unreachable' && isListed
+      ? advise`${why} keelson still works on all other machines. ${bringBack(host)}, and ${again}. ${ifLost(host)}, ${removeHost(host, 'it')}. ${ifReinstalled(host)}, ${run('hosts', 'trust', '--replace', host)}.`
+      : advise`${why} keelson still works on all other machines.`;
+  return { ...why, severity: 'warning', ...advice };
 }

@@ -6,7 +6,6 @@ import { situationOf } from '../state/situation.ts';
 import type { Candidate } from './candidate.ts';
 import { type Need, needs, unusableIn } from './needs.ts';
 import type { Intent, PlannedStep } from './types.ts';
-import { skippedWorkerWarning } from './unreachable.ts';
 
 /** Something that a plan has to do without, and the steps that need it. */
 export interface Lack {
@@ -22,10 +21,10 @@ export interface Wait {
 }
 
 /** Returns all that is missing. No step needs a worker that is away, because `plannedView` has taken the worker out of what is desired. */
-export function lacksIn(view: View, intent: Intent): readonly Lack[] {
+export function lacksIn(view: View): readonly Lack[] {
   const inputs = Map.groupBy(unusableIn(view), ({ finding }) => finding.message);
   return [
-    ...view.desired.away.map(({ id }) => ({ finding: skippedWorkerWarning(view, id, intent), needs: [] })),
+    ...view.desired.away.flatMap(({ why }) => (why === undefined ? [] : [{ finding: why, needs: [] }])),
     ...[...inputs.values()].flatMap((same) =>
       same.slice(0, 1).map(
         ({ finding }): Lack => ({

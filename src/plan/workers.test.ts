@@ -19,7 +19,7 @@ const steps = [
   step('nodes-ready', 'operator'),
 ];
 const goingOn = (inUse: boolean, failed: PlannedStep[]): string[] =>
-  steps.filter(mayStartAfterFailure(failed, steps, inUse)).map(({ id }) => id);
+  steps.filter(mayStartAfterFailure(failed, (host) => host.startsWith('worker'), inUse)).map(({ id }) => id);
 const after = (...failed: PlannedStep[]): string[] => goingOn(false, failed);
 
 it('lets all others go on when a worker fails, and disturbs nobody then', () => {

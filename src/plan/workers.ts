@@ -13,13 +13,12 @@ export function joinsWorker(step: Pick<PlannedStep, 'kind'>): boolean {
  */
 export function mayStartAfterFailure(
   failed: readonly PlannedStep[],
-  steps: readonly PlannedStep[],
+  isWorker: (host: HostId) => boolean,
   inUse: boolean,
 ): (step: PlannedStep) => boolean {
   if (failed.length === 0) return () => true;
-  const workers = new Set<HostId>(steps.filter(joinsWorker).map((step) => step.on));
   const hosts = new Set(failed.map((step) => step.on));
-  const isAlone = (host: HostId): boolean => (inUse ? host !== OPERATOR : workers.has(host));
+  const isAlone = (host: HostId): boolean => (inUse ? host !== OPERATOR : isWorker(host));
   if (![...hosts].every(isAlone)) return () => false;
   return (step) => step.risk === 'safe' && !hosts.has(step.on);
 }

@@ -74,14 +74,11 @@ export function lockHostOver(id: HostId, run: RunRaw, clock: Clock): LockHost {
       const result = await run(lockTake(holder, insteadOf), signal);
       if (result.exitCode === 0) return 'taken';
       if (result.exitCode === 10 || result.exitCode === 11) return parseLockState(result.stdout);
-      throw new KeelsonError(
-        'host.command-failed',
-        `keelson could not lock ${id} against other runs: the lock command ended with exit code ${result.exitCode}`,
-        {
-          host: id,
-          output: result.stderr,
-        },
-      );
+      const [code, why] = result.stderr.includes('Read-only file system')
+        ? (['host.read-only', `the disk of ${STATE_DIRECTORY} is read-only`] as const)
+        : (['host.command-failed', `the lock command ended with exit code ${result.exitCode}`] as const);
+      const message = `keelson could not lock ${id} against other runs: ${why}`;
+      throw new KeelsonError(code, message, { host: id, output: result.stderr });
     },
     release: async (runId, signal) => {
       await must(lockRelease(runId), signal);

@@ -141,6 +141,7 @@ import { inventory } from './vault/inventory.ts';
 import { vaultCopied } from './vault/vault-copied.ts';
 import { vaultReseal } from './vault/vault-reseal.ts';
 import { vaultRetire } from './vault/vault-retire.ts';
+import { workersForgotten } from './vault/workers-forgotten.ts';
 
 /** Every kind of step. To add a kind, write a file and add a line here. */
 export const stepKinds: readonly Step[] = [
@@ -168,6 +169,7 @@ export const stepKinds: readonly Step[] = [
   etcdMemberRun,
   etcdHandover,
   inventory,
+  workersForgotten,
   clusterKeys,
   controlPlaneKeys,
   nodeSystem,

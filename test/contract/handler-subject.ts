@@ -64,6 +64,7 @@ export function simulatedSubject(sim: SimCluster, name: string): ContractSubject
     issue: sim.issuer.issue,
     reaches: () => true,
     away: () => false,
+    virtualIpsOf: () => [],
     reboot: () => {},
   };
   return {

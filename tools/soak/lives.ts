@@ -1,11 +1,11 @@
-import { nameOf, pairs } from '../../test/scenarios/pairs/tables.ts';
-import { playPair } from '../../test/scenarios/pairs/play.ts';
 import { setLineOf } from '../../test/scenarios/life/etcd-set-events.ts';
 import { fileText } from '../../test/scenarios/life/etcd-set-file.ts';
 import { liveSetSeed } from '../../test/scenarios/life/etcd-set-play.ts';
 import { lineOf } from '../../test/scenarios/life/events.ts';
 import { liveSeed } from '../../test/scenarios/life/play.ts';
 import { kindOf, shrink, shrinkSet } from '../../test/scenarios/life/shrink.ts';
+import { playPair } from '../../test/scenarios/pairs/play.ts';
+import { nameOf, pairs } from '../../test/scenarios/pairs/tables.ts';
 import type { Mutation } from '../../test/scenarios/sim/commands.ts';
 import { keyMutations } from '../../test/scenarios/sim/key-mutations.ts';
 import { lateMutations } from '../../test/scenarios/sim/late-mutations.ts';

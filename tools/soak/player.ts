@@ -51,6 +51,9 @@ function crashed({ is, seed, pair }: Task, error: unknown): Played {
   return {
     failure: CRASH,
     days: 0,
-    lines: [`FAILED: node tools/soak.ts ${pair === undefined ? `--${is}` : `--pairs ${pair}`} --seed ${seed}`, `  ${CRASH}: ${why}`],
+    lines: [
+      `FAILED: node tools/soak.ts ${pair === undefined ? `--${is}` : `--pairs ${pair}`} --seed ${seed}`,
+      `  ${CRASH}: ${why}`,
+    ],
   };
 }

@@ -1,3 +1,4 @@
+import { advise, runAgain } from '../advice.ts';
 import type { CodeEntry } from './entry.ts';
 
 export const changeCodes = {
@@ -75,8 +76,7 @@ export const changeCodes = {
   'leave.not-dead': {
     exit: 5,
     when: 'A machine was removed from cluster.yaml, and keelson cannot log in to it to clean it up. keelson does not treat the machine as dead, because it still seems to be running.',
-    action:
-      'Make SSH to the machine work again, so that keelson can remove its files. If the machine has just lost power, run keelson plan again in a minute: Kubernetes has noticed by then.',
+    ...advise`Make SSH to the machine work again, so that keelson can remove its files. If the machine has just lost power, ${runAgain} in a minute: Kubernetes has noticed by then.`,
   },
   'leave.still-member': {
     exit: 5,

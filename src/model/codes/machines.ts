@@ -82,6 +82,11 @@ export const machineCodes = {
     when: 'A file system on a machine has no space for a file.',
     action: 'Free space on the file system that the message names, then run the same command again.',
   },
+  'host.read-only': {
+    exit: 1,
+    when: 'A file system that keelson must write to on a machine is mounted read-only. The kernel does that after errors of a disk.',
+    action: 'Read dmesg on the machine, repair the disk, and mount it writable. Then run the same command again.',
+  },
 
   // --- lock and fence
   'lock.held': {

@@ -2,6 +2,7 @@ import { drainFindings } from '../../checks/drain/index.ts';
 import type { Ports } from '../../engine/types.ts';
 import type { View } from '../../facts/types.ts';
 import { gatherWorkloads } from '../../facts/upgrade/gather.ts';
+import { advise, bringBack, runAgain } from '../../model/advice.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
 import type { Intent, PlannedStep } from '../../plan/types.ts';
@@ -44,15 +45,14 @@ export function lostWhileDrained(view: View, intent: Intent): readonly Finding[]
   const isCordoned = (on: HostId): boolean =>
     liveNodeNamed(view, desiredNode(view, on).name)?.annotations[LEAVING] !== undefined;
   return unreachableWorkers(view, intent)
-    .filter((on) => !held.includes(on) && isCordoned(on))
+    .filter((on) => !held.includes(on) && view.facts.hosts.get(on)?.machine.is !== 'known')
+    .filter((on) => view.desired.nodes.some(({ host }) => host === on) && isCordoned(on))
     .map((on) =>
       finding(
         'upgrade.not-ready',
         'error',
         `${on} has become unreachable while it was drained and is still cordoned, so keelson drains no other node`,
-        {
-          action: `Bring ${on} back, and run the same command again. To continue without it, add --except ${on}.`,
-        },
+        advise`${bringBack(on)}, and ${runAgain}. To continue without it, add --except ${on}.`,
       ),
     );
 }

@@ -2,6 +2,7 @@ import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import type { Ports } from '../../engine/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { plannedView } from '../../plan/unreachable.ts';
 import { runRead } from '../../ports/answer.ts';
 import { probeOldAddress } from '../../ports/commands/relocation/relocation.ts';
 import { movesIn, needsOldAddresses } from '../../state/network/relocation.ts';
@@ -17,7 +18,7 @@ export async function findAtOldAddresses(
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
   if (stepsNeeding('oldAddresses', made).length === 0) return [];
-  const { view } = made;
+  const view = plannedView(made.view, { kind: 'apply' });
   const { etcd, controlPlane } = view.desired.config.spec;
   const served = [etcd.ports.peer, controlPlane?.apiServerPort ?? API_SERVER_PORT, KUBELET_PORT];
   const probe = async (on: HostId, old: string, open: readonly number[]): Promise<string> => {

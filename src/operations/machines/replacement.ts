@@ -1,5 +1,6 @@
 import type { ClusterConfig } from '../../config/schema.ts';
 import { readKnownHosts, recordHostKeys } from '../../host/known-hosts.ts';
+import { advise, run } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Inventory, InventoryHost, Vault } from '../../ports/vault.ts';
 import { locate, type OpenOptions } from '../open/context.ts';
@@ -92,8 +93,7 @@ async function inventoryOf(vault: Vault): Promise<Inventory | undefined> {
   return state.is === 'open' ? state.inventory : undefined;
 }
 
-const AFTER_TOTAL_LOSS =
-  'If all control planes are permanently lost, run keelson hosts trust --replace-all, and then keelson restore FILE.';
+const AFTER_TOTAL_LOSS = advise`If all control planes are permanently lost, ${run('hosts', 'trust', '--replace-all')}, and then ${run('restore', 'FILE')}.`;
 
 function mayGo(inventory: Inventory, names: readonly string[]): void {
   const stay = inventory.hosts.filter(({ name, replaced }) => replaced !== true && !names.includes(name));
@@ -102,9 +102,7 @@ function mayGo(inventory: Inventory, names: readonly string[]): void {
     throw new KeelsonError(
       'leave.last-control-plane',
       `--replace ${last.name}: it is the last control plane, so its replacement would have no cluster to join`,
-      {
-        action: AFTER_TOTAL_LOSS,
-      },
+      AFTER_TOTAL_LOSS,
     );
   const member = inventory.hosts.find(({ name, roles }) => names.includes(name) && roles.includes('etcd'));
   if (member !== undefined && !stay.some(({ roles }) => roles.includes('etcd')))

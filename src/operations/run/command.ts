@@ -1,4 +1,5 @@
 import type { RunSignals } from '../../engine/types.ts';
+import { adviceOf } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { Plan } from '../../plan/types.ts';
@@ -170,8 +171,13 @@ export function refuseLeftOut(leftOut: readonly Finding[]): void {
   if (first === undefined) return;
   if (leftOut.some(({ code }) => !code.startsWith('host.')))
     throw refused(leftOut.map((found) => ({ ...found, severity: 'error' })));
-  const { code, message, action, host } = first;
-  if (others.length === 0) throw new KeelsonError(code, message, { action, ...(host === undefined ? {} : { host }) });
+  const { code, message, host } = first;
+  if (others.length === 0)
+    throw new KeelsonError(code, message, { ...adviceOf(first), ...(host === undefined ? {} : { host }) });
   const names = leftOut.map((found) => found.host).join(', ');
-  throw new KeelsonError(code, `${leftOut.length} machines could not be reached: ${names}`, { action });
+  throw new KeelsonError(
+    code,
+    `${leftOut.length} machines ${leftOut.every((one) => one.code === 'host.unreachable') ? 'could not be reached' : 'were left out'}: ${names}`,
+    adviceOf(first),
+  );
 }

@@ -10,6 +10,7 @@ import { type ReadView, viewReader } from '../../facts/gather.ts';
 import { withRunningPods } from '../../facts/running-pods.ts';
 import { sharingReads } from '../../facts/shared-reads.ts';
 import type { FactRef, View } from '../../facts/types.ts';
+import { adviceOf } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { RunEvent } from '../../model/events.ts';
 import type { Finding } from '../../model/finding.ts';
@@ -20,7 +21,7 @@ import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import { beingAdopted } from '../../plan/refusals/ownership/adoption.ts';
 import type { Intent, Plan, PlanResult } from '../../plan/types.ts';
-import { unreachableWorkers, withoutUnreachable } from '../../plan/unreachable.ts';
+import { asPlanned, leftOutWorkers, unreachableWorkers } from '../../plan/unreachable.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { recordJoining } from '../../steps/vault/joining.ts';
 import { recordSecurityFlags } from '../../steps/vault/last-applied-settings.ts';
@@ -150,8 +151,9 @@ export async function runPlan(
   mayChange(request.seen);
   const { clock } = ports;
   const { cancel, stop } = request.signals;
-  const lockable = [...ports.machines.values()].map((m) => m.lock);
-  const { lockOn, intent } = request;
+  const { lockOn, intent, seen } = request;
+  const leftOut = seen === undefined ? null : leftOutWorkers(seen, intent);
+  const lockable = [...ports.machines.values()].filter(({ id }) => leftOut?.has(id) !== true).map((m) => m.lock);
   // A worker that `prepare` leaves out may have no disk space even for the lock. A machine that counts for the majority is always locked.
   const { held: full = [] } = intent.kind === 'prepare' ? intent : {};
   const locks = lockable.filter(({ id, counts }) => lockOn?.includes(id) ?? (counts !== false || !full.includes(id)));
@@ -169,7 +171,6 @@ export async function runPlan(
     mayChange(fresh.view);
     const { warnings } = fresh.result;
     const plan = withoutWaiting(fresh.result.plan, request.approved);
-    const away = fresh.planned.desired.away.map(({ id }) => id);
     request.leftOut?.(warnings);
     if (plan.steps.length === 0) return 'nothing-to-do';
     policy.approves(plan, request.approved);
@@ -187,7 +188,7 @@ export async function runPlan(
           locked,
           machines: withoutDead(ports, fresh.view, request.intent).machines,
           view,
-          readView: async (...asked) => withoutUnreachable(await fresh.readView(...asked), away),
+          readView: async (...asked) => asPlanned(await fresh.readView(...asked), fresh.planned),
           views: machineViews,
           kinds: policy.kinds,
           rules: policy.rules,
@@ -244,7 +245,7 @@ export function refused(refusals: readonly Finding[]): KeelsonError {
   const [first] = refusals;
   if (first === undefined) throw new Error('a refusal without a reason');
   return new KeelsonError(first.code, first.message, {
-    action: first.action,
+    ...adviceOf(first),
     ...(first.host === undefined ? {} : { host: first.host }),
     findings: refusals,
   });

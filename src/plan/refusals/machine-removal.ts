@@ -5,7 +5,8 @@ import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import type { Leaving } from '../../desired/types.ts';
 import { isSilence } from '../../facts/load-balancer.ts';
 import type { View } from '../../facts/types.ts';
-import { type Finding, finding, refusal } from '../../model/finding.ts';
+import { advise, runAgain, switchOff } from '../../model/advice.ts';
+import { type Finding, refusal } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { isNodeOf, liveCluster } from '../../state/cluster-view.ts';
@@ -14,6 +15,7 @@ import { factIfKnown } from '../../state/fact.ts';
 import { hasRepairableCertificates } from '../../state/keys/certificates.ts';
 import { isKnown } from '../../state/last-applied.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
+import { whyUnusable } from '../../state/nodes/unusable-machine.ts';
 import { unhealthyVoters } from '../rules/member-removal.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -104,15 +106,21 @@ function addressReused({ desired }: View, { host, address, replaced }: Leaving):
   return [refusal('leave.renamed', `${other.id} has the address ${address}, which is that of ${host}`, host)];
 }
 
-/** Refuses to remove a machine that is reachable but allows no login, because keelson cannot tell whether the machine still runs the cluster's software. */
+/** Refuses to remove a machine that answers, but that keelson cannot clean up. It may still run the cluster's software. */
 function loginFails(view: View, { host }: Leaving): Finding[] {
   const fact = view.facts.hosts.get(host)?.machine;
-  if (fact === undefined || fact.is === 'known' || isUnreachable(view, host)) return [];
-  return [finding(fact.code ?? 'safety.unknown-fact', 'error', fact.because, { host, action: fact.action })];
+  if (fact === undefined || isUnreachable(view, host)) return [];
+  const why = whyUnusable(view, host);
+  if (why === null) return fact.is === 'known' ? [] : [refusal(fact.code ?? 'safety.unknown-fact', fact.because, host)];
+  // `hosts trust --replace` takes only machines that cluster.yaml lists.
+  const first = why.code === 'host.key-changed' ? `The machine at its address may no longer be ${host}.` : why;
+  return [
+    { ...why, ...advise`${first} To remove it without a clean-up, ${switchOff(host)}, and ${runAgain} in a minute.` },
+  ];
 }
 
 /** Refuses to remove a machine that keelson cannot reach but the cluster still can. Such a machine is not dead, and would keep running with its data and keys. */
-function stillRunning(view: View, machine: Leaving): Finding[] {
+export function stillRunning(view: View, machine: Leaving): Finding[] {
   const { host, role, replaced } = machine;
   if (!isUnreachable(view, host)) return [];
   if (role === 'load-balancer') return seenByBalancers(view, machine);
@@ -123,12 +131,17 @@ function stillRunning(view: View, machine: Leaving): Finding[] {
   if (!votes && !ready) return [];
   if (replaced) {
     const message = `the machine that was ${host} may still run: its node is Ready`;
-    const action =
-      'Switch the old machine off permanently. If you have just done this, run the same command again in a minute: the cluster has noticed by then.';
-    return [{ ...refusal('leave.not-dead', message, host), action }];
+    const advice = advise`Switch the old machine off permanently. If you have just done this, ${runAgain} in a minute: the cluster has noticed by then.`;
+    return [{ ...refusal('leave.not-dead', message, host), ...advice }];
   }
   const sign = votes ? 'its member of etcd answers' : 'its node is Ready';
-  return [refusal('leave.not-dead', `keelson cannot log in to ${host}, but ${sign}`, host)];
+  const why = whyUnusable(view, host);
+  if (why?.code !== 'host.read-only')
+    return [refusal('leave.not-dead', `keelson cannot log in to ${host}, but ${sign}`, host)];
+  const advice = advise`${why} To remove it without a clean-up, ${switchOff(host)} permanently, and ${runAgain} in a minute.`;
+  return [
+    { ...refusal('leave.not-dead', `${why.message}, so keelson cannot clean it up, but ${sign}`, host), ...advice },
+  ];
 }
 
 /**

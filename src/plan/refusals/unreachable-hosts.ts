@@ -1,4 +1,15 @@
 import type { View } from '../../facts/types.ts';
+import {
+  type Advice,
+  advise,
+  bringBack,
+  ifLost,
+  ifReinstalled,
+  removeHost,
+  replaceMachine,
+  run,
+  runAgain,
+} from '../../model/advice.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
@@ -7,6 +18,7 @@ import { voters } from '../../state/etcd/new-member.ts';
 import { restoredOn } from '../../state/etcd/restored-on.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { downMinority, isPending } from '../../state/minority.ts';
+import { whyUnusable } from '../../state/nodes/unusable-machine.ts';
 import { versionChangeOf } from '../../state/software/upgrade.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -18,26 +30,39 @@ export const unreachableHosts: PlanRefusal = (view, { kind }) => {
   return desired.machines.flatMap(({ id: host }) => {
     const fact = facts.hosts.get(host)?.machine;
     if (fact === undefined || fact.is === 'known') return [];
-    const found = finding(fact.code ?? 'safety.unknown-fact', 'error', fact.because, { host, action: fact.action });
+    const found =
+      whyUnusable(view, host) ??
+      finding(fact.code ?? 'safety.unknown-fact', 'error', fact.because, { host, action: fact.action });
     if (fact.code !== 'host.unreachable') return [found];
+    if (!founded)
+      return [{ ...found, ...advise`${found} keelson creates a cluster only when it can reach all machines.` }];
     // Users do not expect a refusal when a machine is only temporarily unreachable, so the advice explains the refusal.
     const does =
       kind === 'apply' && downMinority(view).length > 0
         ? `only renews certificates, frees space in etcd, and changes ${isPending(view) ? '' : 'workers and '}permissions`
         : 'does nothing';
-    const refuses = founded
-      ? `keelson ${kind} ${does} while this machine cannot be reached, because a change could disturb it. Bring the machine back with its disk, then run the same command again.`
-      : 'keelson creates a cluster only when it can reach all machines.';
-    const other =
-      appliedLast(view)?.includes(host) === true
-        ? `. If another machine takes its place, run keelson hosts trust --replace ${host}`
-        : ', and run the same command again';
-    const gone = needsAnother(view, host)
-      ? ` If ${host} is permanently lost, let another machine take its place: write its address into cluster.yaml, and run keelson hosts trust --replace ${host}. Or list it under another name. It joins first, and then the upgrade goes on.`
-      : ` If ${host} is permanently lost, remove it from cluster.yaml${other}.`;
-    return [{ ...found, action: `${found.action} ${effect}${refuses}${founded && canLeave(view, host) ? gone : ''}` }];
+    const refuses = advise`keelson ${kind} ${does} while this machine cannot be reached, because a change could disturb it. ${bringBack(host, 'the machine')} with its disk, then ${runAgain}.`;
+    return [{ ...found, ...advise`${found} ${effect}${refuses}${ifGone(view, host)}` }];
   });
 };
+
+/** Refuses to change a cluster while a machine's disk is read-only. In a new cluster the preflight checks say so. */
+export const readOnlyHosts: PlanRefusal = (view) =>
+  view.desired.machines.flatMap(({ id }) => {
+    const found = isBootstrapped(view.desired.cluster.phase) ? whyUnusable(view, id) : null;
+    return found?.code === 'host.read-only' ? [found] : [];
+  });
+
+/** Returns the advice for a machine that never comes back, after a space; empty if the cluster cannot do without the machine. */
+function ifGone(view: View, host: HostId): Advice | '' {
+  if (!canLeave(view, host)) return '';
+  const replace = run('hosts', 'trust', '--replace', host);
+  if (needsAnother(view, host))
+    return advise` ${ifLost(host)}, ${replaceMachine(host)}: write its address into cluster.yaml, and ${replace}. Or list it under another name. It joins first, and then the upgrade goes on.`;
+  return appliedLast(view)?.includes(host) === true
+    ? advise` ${ifLost(host)}, ${removeHost(host, 'it')}. ${ifReinstalled(host)}, ${replace}.`
+    : advise` ${ifLost(host)}, ${removeHost(host, 'it')}, and ${runAgain}.`;
+}
 
 /** If a single member answers a linearizable read, there is a quorum, even when keelson cannot reach the other members. */
 function servesReads({ facts: { etcd } }: View): boolean {

@@ -28,7 +28,7 @@ import { reset } from '../refusals/reset.ts';
 import { rotate } from '../refusals/rotation/rotate.ts';
 import { rotateKeys } from '../refusals/rotation/rotate-keys.ts';
 import type { PlanRefusal } from '../refusals/types.ts';
-import { unreachableHosts } from '../refusals/unreachable-hosts.ts';
+import { readOnlyHosts, unreachableHosts } from '../refusals/unreachable-hosts.ts';
 import { awaitedOnWorkers } from '../refusals/upgrade/awaited-programs.ts';
 import { oldVault } from '../refusals/vault/old-vault.ts';
 import { settingWarnings } from '../setting-warnings.ts';
@@ -131,7 +131,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     stages: (view) => [{ view, candidates: backUpCandidates(view) }],
   },
   reboot: {
-    refusals: [unreachableHosts, duplicateHosts, ownership, oldVault, foreignNodes, reboot],
+    refusals: [unreachableHosts, readOnlyHosts, duplicateHosts, ownership, oldVault, foreignNodes, reboot],
     stages: (view, intent) => [{ view, candidates: rebootCandidates(view, intent) }],
     warnings: rebootWarnings,
   },

@@ -12,7 +12,7 @@ import { removedMembers } from '../refusals/etcd/removed-members.ts';
 import { restartFounding } from '../refusals/etcd/restart-founding.ts';
 import { missedVoters, unknownMembers } from '../refusals/etcd/unknown-members.ts';
 import { machineRemoval } from '../refusals/machine-removal.ts';
-import { foreignControlPlanes, foreignNodes, foreignWorkers } from '../refusals/ownership/foreign-nodes.ts';
+import { foreignControlPlanes, foreignNodes } from '../refusals/ownership/foreign-nodes.ts';
 import { formerOwnership } from '../refusals/ownership/ownership.ts';
 import { restore } from '../refusals/restore.ts';
 import type { PlanRefusal } from '../refusals/types.ts';
@@ -67,7 +67,6 @@ function withoutEncryption(view: View): View {
 export const restoreRefusals: readonly RestoreRefusal[] = [
   restore,
   foreignControlPlanes,
-  foreignWorkers,
   ...ofApply,
   networkEdited,
   formerOwnership,

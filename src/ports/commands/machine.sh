@@ -20,6 +20,10 @@ echo "kernel=${system% *}"
 echo "architecture=${system##* }"
 user=$(id -u) || cannot_tell id
 echo "uid=$user"
+# For root, a directory is unwritable only if its file system is mounted read-only.
+for directory in /var/lib/keelson /var/lib /etc/kubernetes /var/lib/kubelet; do
+  [ "$user" != 0 ] || [ ! -d "$directory" ] || [ -w "$directory" ] || echo "readOnly=$directory"
+done
 [ ! -e /etc/os-release ] ||
   sed -n -e 's/^ID=/osId=/p' -e 's/^VERSION_ID=/osVersion=/p' -e 's/^PRETTY_NAME=/osName=/p' /etc/os-release ||
   cannot_tell sed

@@ -9,6 +9,7 @@ import { memberLists } from '../etcd/member-lists.ts';
 import { holdsData, isMember } from '../etcd/new-member.ts';
 import { factIfKnown } from '../fact.ts';
 import { hasLostRecord } from './known-machine.ts';
+import { whyUnusable } from './unusable-machine.ts';
 
 /** Error codes for a machine that does not answer. A machine with another host key, or one that refuses the login, does answer. */
 const NO_ANSWER: readonly ErrorCode[] = ['host.unreachable', 'host.timeout'];
@@ -21,14 +22,16 @@ export function leavingMachine({ desired }: View, host: HostId): Leaving {
 
 /**
  * Whether keelson treats the machine as unreachable: it does not answer now, or it did not answer earlier and was not tried again. A leaving machine that now
- * belongs to another cluster also counts as unreachable. Steps change nothing on such a machine.
+ * belongs to another cluster also counts as unreachable, and so does a leaving worker that keelson cannot change. Steps change nothing on such a machine.
  */
 export function isUnreachable({ desired, facts }: View, host: HostId): boolean {
   // A replaced machine counts as unreachable, because the answers under its name come from the new machine.
   if (desired.leaving.some((machine) => machine.host === host && machine.replaced)) return true;
   const fact = facts.hosts.get(host)?.machine;
   if (fact === undefined || isOthers({ desired, facts }, host)) return true;
-  return fact.is === 'unknown' && fact.code !== undefined && NO_ANSWER.includes(fact.code);
+  if (fact.is === 'unknown' && fact.code !== undefined && NO_ANSWER.includes(fact.code)) return true;
+  const isWorker = desired.leaving.some((machine) => machine.host === host && machine.role === 'worker');
+  return isWorker && whyUnusable({ desired, facts }, host) !== null;
 }
 
 /** Whether keelson's record on a leaving machine (`/etc/keelson/host.json`) names another cluster. */

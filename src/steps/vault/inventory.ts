@@ -9,7 +9,7 @@ import { canonicalJson } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
 import { withoutSecretFields } from '../../model/redact.ts';
 import { parseCertificate } from '../../model/x509.ts';
-import type { AppliedSettings, Inventory, InventoryHost, InventorySettings } from '../../ports/vault.ts';
+import type { AppliedSettings, Inventory, InventoryHost, InventorySettings, Vault } from '../../ports/vault.ts';
 import { securityFlags, unrecordedFlags } from '../../state/adoption/security-flags.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { appliedSince, lastApplied } from '../../state/last-applied.ts';
@@ -79,14 +79,23 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
     if (joining.length > 0) await ctx.vault.saveJoining(stillJoining(joining, wanted, gone));
     if (!keep && canonicalJson(stillTold(view)) !== canonicalJson(appliedSince(view)))
       await ctx.vault.saveTold(stillTold(view));
-    // The host keys are removed last, because keelson needs them to connect to machines that are still leaving.
-    const recordedNow = addressesOf(wanted.hosts);
-    const former = addressesOf(beforeOf(view)).filter((address) => !recordedNow.includes(address));
-    const known = new Set([...gone.map(({ address }) => address), ...former]);
-    const forgotten = [...known].filter((address) => !isStillUsed(view, address));
-    if (forgotten.length > 0) await ctx.vault.forgetHostKeys(forgotten);
+    await forgetHostKeys(ctx.vault, view, gone, wanted.hosts);
   },
 });
+
+/** Removes the host keys of addresses that `hosts`, the new inventory, no longer has. This comes last, because keelson needs the keys while machines are leaving. */
+export async function forgetHostKeys(
+  vault: Pick<Vault, 'forgetHostKeys'>,
+  view: View,
+  gone: readonly Leaving[],
+  hosts: readonly InventoryHost[],
+): Promise<void> {
+  const recordedNow = addressesOf(hosts);
+  const former = addressesOf(beforeOf(view)).filter((address) => !recordedNow.includes(address));
+  const known = new Set([...gone.map(({ address }) => address), ...former]);
+  const forgotten = [...known].filter((address) => !isStillUsed(view, address));
+  if (forgotten.length > 0) await vault.forgetHostKeys(forgotten);
+}
 
 /**
  * Returns the machines that the unfinished first apply has started to set up, but that cluster.yaml no longer lists. They are removed only after the cluster is
@@ -201,7 +210,7 @@ function beforeOf({ facts: { vault } }: View): readonly InventoryHost[] {
   return vault.is === 'known' && vault.value.is === 'open' ? (vault.value.inventory?.hosts ?? []) : [];
 }
 
-function joiningBefore({ facts: { vault } }: View): readonly InventoryHost[] {
+export function joiningBefore({ facts: { vault } }: View): readonly InventoryHost[] {
   return vault.is === 'known' && vault.value.is === 'open' ? (vault.value.joining ?? []) : [];
 }
 

@@ -17,7 +17,7 @@ export interface HandlerWorld {
   issue: Issuer['issue'];
   reaches: (from: SimMachine, address: string) => boolean;
   /** Reboots the machine, as its systemd would. */
-  virtualIpOf: (machine: SimMachine) => string | undefined;
+  virtualIpsOf: (machine: SimMachine) => readonly string[];
   reboot: (machine: SimMachine) => void;
   /** Whether the address belongs to another simulated machine that is unreachable from `from`. */
   away: (from: SimMachine, address: string) => boolean;

@@ -23,12 +23,14 @@ export function separateHolders(sim: SimCluster): string[] {
   );
 }
 
-/** Returns the virtual IP that the machine holds: it is the first one whose keepalived service runs with that address. Static pods are not simulated. */
-export function virtualIpOf(sim: SimCluster, machine: SimMachine): string | undefined {
-  const addressOf = (one: SimMachine): string | undefined =>
-    /virtual_ipaddress \{\s*([^\s/]+)/.exec(runningConfig(sim, one) ?? '')?.[1];
-  const own = addressOf(machine);
-  return [...sim.machines.values()].find((one) => addressOf(one) === own) === machine ? own : undefined;
+/** Returns the virtual IPs that the machine holds: it is the first one whose keepalived service runs with such an address. Static pods are not simulated. */
+export function virtualIpsOf(sim: SimCluster, machine: SimMachine): readonly string[] {
+  const addressesOf = (one: SimMachine): readonly string[] =>
+    [...(runningConfig(sim, one) ?? '').matchAll(/virtual_ipaddress(?:_excluded)? \{([^}]*)\}/g)].flatMap(
+      ([, lines = '']) => lines.match(/(?<=^\s*)[\da-f.:]+/gm) ?? [],
+    );
+  const all = [...sim.machines.values()];
+  return addressesOf(machine).filter((own) => all.find((one) => addressesOf(one).includes(own)) === machine);
 }
 
 /** Returns the configuration that the machine's keepalived has loaded, if it takes part in VRRP. */

@@ -130,7 +130,7 @@ export const nodeHandlers = {
   },
   'load-balancer-state': (m, _c, world) => {
     const length = m.address.includes(':') ? 64 : 24;
-    const held = [world.virtualIpOf(m) ?? []].flat().map((address) => `address=eth0|${address}/${length === 24 ? 32 : 128}`);
+    const held = world.virtualIpsOf(m).map((address) => `address=eth0|${address}/${length === 24 ? 32 : 128}`);
     return ok(text([`address=lo|127.0.0.1/8`, `address=eth0|${m.address}/${length}`, ...held]));
   },
   /** Probes the API endpoint. If no machine has the endpoint's address, it counts as a load balancer that forwards to any ready API server. */

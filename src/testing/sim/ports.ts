@@ -1,4 +1,3 @@
-import { virtualIpOf } from './keepalived.ts';
 import type { Ports } from '../../engine/types.ts';
 import type { HostId, RunId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
@@ -8,6 +7,7 @@ import type { SimCluster } from './cluster.ts';
 import { simEtcdAdmin } from './etcd-admin.ts';
 import type { Gate } from './gate.ts';
 import type { HandlerWorld } from './handler.ts';
+import { virtualIpsOf } from './keepalived.ts';
 import { simKubeApi } from './kube-api.ts';
 import { runMachine } from './run-machine.ts';
 import { simRunStore } from './run-store.ts';
@@ -52,7 +52,7 @@ export function simPorts(sim: SimCluster, gate: Gate): Ports {
       const to = machineAt(address);
       return to !== undefined && to.id !== from.id && !sim.connected(from.id, to.id);
     },
-    virtualIpOf: (machine) => virtualIpOf(sim, machine),
+    virtualIpsOf: (machine) => virtualIpsOf(sim, machine),
     reboot: (machine) => sim.reboot(machine),
   };
   const operator = <T>(what: string, effect: () => T): Promise<T> => gate.call({ what, host: null, effect });

@@ -49,7 +49,7 @@ export const readHandlers = {
         'systemd=252',
         'cgroup=cgroup2fs',
         'swapKiB=0',
-        ...(m.readOnly ? ['readOnly=/'] : []),
+        ...(m.readOnly ? ['readOnly=/var/lib/keelson'] : []),
         ...(m.reboots ? ['reboots=yes'] : []),
         ...(m.rebootFor === null ? [] : ['', ...m.rebootFor].map((name) => `rebootFor=${name}`)),
         `missing=${m.packageManager === 'apt' ? 'dnf' : 'apt-get'}`,
@@ -252,7 +252,11 @@ export const readHandlers = {
   'listening-ports': (m, _c, world) => ok(text(listeners(m, world))),
   'disk-space': (m, c) => {
     const free = Math.floor(m.freeBytes / 4096);
-    return ok(text(args(c).map((path) => `${path}|/|${m.readOnly ? 'ro' : 'rw'}|ext2/ext3|4096|25000000|${free}|6000000|5900000`)));
+    return ok(
+      text(
+        args(c).map((path) => `${path}|/|${m.readOnly ? 'ro' : 'rw'}|ext2/ext3|4096|25000000|${free}|6000000|5900000`),
+      ),
+    );
   },
   'fsync-latency': () => ok(text(Array.from({ length: 200 }, () => '0.000400'))),
   'reach-peers': (m, c, world) => {

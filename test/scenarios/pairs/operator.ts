@@ -107,7 +107,9 @@ export class Operator {
     const { sim, shape } = this.#life;
     const hash = createHash('sha256').update(JSON.stringify([shape, sim.vault.inventory?.hosts, sim.backups.length]));
     for (const { up, readOnly, hasOtherHostKey, files } of sim.machines.values())
-      hash.update(JSON.stringify([up, readOnly, hasOtherHostKey, [...files].map(([path, file]) => path + file.sha256)]));
+      hash.update(
+        JSON.stringify([up, readOnly, hasOtherHostKey, [...files].map(([path, file]) => path + file.sha256)]),
+      );
     return hash.digest('hex');
   }
 }

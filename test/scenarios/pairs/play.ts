@@ -64,7 +64,11 @@ async function meet(pair: Pair, seed: number, life: Life, operator: Operator): P
     strike();
   }
   if (order === 'during') {
-    let left = 1 + rng(seed + [...nameOf(pair)].reduce((sum, one) => (sum * 31 + one.charCodeAt(0)) % 1e9, 0)).below(await stepsOf(pair));
+    let left =
+      1 +
+      rng(seed + [...nameOf(pair)].reduce((sum, one) => (sum * 31 + one.charCodeAt(0)) % 1e9, 0)).below(
+        await stepsOf(pair),
+      );
     await keelson(life, command, ({ type }) => {
       if (type !== 'step.started' || --left !== 0) return;
       if (trouble.is === RESTORE) sim.killOperators();
@@ -101,7 +105,9 @@ async function prepare(life: Life, { edit }: Change, pair?: Pair): Promise<void>
 /** Runs a command that meets no trouble. Returns the number of its steps, and throws if it has none or fails. */
 async function succeeds(life: Life, args: readonly string[]): Promise<number> {
   let steps = 0;
-  const ended = await keelson(life, args, ({ type }) => void (steps += Number(type === 'step.started')));
+  const ended = await keelson(life, args, ({ type }) => {
+    if (type === 'step.started') steps += 1;
+  });
   if (ended.is !== 'done') throw new Error(`keelson ${args.join(' ')} alone ends with ${describeApplied(ended)}`);
   life.restores.over();
   await life.sim.clock.advance(60_000);
@@ -147,14 +153,19 @@ async function checkMeanwhile(pair: Pair, life: Life, told: readonly Told[], has
   const { host = hostId('') } = pair.trouble;
   const exception = byDesign.find(({ applies, codes }) => applies(pair) && codes.includes(told[0]?.code ?? ''));
   if (exception !== undefined) {
-    if (hasRun && pair.order === 'before') sim.violate('no-dead-end', `the refusal comes after a run: ${exception.why}`);
+    if (hasRun && pair.order === 'before')
+      sim.violate('no-dead-end', `the refusal comes after a run: ${exception.why}`);
     return;
   }
   if (host.startsWith('worker')) {
     const planned = await planOf(sim, shape);
-    const left = 'plan' in planned ? planned.plan.steps.map(({ title }) => title) : planned.refusals.map(({ code }) => code);
+    const left =
+      'plan' in planned ? planned.plan.steps.map(({ title }) => title) : planned.refusals.map(({ code }) => code);
     if (left.length > 0 || told.some((one) => one.host !== host))
-      sim.violate('no-dead-end', `${host} blocks others (${left.slice(0, 3).join('; ')}): ${told.map(lineOf).join(' | ')}`);
+      sim.violate(
+        'no-dead-end',
+        `${host} blocks others (${left.slice(0, 3).join('; ')}): ${told.map(lineOf).join(' | ')}`,
+      );
   } else if (membersOf(shape).length < 3) return;
   const [other] = (await complaints(life)).filter((one) => one.host !== host && one.cause?.host !== host);
   if (other !== undefined) sim.violate('no-dead-end', `${host} keeps the cluster ill: ${lineOf(other)}`);

@@ -3,7 +3,7 @@ import { type Finding, refusal } from '../../../model/finding.ts';
 import type { InventoryHost } from '../../../ports/vault.ts';
 
 /** Refuses changes of machines that an apply cannot make. Adding and removing machines is allowed. */
-export function machineChanges(before: readonly InventoryHost[], machines: readonly DesiredMachine[]): Finding[] {
+export function machineChanges(before: readonly InventoryHost[], machines: readonly Omit<DesiredMachine, 'record'>[]): Finding[] {
   const known = new Map(before.map((host) => [host.name, host]));
   const found = balancerMoves(before, machines);
   for (const { id, role, address } of machines) {

@@ -1,6 +1,7 @@
 import type { Node } from '../../../desired/nodes.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { HostFacts, NodeFact, View } from '../../../facts/types.ts';
+import { advise, run, runOn } from '../../../model/advice.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { isDropped, keyIds } from '../../../ports/history.ts';
@@ -20,8 +21,11 @@ import { oldKeys } from '../vault/old-keys.ts';
  *
  * Two cases are accepted: a known machine that has lost its record, and a worker that was joined to this cluster by hand.
  */
-export const foreignNodes: PlanRefusal = (view) =>
-  view.desired.nodes.flatMap((node) => [...ofAnotherCluster(view, node.host), ...joinedByHand(view, node)]);
+export const foreignNodes: PlanRefusal = (view) => view.desired.nodes.flatMap((node) => foreignNode(view, node));
+
+export function foreignNode(view: View, node: Node): Finding[] {
+  return [...ofAnotherCluster(view, node.host), ...joinedByHand(view, node)];
+}
 
 /** Refuses to stop or start anything on a control plane of another cluster. */
 export const foreignControlPlanes: PlanRefusal = (view) =>
@@ -29,17 +33,6 @@ export const foreignControlPlanes: PlanRefusal = (view) =>
     const action = `Take ${host} out of cluster.yaml. If the restore is still refused because of it, add --destroyed ${host}: then keelson does nothing on that machine.`;
     return ofAnotherCluster(view, host).map((found) => ({ ...found, action }));
   });
-
-/**
- * Refuses a restore if a worker is not a node of this cluster, for example because it has joined another one. The `apply` after the restore would refuse that
- * worker. The advice is to take the worker out of cluster.yaml for now.
- */
-export const foreignWorkers: PlanRefusal = (view, intent) =>
-  foreignNodes(view, intent).flatMap((found) =>
-    found.host === undefined || view.desired.controlPlanes.has(found.host)
-      ? []
-      : [{ ...found, action: `Take ${found.host} out of cluster.yaml until the restore has ended.` }],
-  );
 
 /** Returns a finding when the machine is a node, but not of this cluster. */
 function ofAnotherCluster(view: View, host: HostId): Finding[] {
@@ -52,11 +45,11 @@ function ofAnotherCluster(view: View, host: HostId): Finding[] {
       facts.files.is === 'known' ? (facts.files.value.text.get(paths.kubernetesCa) ?? '') : '',
     );
     if (isDropped(historyOf(view), ca) && trustsAnother(view, host)) {
-      const action = `Its keys are no longer valid. Run kubeadm reset on ${host}, and then keelson apply, which joins it again.`;
+      const advice = advise`Its keys are no longer valid. ${runOn(host, 'kubeadm reset')}, and then ${run('apply')}, which joins it again.`;
       return [
         {
           ...refusal('safety.foreign-control-plane', `${host} has missed a rotation of the Kubernetes CA`, host),
-          action,
+          ...advice,
         },
       ];
     }

@@ -1,5 +1,6 @@
 import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
+import { advise, ifReinstalled, run } from '../../../model/advice.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { factIfKnown } from '../../../state/fact.ts';
@@ -11,40 +12,40 @@ import type { PlanRefusal } from '../types.ts';
  * Refuses a machine that belongs to another cluster, and a different machine that appears under a known name. This is checked before anything is written or
  * stopped.
  */
-export const ownership: PlanRefusal = (view) => {
+export const ownership: PlanRefusal = (view) => view.desired.machines.flatMap(({ id }) => ownershipOf(view, id));
+
+export function ownershipOf(view: View, host: HostId): Finding[] {
   const { cluster } = view.desired;
-  return view.desired.machines.flatMap(({ id: host }) => {
-    const facts = view.facts.hosts.get(host);
-    if (facts?.record.is !== 'known') return [];
-    if (facts.record.value.is === 'absent') return another(view, host);
-    if (facts.record.value.is === 'unreadable')
-      return [
-        refusal(
-          'safety.foreign-host',
-          `the record of keelson on ${host}, /etc/keelson/host.json, cannot be read: ${facts.record.value.why}`,
-          host,
-        ),
-      ];
-    const { record } = facts.record.value;
-    const whose = `cluster ${record.clusterName} (${record.clusterUid})`;
-    if (cluster.uid === null)
-      return [
-        refusal('safety.vault-lost', `${host} belongs to ${whose}, but no vault here belongs to that cluster`, host),
-      ];
-    if (record.clusterUid !== cluster.uid)
-      return [
-        refusal('safety.foreign-host', `${host} belongs to ${whose}, not to ${cluster.name} (${cluster.uid})`, host),
-      ];
-    if (record.host !== host)
-      return [refusal('safety.machine-id', `the machine of ${host} was recorded with the name ${record.host}`, host)];
-    const machineId = facts.machine.is === 'known' ? facts.machine.value.machineId : record.machineId;
-    if (machineId !== record.machineId)
-      return [
-        refusal('safety.machine-id', `${host} had the machine ID ${record.machineId} and now has ${machineId}`, host),
-      ];
-    return [];
-  });
-};
+  const facts = view.facts.hosts.get(host);
+  if (facts?.record.is !== 'known') return [];
+  if (facts.record.value.is === 'absent') return another(view, host);
+  if (facts.record.value.is === 'unreadable')
+    return [
+      refusal(
+        'safety.foreign-host',
+        `the record of keelson on ${host}, /etc/keelson/host.json, cannot be read: ${facts.record.value.why}`,
+        host,
+      ),
+    ];
+  const { record } = facts.record.value;
+  const whose = `cluster ${record.clusterName} (${record.clusterUid})`;
+  if (cluster.uid === null)
+    return [
+      refusal('safety.vault-lost', `${host} belongs to ${whose}, but no vault here belongs to that cluster`, host),
+    ];
+  if (record.clusterUid !== cluster.uid)
+    return [
+      refusal('safety.foreign-host', `${host} belongs to ${whose}, not to ${cluster.name} (${cluster.uid})`, host),
+    ];
+  if (record.host !== host)
+    return [refusal('safety.machine-id', `the machine of ${host} was recorded with the name ${record.host}`, host)];
+  const machineId = facts.machine.is === 'known' ? facts.machine.value.machineId : record.machineId;
+  if (machineId !== record.machineId)
+    return [
+      refusal('safety.machine-id', `${host} had the machine ID ${record.machineId} and now has ${machineId}`, host),
+    ];
+  return [];
+}
 
 /** Refuses a restore if a leaving machine now belongs to another cluster, because the restore would stop that cluster's software. */
 export const formerOwnership: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }) => {
@@ -78,6 +79,6 @@ function another(view: View, host: HostId): Finding[] {
     `${host} had the machine ID ${before.machineId} and now has ${machineId}`,
     host,
   );
-  const instead = `If the new machine replaces one that is permanently lost, run keelson hosts trust --replace ${host}.`;
-  return [{ ...found, action: `Put the recorded machine back. ${instead}` }];
+  const replace = run('hosts', 'trust', '--replace', host);
+  return [{ ...found, ...advise`Put the recorded machine back. ${ifReinstalled(host)}, ${replace}.` }];
 }

@@ -9,6 +9,7 @@ import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-serv
 import { kubeletConfig } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
 import { joinTokensRemoved } from '../../../steps/kubernetes/node/join-tokens-removed.ts';
 import { rightsGiven } from '../../../steps/objects/rights-given.ts';
+import { workersForgotten } from '../../../steps/vault/workers-forgotten.ts';
 import { type AddStep, type Candidate, candidateList, type StepKeys } from '../../candidate.ts';
 import { withoutUnreachable } from '../../unreachable.ts';
 import { updateNodes } from './phases/configure-nodes.ts';
@@ -41,7 +42,7 @@ export function candidatesWithout(view: View, down: readonly HostId[]): readonly
     const signed = signKubelets(withoutUnreachable(view, down), 'first', whole, add);
     const kept = reconcileWorkers(view, [...removeDeadMachines(view, whole, add), ...signed], add);
     signKubelets(withoutUnreachable(view, down), 'last', kept, add);
-    removeMachines(view, kept, add);
+    add(workersForgotten, OPERATOR, removeMachines(view, kept, add), 'their machines may be used for something else');
   }
   add(rightsGiven, OPERATOR, renewed, 'users need their permissions to work with the cluster');
   checkObjects(found, add);

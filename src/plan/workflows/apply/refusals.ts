@@ -30,7 +30,7 @@ import { unknownPeers } from '../../refusals/ownership/unknown-peers.ts';
 import { upgradeInRotation } from '../../refusals/rotation/rotate-keys.ts';
 import type { PlanRefusal } from '../../refusals/types.ts';
 import { unreachableControlPlanes } from '../../refusals/unreachable-control-planes.ts';
-import { unreachableHosts } from '../../refusals/unreachable-hosts.ts';
+import { readOnlyHosts, unreachableHosts } from '../../refusals/unreachable-hosts.ts';
 import { etcdVersion } from '../../refusals/upgrade/etcd-version.ts';
 import { upgradeMembers } from '../../refusals/upgrade/upgrade-members.ts';
 import { companyCas } from '../../refusals/vault/company-ca.ts';
@@ -41,6 +41,7 @@ import type { IntentOf } from '../../types.ts';
 /** The refusals of `apply`. `unreached` comes first, because only the first finding about an unreachable machine is shown. */
 export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   unreachableHosts,
+  readOnlyHosts,
   newMistakes,
   duplicateHosts,
   ownership,
