@@ -86,6 +86,7 @@ const PART_OF: Readonly<Partial<Record<ErrorCode, Part>>> = {
   'status.open-access': 'access',
   'check.next-boot': 'next-boot',
   'check.swap': 'next-boot',
+  'safety.not-mounted': 'data',
   'safety.data-gone': 'data',
   'safety.all-data-gone': 'data',
   'status.alarm-corrupt': 'data',

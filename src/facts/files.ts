@@ -8,6 +8,7 @@ import type { FileFact } from '../model/file.ts';
 import { parseHostRecord } from '../model/host-record.ts';
 import { memoize } from '../model/memoize.ts';
 import type { Answer } from '../ports/answer.ts';
+import { missingMounts } from '../ports/commands/etcd/etcd.ts';
 import { BEFORE_RESTORE, INSTEAD_OF, RESTORED } from '../ports/commands/etcd/restore.ts';
 import {
   inspectArtefacts,
@@ -18,6 +19,7 @@ import {
   readTexts,
 } from '../ports/commands/files/files.ts';
 import { diskSpace } from '../ports/commands/preflight/preflight.ts';
+import { mountsIn } from './mounts.ts';
 import { disksIn } from './preflight/disks.ts';
 import type { DiskFact } from './preflight/types.ts';
 import { defineProbe, lines, only, UnreadableFact } from './probe.ts';
@@ -124,7 +126,7 @@ function fullDisk(disk: DiskFact | undefined): { full?: DiskFact } {
 
 /** Determines the state of etcd's data directory. etcd stores only `member` and `.etcd*` there; `lost+found` belongs to the file system. */
 export const etcdDataProbe = defineProbe<DataDirectoryFact>({
-  commands: (desired) => [
+  commands: (desired, on) => [
     inspectFiles([desired.config.spec.etcd.dataDir]),
     // `member` comes first, because the output is limited in length, and must contain the write-ahead log even if the directory has many other files.
     listDirectories([
@@ -133,8 +135,11 @@ export const etcdDataProbe = defineProbe<DataDirectoryFact>({
       paths.restoreDirectory,
     ]),
     diskSpace([desired.config.spec.etcd.dataDir]),
+    ...([...desired.members, ...desired.leaving.flatMap(({ member }) => member ?? [])].some(({ host }) => host === on)
+      ? [missingMounts(desired.config.spec.etcd.dataDir)]
+      : []),
   ],
-  parse: ([stat, list, disk], desired) => {
+  parse: ([stat, list, disk, mounts], desired) => {
     if (stat === undefined || list === undefined)
       throw new UnreadableFact('a command that reads files on the machine returned no result');
     const directory = desired.config.spec.etcd.dataDir;
@@ -142,9 +147,11 @@ export const etcdDataProbe = defineProbe<DataDirectoryFact>({
     const room = fullDisk(disksIn(disk?.stdout ?? '').get(directory));
     const listed = parseEntries(list.stdout).map(({ path }) => path);
     const copied = listed.filter((path) => path.startsWith(`${paths.restoreDirectory}/`));
-    const outside = { ...room, ...(copied.length === 0 ? {} : { copied }) };
+    const unmounted = mountsIn(mounts?.stdout ?? '');
+    const missing = unmounted.length === 0 ? {} : { unmounted };
+    const outside = { ...room, ...missing, ...(copied.length === 0 ? {} : { copied }) };
     if (fact === undefined || fact.is === 'absent') return { is: 'absent', ...outside };
-    if (fact.is !== 'directory') return { is: 'foreign', entries: [directory] };
+    if (fact.is !== 'directory') return { is: 'foreign', entries: [directory], ...missing };
     const names = listed
       .filter((path) => !copied.includes(path))
       .map((path) => path.slice(directory.length + 1))
@@ -166,7 +173,7 @@ export const etcdDataProbe = defineProbe<DataDirectoryFact>({
     };
     if (names.includes('member/wal'))
       return { is: 'data', ...state, ...(strange.length === 0 ? {} : { besides: strange }) };
-    if (strange.length > 0) return { is: 'foreign', entries: strange };
+    if (strange.length > 0) return { is: 'foreign', entries: strange, ...missing };
     return top.includes('member') ? { is: 'remains', ...state } : { is: 'empty', ...state };
   },
 });

@@ -56,11 +56,21 @@ describe('the data directory', () => {
       { is: 'foreign', entries: ['/var/lib/etcd'] },
     ],
   ])('%s', (_what, inspected, listed, fact) => {
-    expect(read(etcdDataProbe, inspected, listed, disk(20_000))).toEqual(fact);
+    expect(read(etcdDataProbe, inspected, listed, disk(20_000), said(''))).toEqual(fact);
+  });
+
+  it('names each missing mount once', () => {
+    const mounts = said(
+      'manual|7|/var/lib\nboot|var-lib-etcd.mount|/var/lib/etcd\nboot|var-lib-etcd.mount|/var/lib/etcd\n',
+    );
+    expect(read(etcdDataProbe, said(''), said(''), disk(20_000), mounts).unmounted).toEqual([
+      { path: '/var/lib', place: 7, atBoot: false },
+      { path: '/var/lib/etcd', place: 'var-lib-etcd.mount', atBoot: true },
+    ]);
   });
 
   it('tells when etcd cannot write another file of its log', () => {
-    const full = (of: CommandResult) => read(etcdDataProbe, stat, holding('member', 'member/wal'), of);
+    const full = (of: CommandResult) => read(etcdDataProbe, stat, holding('member', 'member/wal'), of, said(''));
     expect(full(disk(20_000, 'ro'))).toMatchObject({ is: 'data', full: { mount: '/srv', writable: false } });
     expect(full(disk(10_000))).toMatchObject({ is: 'data', full: { availableBytes: 40_960_000, writable: true } });
     expect(full(disk(20_000))).not.toHaveProperty('full');

@@ -13,6 +13,7 @@ import type { KubeChangeFact } from './kube-changes.ts';
 import type { KubeInstalledFact } from './kube-installed.ts';
 import type { ReleaseFact } from './kube-releases.ts';
 import type { KubeTrustFact } from './kube-trust.ts';
+import type { MissingMount } from './mounts.ts';
 import type { DiskFact } from './preflight/types.ts';
 import type { RunningPod } from './running-pods.ts';
 
@@ -163,7 +164,7 @@ export interface ManifestsFact {
   running: ManifestFact;
 }
 
-/** Extra facts about etcd's data directory: the leftovers of restores, and whether its disk is full. */
+/** Extra facts about etcd's data directory: the leftovers of restores, and whether its disk is full or not mounted. */
 interface Kept {
   /** Earlier data that restores have moved aside. Each name begins with the id of the cluster that the data belongs to. */
   kept?: readonly string[];
@@ -177,6 +178,8 @@ interface Kept {
   full?: DiskFact;
   /** The paths of the unencrypted backup, or of its parts, that an interrupted restore has copied to the machine. */
   copied?: readonly string[];
+  /** The mounts that belong at or above the directory, but are not mounted. Read only on machines of etcd. */
+  unmounted?: readonly MissingMount[];
 }
 
 export type DataDirectoryFact = Kept & DataFact;

@@ -1,4 +1,5 @@
 import type { View } from '../facts/types.ts';
+import type { Finding } from '../model/finding.ts';
 import { joinWords } from '../model/text.ts';
 import { downMinority } from '../state/minority.ts';
 import { traitsOf } from '../steps/registry.ts';
@@ -18,8 +19,9 @@ export function withoutMinority(
 ): PlanResult {
   if (whole.ok || intent.kind !== 'apply' || intent.restartFounding === true) return whole;
   const down = downMinority(view);
-  if (!whole.refusals.every(({ code, host }) => code.startsWith('host.') && down.some((one) => one === host)))
-    return whole;
+  const isOfDown = ({ code, host }: Finding): boolean =>
+    (code.startsWith('host.') || code === 'safety.not-mounted') && down.some((one) => one === host);
+  if (!whole.refusals.every(isOfDown)) return whole;
   const part = planOf([{ view, candidates: candidatesWithout(view, down) }]);
   if (!part.ok) return { ...whole, refusals: [...whole.refusals, ...part.refusals] };
   const { steps } = part.plan;

@@ -106,7 +106,9 @@ function planFor(
 
 /** Whether the refusal concerns only one machine. If so, the steps on all other machines can still be shown. */
 function isOfOneMachine({ code, host }: Finding): boolean {
-  return host !== undefined && (code.startsWith('host.') || code === 'safety.data-gone');
+  return (
+    host !== undefined && (code.startsWith('host.') || code === 'safety.data-gone' || code === 'safety.not-mounted')
+  );
 }
 
 /** A step that is needed. Its dependencies are resolved later, after all candidates are judged. */

@@ -26,6 +26,7 @@ export type BuilderName =
   | 'kubeadm-images'
   | 'etcd-process'
   | 'etcd-damage'
+  | 'missing-mounts'
   | 'etcd-v2-requests'
   | 'lock-state'
   | 'lock-mark'

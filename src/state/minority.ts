@@ -5,6 +5,7 @@ import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { quorumOf } from '../model/quorum.ts';
 import { lossOf } from './etcd/lost-member.ts';
+import { isUnmounted } from './etcd/missing-mount.ts';
 import { holdsData } from './etcd/new-member.ts';
 import { factIfKnown } from './fact.ts';
 import { endpointChange } from './network/endpoint-change.ts';
@@ -12,16 +13,14 @@ import { isUnreachable } from './nodes/leaving-machine.ts';
 import { isInReboot } from './nodes/reboot.ts';
 import { situationOf } from './situation.ts';
 
-/** Returns the control planes, etcd members and load balancers that do not answer. Empty unless the others can be maintained without them: see ADR 25. */
+/** Returns the control planes, etcd members and load balancers that do not answer, or whose disk for etcd is not mounted. Empty unless the others can be maintained without them: see ADR 25. */
 export function downMinority(view: View): readonly HostId[] {
   const { machines, members } = view.desired;
   const core = machines.filter(({ role }) => role !== 'worker');
-  const [down, up] = [
-    core.filter(({ id }) => isUnreachable(view, id)),
-    core.filter(({ id }) => !isUnreachable(view, id)),
-  ];
+  const isDown = (id: HostId): boolean => isUnreachable(view, id) || isUnmounted(view, id);
+  const [down, up] = [core.filter(({ id }) => isDown(id)), core.filter(({ id }) => !isDown(id))];
   if (down.length === 0 || down.some(({ id }) => isInReboot(view, id))) return [];
-  const voting = members.filter(({ host }) => !isUnreachable(view, host));
+  const voting = members.filter(({ host }) => !isDown(host));
   const hasQuorum = members.length === 0 || voting.length >= quorumOf(members.length);
   const hasData = voting.every(({ host }) => holdsData(view, host) && lossOf(view, host) === null);
   const hasRoles = down.every(({ role }) => up.some((other) => other.role === role));

@@ -13,7 +13,7 @@ import { unitsProbe } from '../../src/facts/services.ts';
 import { imagesProbe, runtimeProbe, toolsProbe } from '../../src/facts/software.ts';
 import { type HostId, hostId, type RunId } from '../../src/model/ids.ts';
 import type { BuilderName } from '../../src/ports/command.ts';
-import { etcdDamage, etcdManifest, foundMember } from '../../src/ports/commands/etcd/etcd.ts';
+import { etcdDamage, etcdManifest, foundMember, missingMounts } from '../../src/ports/commands/etcd/etcd.ts';
 import { putBack } from '../../src/ports/commands/etcd/restore.ts';
 import {
   closeFile,
@@ -385,6 +385,7 @@ export const contractCases = {
   'cri-plugins': { play: async (s) => (await s.run(criPlugins(SOCKET))).stdout },
   'etcd-manifest': { play: manifests },
   'etcd-damage': { play: async (s) => (await s.run(etcdDamage('/var/lib/etcd'))).stdout },
+  'missing-mounts': { play: async (s) => (await s.run(missingMounts('/var/lib/etcd'))).stdout },
   'etcd-process': { play: async (s) => ask(s, etcdProcessProbe) },
   'lock-state': {
     play: async (s) => {

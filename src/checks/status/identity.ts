@@ -2,6 +2,9 @@ import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { type EtcdPhase, isBootstrapped } from '../../ports/vault.ts';
+import { isUnmounted, notMounted } from '../../state/etcd/missing-mount.ts';
+import { isToJoin } from '../../state/etcd/new-member.ts';
+import { returnedData } from '../../state/etcd/returned-data.ts';
 import { joinWords, sanitizedLine } from '../text.ts';
 import { GO_ON, lostData, recordOf, traces } from './data.ts';
 import { withoutQuorum } from './members.ts';
@@ -118,6 +121,15 @@ export const refusals: StatusCheck = (input) => {
   });
 };
 
+/** Finds disks of etcd that are not mounted. The cluster does not depend on a machine that has yet to join. */
+export const mounts: StatusCheck = ({ view, plan }) => [
+  ...view.desired.members.flatMap(({ host }) =>
+    notMounted(view, host).map((found) => (isToJoin(view, host) ? { ...found, severity: 'warning' as const } : found)),
+  ),
+  // The plan also names a member that cluster.yaml no longer lists, if the others need its data.
+  ...(plan.ok ? [] : plan.refusals.filter(({ code }) => code === 'safety.not-mounted')),
+];
+
 /** Finds etcd members that have lost their data, and that `apply` would replace. */
 export const replaceable: StatusCheck = ({ view, plan }) => {
   const { vault: fact } = view.facts;
@@ -125,7 +137,9 @@ export const replaceable: StatusCheck = ({ view, plan }) => {
   if (isRefused || fact.is !== 'known' || fact.value.is !== 'open') return [];
   return view.desired.members.flatMap(({ host }) => {
     const what = lostData(view, host);
-    return what === null ? [] : [finding('safety.data-gone', 'error', `${host}: ${what}`, { host })];
+    return what === null || isUnmounted(view, host)
+      ? []
+      : [finding('safety.data-gone', 'error', `${host}: ${what}`, { host })];
   });
 };
 
@@ -139,7 +153,7 @@ export const unopened: StatusCheck = ({ view }) => {
   const { members, cluster } = view.desired;
   const lost = members.flatMap(({ host }) => {
     const what = lostData(view, host);
-    return what === null ? [] : [{ host, what }];
+    return what === null || isUnmounted(view, host) ? [] : [{ host, what }];
   });
   const all = lost.length > 0 && lost.length === members.length;
   const gone = all
@@ -166,6 +180,8 @@ export const unopened: StatusCheck = ({ view }) => {
 export const clusterId: StatusCheck = ({ view, cluster }) => {
   const ours = view.desired.cluster.etcdClusterId;
   if (ours === null || !isBootstrapped(view.desired.cluster.phase)) return [];
+  const returned = returnedData(view);
+  if (returned !== null) return [{ ...returned, part: 'vault' }];
   const strangers = cluster.clusterIds.filter((id) => id !== ours);
   if (strangers.length === 0) return [];
   const message = `etcd members report the cluster ID ${strangers.join(', ')}, but the vault records the ID ${ours}`;

@@ -22,7 +22,7 @@ import { databaseSize, uncompacted } from './database.ts';
 import { room } from './disk-space.ts';
 import { dnsService } from './dns-service.ts';
 import { drift } from './drift.ts';
-import { clusterId, founding, refusals, replaceable, unopened, vault } from './identity.ts';
+import { clusterId, founding, mounts, refusals, replaceable, unopened, vault } from './identity.ts';
 import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
 import { login } from './login.ts';
@@ -64,6 +64,7 @@ export const statusChecks = {
   vault: (input) => vault(input).map((found) => ({ ...found, part: 'vault' })),
   founding,
   clusterId,
+  mounts,
   refusals,
   replaceable,
   unopened,

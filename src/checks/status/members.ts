@@ -5,6 +5,7 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { damageOf, lossOf } from '../../state/etcd/lost-member.ts';
+import { isUnmounted, notMounted } from '../../state/etcd/missing-mount.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import type { Symptom } from '../causes.ts';
@@ -41,7 +42,10 @@ export const membersDown: StatusCheck = (input) => {
       // The member is skipped if its machine is unreachable, because another finding already reports that.
       if (!reached || cluster.quorum.held === null) return [];
       const message = `cannot tell whether member ${member.host} is healthy: ${joinWords(member.problems, 3)}`;
-      const details = { host: member.host, ...(isSlow(view, member.host) ? { action: LOOK_AT_IT } : {}) };
+      const details = {
+        host: member.host,
+        ...(isSlow(view, member.host) ? { action: lookAtIt(input, member.host) } : {}),
+      };
       return [finding('status.member-unknown-health', 'error', message, details)];
     }
     return [illMember(input, member.host, member.problems)];
@@ -101,12 +105,15 @@ function heardIn(input: StatusInput): Heard {
 
 function spoiltMembers({ view }: StatusInput): HostId[] {
   return view.desired.members.flatMap(({ host }) =>
-    (lostData(view, host) ?? damageOf(view, host)) === null ? [] : [host],
+    (lostData(view, host) ?? damageOf(view, host)) === null || isUnmounted(view, host) ? [] : [host],
   );
 }
 
 /** Returns the next step for an etcd without a quorum. A restore is advised only if too few members have their data, or may never return. */
 export function withoutQuorum(input: StatusInput): string {
+  const { view } = input;
+  const [missing] = view.desired.members.flatMap(({ host }) => (isToJoin(view, host) ? [] : notMounted(view, host)));
+  if (missing !== undefined) return missing.action;
   const { voters, needed } = input.cluster.quorum;
   const spoilt = spoiltMembers(input);
   if (voters - spoilt.length < needed) return spoilt.length < voters ? `${RESTORE} ${FROM_MEMBER}` : RESTORE;
@@ -118,8 +125,14 @@ export function withoutQuorum(input: StatusInput): string {
   return `Bring back ${joinWords(away)}: etcd then continues by itself. Only if the disks are permanently lost, run keelson restore --from-member${destroyed}, and then remove the machines from cluster.yaml.`;
 }
 
-const LOOK_AT_IT =
-  'etcd runs there, but did not answer in time. It does not answer before it has found the other members. Read its log.';
+/** A member whose old disk is back after a restore never answers, so only its log tells that it has the data of another cluster. */
+function lookAtIt({ view, cluster }: StatusInput, host: HostId): string {
+  const look =
+    'etcd runs there, but did not answer in time. It does not answer before it has found the other members. Read its log.';
+  const { dataDir } = view.desired.config.spec.etcd;
+  const rejoin = `If it reports a cluster ID mismatch, the data is from before a restore: move ${dataDir}/member out of that directory on ${host}, and run keelson apply.`;
+  return cluster.quorumSeen ? `${look} ${rejoin}` : look;
+}
 
 /** Whether etcd runs and accepts connections, but does not answer in time. In that case SSH port forwarding is not the cause of the failure. */
 function isSlow({ facts }: StatusInput['view'], host: HostId): boolean {

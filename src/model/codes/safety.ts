@@ -86,6 +86,11 @@ export const safetyCodes = {
     when: 'This copy of the vault is out of date. The machines or the backup show a change that the vault has no record of, such as the creation of the cluster, a restore or an added machine.',
     action: 'Restore the newest copy of the vault directory. If there is none, run keelson vault recover.',
   },
+  'safety.not-mounted': {
+    exit: 5,
+    when: 'The data directory of etcd on a machine belongs on a disk that /etc/fstab or an enabled mount unit names, but this disk is not mounted. The data may still be there.',
+    action: 'Mount the disk. If it is lost, take it out of /etc/fstab, or disable its mount unit.',
+  },
   'safety.data-gone': {
     exit: 5,
     when: 'An etcd member has lost its data. keelson refuses to start the member with an empty data directory.',

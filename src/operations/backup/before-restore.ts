@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { restoredOn } from '../../state/etcd/restored-on.ts';
+import { returnedData } from '../../state/etcd/returned-data.ts';
 import { type BackupContext, type BackupRequest, createBackup } from './create.ts';
 
 /** The backup that was made before a restore. */
@@ -28,7 +29,7 @@ export async function saveBefore(
   signal: AbortSignal,
   folder = '.',
 ): Promise<SavedBefore | null> {
-  const isWayBack = !undoes && restoredOn(view) === undefined;
+  const isWayBack = !undoes && (restoredOn(view) === undefined || returnedData(view) !== null);
   const out = join(folder, savedName(view.desired.cluster.name, context.ports.clock.now(), isWayBack));
   try {
     return { file: (await createBackup(context, { ...request, out, force: false }, signal)).file, isWayBack };

@@ -40,7 +40,7 @@ export interface BackupRequest {
   force: boolean;
   /** The text of cluster.yaml. It is stored with the data. */
   configuration: string;
-  /** Receives a warning if the backup lacks a file that cluster.yaml names. */
+  /** Receives a warning if the backup lacks a file that cluster.yaml names, or if its data is not of the vault's etcd cluster. */
   note?: (text: string) => void;
   onProgress?: (progress: { member: HostId; bytes: number; ofBytes: number }) => void;
 }
@@ -87,7 +87,11 @@ export async function createBackup(
   const { identity } = facts.vault.value;
   const { endpoint, status, revision, snapshot, partial } = await begin(context, view, signal);
   const origin = { createdAt: at, member: endpoint.host, etcdVersion: status.version, revision };
-  const note = noteOf(subject, view, identity, origin);
+  const note = { ...noteOf(subject, view, identity, origin), etcdClusterId: status.clusterId };
+  if (status.clusterId !== (identity.etcd.clusterId ?? status.clusterId))
+    request.note?.(
+      `Warning: ${endpoint.host} has the data of etcd cluster ${status.clusterId}, and the vault has ${identity.etcd.clusterId}.`,
+    );
   const { configuration, onProgress } = request;
   const files = await filesFor(context, request.note);
   const parts = { note, snapshot, recipients, configuration, onProgress, ...files };
@@ -165,18 +169,25 @@ export async function writeArchive(
   return { file, ...rest, sizeBytes: (await stat(file)).size, databaseBytes: snapshot.sizeBytes };
 }
 
-/** Starts a snapshot on a healthy member. If there is none, any member of this cluster that answers may deliver it. */
+/**
+ * Starts a snapshot on the best members that answer. Healthy members come first, then those that have a quorum as another cluster than the vault's, because
+ * clients use their data. Without any quorum, members of the vault's cluster are preferred.
+ */
 function begin({ ports }: BackupContext, view: View, signal: AbortSignal): Promise<Begun> {
   const { desired, facts } = view;
-  const { etcdClusterId } = desired.cluster;
-  const healthy = desired.members.filter(({ host }) => memberHealth(view, host) === null);
-  const hasQuorum = healthy.length > 0;
-  const candidates = (hasQuorum ? healthy : desired.members).flatMap((member) => {
-    const status = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(member.host)?.status : undefined;
-    if (status?.is !== 'ok' || (etcdClusterId !== null && status.value.clusterId !== etcdClusterId)) return [];
-    return [{ name: member.name, endpoint: clientEndpoint(desired, member), status: status.value }];
+  const leaving = desired.leaving.flatMap(({ member, replaced }) => (member === null || replaced ? [] : [member]));
+  const answering = [...desired.members, ...leaving].flatMap((member) => {
+    const own = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(member.host) : undefined;
+    if (own?.status.is !== 'ok' || own.status.value.isLearner) return [];
+    const status = own.status.value;
+    const isOurs = status.clusterId === (desired.cluster.etcdClusterId ?? status.clusterId);
+    const hasQuorum = isOurs ? memberHealth(view, member.host) === null : own.linearizableRead.is === 'ok';
+    return [{ name: member.name, endpoint: clientEndpoint(desired, member), status, isOurs, hasQuorum }];
   });
-  return snapshotOfBest(ports.etcd, candidates, whySilent(view), signal, hasQuorum);
+  const hasQuorum = answering.some((one) => one.hasQuorum);
+  const able = answering.filter((one) => one.hasQuorum === hasQuorum);
+  const ours = able.filter(({ isOurs }) => isOurs);
+  return snapshotOfBest(ports.etcd, ours.length > 0 ? ours : able, whySilent(view), signal, hasQuorum);
 }
 
 /** Returns why no member of etcd answers: the problem of the first member that was asked. */

@@ -1,4 +1,6 @@
+import type { View } from '../../facts/types.ts';
 import type { Intent } from '../../plan/types.ts';
+import { returnedData } from '../../state/etcd/returned-data.ts';
 import { withDiskSpace } from '../backup/disk-space.ts';
 import { refuseQuorum } from '../backup/from-member.ts';
 import { isGone, planRebirth } from '../backup/rebuild-cluster.ts';
@@ -9,7 +11,7 @@ import type { Context } from '../open/context.ts';
 import { planReport } from '../reports/plan-report.ts';
 import { type MadePlan, makePlan, planOf, runPlan, withoutDead } from '../run/run.ts';
 import type { Target } from '../target.ts';
-import type { PlannedRun, Restorer } from './restorer.ts';
+import type { PlannedBackup, PlannedRun, Restorer } from './restorer.ts';
 
 /** Returns the functions that implement a restore for a cluster of machines. */
 export function machinesRestorer(context: Context, deps: OperationDeps, reopen: () => Promise<Target>): Restorer {
@@ -21,6 +23,10 @@ export function machinesRestorer(context: Context, deps: OperationDeps, reopen: 
     run: (approved) => (operator, request) =>
       runPlan(subject, ports, operator, { ...request, intent, approved, seen: view }, deps.policy),
   });
+  const saving =
+    (view: View): PlannedBackup['saveFirst'] =>
+    ({ note: _note, ...asked }, limit) =>
+      deps.saveBeforeRestore(context, view, { ...asked, configuration }, limit);
   return {
     lastSaved: () => deps.lastSaved(subject.config.metadata.name),
     plan: async (request, signal) => {
@@ -37,12 +43,15 @@ export function machinesRestorer(context: Context, deps: OperationDeps, reopen: 
         is: 'restore',
         ...toRun(intent, { view, result: withFindings(made.result, found.map(asWarning)) }),
         createdAt: intent.backup.createdAt,
-        saveFirst: ({ note: _note, ...asked }, limit) =>
-          deps.saveBeforeRestore(context, view, { ...asked, configuration }, limit),
+        saveFirst: saving(view),
       };
     },
     machines: {
-      planOldData: async (kind, signal) => toRun({ kind }, await make({ kind }, signal)),
+      planOldData: async (kind, signal) => {
+        const made = await make({ kind }, signal);
+        const isBack = made.result.ok && returnedData(made.view) !== null;
+        return { ...toRun({ kind }, made), ...(isBack ? { saveReturned: saving(made.view) } : {}) };
+      },
       planSurvivors: async (intent, signal) => {
         const made = await make(intent, signal);
         if (made.result.ok) refuseQuorum(made.view);

@@ -44,6 +44,7 @@ export async function restore(target: Target, request: RestoreTargetRequest): Pr
       return restoreFile(restorer, await saveSurvivor(machines, job), { ...job, skipBackup: true });
     // An interrupted restore has moved the old data aside. That data can be put back, unless etcd has run with other data since.
     const back = job.undo === true ? await reading(machines.planOldData('put-back', signals.cancel)) : null;
+    if (back?.saveReturned !== undefined) return restoreFile(restorer, await saveServed(back.saveReturned, job), job);
     if (back !== null && planOf(back.report.result).steps.length > 0) {
       const consequence = 'The cluster continues with the data that it had when the restore stopped it.';
       if ((await run(back, consequence, { isPart: true }, job)) === null) return null;
@@ -187,6 +188,18 @@ function withoutReturn(error: KeelsonError, state: string, { destroyed, commandL
 async function discardOld({ planOldData }: MachinesRestorer, job: Job): Promise<RunReport | null> {
   const planned = await job.reading(planOldData('discard-old', job.signals.cancel));
   return run(planned, 'This cannot be undone.', {}, job);
+}
+
+/**
+ * Backs up the data from before the last restore, which etcd serves again. Returns the path of the backup. The data is kept by restoring it, because clients
+ * have seen the higher revisions of the last restore, and would miss changes with lower ones.
+ */
+async function saveServed(save: PlannedBackup['saveFirst'], job: Job): Promise<string> {
+  const { note, reading, signals } = job;
+  const saved = await reading(save({ undoes: false, note, ...progressOf(job) }, signals.cancel));
+  if (saved === null) throw new KeelsonError('backup.member', 'etcd did not deliver the data that it serves');
+  note(`etcd serves the data from before the last restore. keelson has saved it in ${saved.file}, and restores that.`);
+  return saved.file;
 }
 
 /** Backs up an etcd that has lost its quorum, from the member with the most recent Raft log. Returns the path of the backup. */

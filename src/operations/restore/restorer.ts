@@ -17,7 +17,7 @@ export interface Restorer {
 
 export interface MachinesRestorer {
   /** Makes a plan to put back or to delete the old etcd data that was moved aside during earlier restores. */
-  readonly planOldData: (kind: 'put-back' | 'discard-old', signal: AbortSignal) => Promise<PlannedRun>;
+  readonly planOldData: (kind: 'put-back' | 'discard-old', signal: AbortSignal) => Promise<PlannedOldData>;
   /** Plans to start or to end temporary etcd processes on copies of the members' data. Rejects if etcd has a quorum. */
   readonly planSurvivors: (intent: IntentOf<'survivors'>, signal: AbortSignal) => Promise<PlannedSurvivors>;
   /** Opens the cluster again, because a restore can change which machines the vault records. */
@@ -25,6 +25,11 @@ export interface MachinesRestorer {
 }
 
 export type PlannedRun = Pick<Planned, 'report' | 'locked' | 'run'>;
+
+export interface PlannedOldData extends PlannedRun {
+  /** Set if etcd already serves the data from before the last restore. Saves that data. */
+  readonly saveReturned?: PlannedBackup['saveFirst'];
+}
 
 export interface SaveRequest extends Pick<BackupRequest, 'onProgress'> {
   /** Whether this restore undoes an earlier one. */

@@ -1,6 +1,7 @@
 import { refusal } from '../../model/finding.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
+import { notMounted } from '../../state/etcd/missing-mount.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import type { SafetyRule } from '../types.ts';
@@ -15,6 +16,8 @@ export const dataGone: SafetyRule = (step, view) => {
   if (data === undefined)
     return [refusal('safety.unknown-fact', `etcd’s data directory on ${step.on} could not be inspected`, step.on)];
   if (data.is === 'data') return [];
+  const missing = notMounted(view, step.on);
+  if (missing.length > 0) return missing;
   return [
     refusal(
       'safety.data-gone',

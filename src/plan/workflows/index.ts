@@ -18,6 +18,7 @@ import { rotationInEndpointChange } from '../refusals/changes/endpoint-change.ts
 import { networkPending } from '../refusals/changes/network-change.ts';
 import { relocationPending, withRelocation } from '../refusals/changes/relocation.ts';
 import { missedMembers } from '../refusals/etcd/missed-members.ts';
+import { mountsBeforeRestore } from '../refusals/etcd/missing-mounts.ts';
 import { beingAdopted, changedSinceAdopt } from '../refusals/ownership/adoption.ts';
 import { duplicateHosts } from '../refusals/ownership/duplicate-hosts.ts';
 import { foreignControlPlanes, foreignNodes } from '../refusals/ownership/foreign-nodes.ts';
@@ -30,7 +31,7 @@ import { rotateKeys } from '../refusals/rotation/rotate-keys.ts';
 import type { PlanRefusal } from '../refusals/types.ts';
 import { readOnlyHosts, unreachableHosts } from '../refusals/unreachable-hosts.ts';
 import { awaitedOnWorkers } from '../refusals/upgrade/awaited-programs.ts';
-import { oldVault } from '../refusals/vault/old-vault.ts';
+import { oldVault, outdatedCopy } from '../refusals/vault/old-vault.ts';
 import { settingWarnings } from '../setting-warnings.ts';
 import type { Stage } from '../stage.ts';
 import type { Intent, IntentOf } from '../types.ts';
@@ -114,7 +115,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     warnings: restoreWarnings,
   },
   survivors: {
-    refusals: [duplicateHosts, ownership, oldVault],
+    refusals: [duplicateHosts, ownership, mountsBeforeRestore, oldVault],
     stages: (view, intent) => [{ view, candidates: survivorCandidates(view, intent) }],
   },
   revoke: {
@@ -162,7 +163,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     stages: (view) => [{ view, candidates: discardCandidates(view) }],
   },
   'put-back': {
-    refusals: [duplicateHosts, ownership, foreignControlPlanes, oldVault, missedMembers],
+    refusals: [duplicateHosts, ownership, mountsBeforeRestore, foreignControlPlanes, outdatedCopy, missedMembers],
     stages: (view) => [{ view, candidates: putBackCandidates(view) }],
   },
 };

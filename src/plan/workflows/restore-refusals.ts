@@ -8,6 +8,7 @@ import { unsafeBootstrap } from '../refusals/etcd/bootstrap.ts';
 import { initialMembers } from '../refusals/etcd/initial-members.ts';
 import { lostData } from '../refusals/etcd/lost-data.ts';
 import { lostQuorum } from '../refusals/etcd/lost-quorum.ts';
+import { missingMounts, mountsBeforeRestore } from '../refusals/etcd/missing-mounts.ts';
 import { removedMembers } from '../refusals/etcd/removed-members.ts';
 import { restartFounding } from '../refusals/etcd/restart-founding.ts';
 import { missedVoters, unknownMembers } from '../refusals/etcd/unknown-members.ts';
@@ -20,6 +21,7 @@ import { unreachableControlPlanes } from '../refusals/unreachable-control-planes
 import { unreachableHosts } from '../refusals/unreachable-hosts.ts';
 import { upgradeAfterRestore, upgradeMembers } from '../refusals/upgrade/upgrade-members.ts';
 import { oldCluster } from '../refusals/vault/old-cluster.ts';
+import { oldVault, outdatedCopy } from '../refusals/vault/old-vault.ts';
 import type { IntentOf } from '../types.ts';
 import { applyRefusals } from './apply/refusals.ts';
 
@@ -30,6 +32,7 @@ type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
  */
 const CURED: readonly unknown[] = [
   unreachableHosts,
+  missingMounts,
   foreignNodes,
   unsafeBootstrap,
   initialMembers,
@@ -51,6 +54,7 @@ const CURED: readonly unknown[] = [
  */
 const ofApply = applyRefusals
   .filter((refuses) => !CURED.includes(refuses))
+  .map((refuses) => (refuses === oldVault ? outdatedCopy : refuses))
   .map(
     (refuses): RestoreRefusal =>
       (view, { backup }) =>
@@ -65,6 +69,7 @@ function withoutEncryption(view: View): View {
 }
 
 export const restoreRefusals: readonly RestoreRefusal[] = [
+  mountsBeforeRestore,
   restore,
   foreignControlPlanes,
   ...ofApply,

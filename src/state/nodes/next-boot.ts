@@ -5,6 +5,7 @@ import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { joinWords, sanitizedLine } from '../../model/text.ts';
+import { hiddenAtBoot } from '../etcd/missing-mount.ts';
 
 /** Finds settings and services that work on a machine now, but will not work after its next boot. */
 export function nextBoot({ desired, facts }: View, host: HostId): readonly Finding[] {
@@ -15,6 +16,7 @@ export function nextBoot({ desired, facts }: View, host: HostId): readonly Findi
   return [
     ...bootObstacles(host, machine.value, { failsOnSwap, isNode: desired.nodes.some((node) => node.host === host) }),
     ...(hasContainerd ? notEnabled(host, CONTAINERD, units.value.get(CONTAINERD)) : []),
+    ...hiddenAtBoot({ desired, facts }, host),
   ];
 }
 

@@ -3,6 +3,7 @@ import type { Member } from '../../desired/types.ts';
 import { exitReason } from '../../diagnosis/exit-reason.ts';
 import { clientEndpoint } from '../../facts/etcd.ts';
 import type { View } from '../../facts/types.ts';
+import { adviceOf } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { runRead } from '../../ports/answer.ts';
@@ -16,6 +17,7 @@ import { manifestCommand } from '../../render/manifest.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { countsInVain, lossOf } from '../../state/etcd/lost-member.ts';
 import { hasManifest, memberHealth } from '../../state/etcd/member-health.ts';
+import { notMounted } from '../../state/etcd/missing-mount.ts';
 import { isMember } from '../../state/etcd/new-member.ts';
 import { factOf } from '../../state/fact.ts';
 import { kubeletUnit } from '../kubernetes/kubelet/restart-kubelet.ts';
@@ -41,6 +43,9 @@ const LOOK_MS = 3_000;
 export async function joinMember(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const { desired } = view;
   const self = memberOf(view, on);
+  // The disk may have been unmounted since the plan was made.
+  const [missing] = notMounted(view, on);
+  if (missing !== undefined) throw new KeelsonError(missing.code, missing.message, { host: on, ...adviceOf(missing) });
   // The join needs another healthy member to send its requests to. Members that a later step removes are considered too, because one of them may be the only
   // healthy one.
   const leaving = desired.leaving.flatMap(({ member, replaced }) => (member === null || replaced ? [] : [member]));

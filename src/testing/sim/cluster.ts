@@ -20,7 +20,7 @@ import type { KubeadmPlace } from './kubeadm-places.ts';
 import { type Away, SimLinks } from './links.ts';
 import { SimMachine } from './machine.ts';
 import { installSoftware, learnArtefacts } from './machine-software.ts';
-import { mountDisk, unmountDisk } from './mounts.ts';
+import { fstabLineOf, mountDisk, unmountDisk } from './mounts.ts';
 import { simPorts } from './ports.ts';
 import { type ProcessOptions, type SimProcess, SimProcesses } from './process.ts';
 import { type Rng, rng } from './random.ts';
@@ -266,7 +266,7 @@ export class SimCluster {
   powerOn(id: HostId): void {
     const machine = this.machines.get(id);
     if (machine === undefined || machine.up || this.destroyed.has(id)) return;
-    mountDisk(machine);
+    if (fstabLineOf(machine) > 0) mountDisk(machine);
     boot(machine, this.clock.wallMs());
     this.#heldUntil.delete(id);
     this.note(`${id} is up`);

@@ -558,9 +558,11 @@ export class SimEtcd {
     const path = `${flag('data-dir')}${WAL}`;
     const marker = `wal ${this.#generation}`;
     machine.putFile(path, marker, '600', now);
+    // A member that joins others founds nothing, even if an old disk has meanwhile brought an earlier cluster back.
+    if (![...this.#data.values()].some(({ clusterId }) => clusterId === data.clusterId))
+      this.clusterIds.add(data.clusterId);
     this.#data.set(machine.id, { ...data, path, marker });
     this.#runs = null;
-    this.clusterIds.add(data.clusterId);
     return true;
   }
 

@@ -1,6 +1,6 @@
 import type { SimMachine } from './machine.ts';
 
-export const FSTAB = '/etc/fstab';
+const FSTAB = '/etc/fstab';
 
 /** Unmounts the disk at `path`, which counts as having always been a mount in /etc/fstab. The directory of the root disk appears in its place. */
 export function unmountDisk(machine: SimMachine, path: string, now: number): void {
@@ -18,6 +18,21 @@ export function mountDisk(machine: SimMachine): void {
   if (machine.unmounted === null) return;
   exchange(machine, machine.unmounted);
   machine.unmounted = null;
+}
+
+/** Returns the number of the line in /etc/fstab that has the unmounted disk; 0 if no line has it any more. */
+export function fstabLineOf({ files, unmounted }: SimMachine): number {
+  const lines = (files.get(FSTAB)?.content ?? '').split('\n');
+  return lines.findIndex((line) => !line.startsWith('#') && line.includes(` ${unmounted} `)) + 1;
+}
+
+/** Does what `sed -i 'Ns/^/#/' /etc/fstab` does. Returns false for any other command. */
+export function editFstab(machine: SimMachine, command: string): boolean {
+  const number = Number(/^sed -i '(\d+)s\/\^\/#\/' \/etc\/fstab$/.exec(command)?.[1] ?? 0);
+  if (number === 0) return false;
+  const lines = (machine.files.get(FSTAB)?.content ?? '').split('\n');
+  machine.alter(FSTAB, { content: lines.map((line, n) => (n + 1 === number ? `#${line}` : line)).join('\n') });
+  return true;
 }
 
 function exchange(machine: SimMachine, path: string): void {

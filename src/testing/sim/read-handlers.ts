@@ -18,6 +18,7 @@ import { patchedPod, patchesOf, simulateKubeadm } from './kubeadm.ts';
 import { readKubeadmConfig } from './kubeadm-config.ts';
 import { componentManifest } from './kubeadm-phases.ts';
 import type { SimMachine } from './machine.ts';
+import { fstabLineOf } from './mounts.ts';
 import { openPorts } from './open-ports.ts';
 import { dropInsOf, execStartOf, fragmentOf, loadedText, needsReload, unitOf } from './systemd.ts';
 import { etcdTagOf, imagesOfKubeadm, refusedByKubeadm } from './versions.ts';
@@ -248,6 +249,10 @@ export const readHandlers = {
     const [data, { lastLine }] = [etcd.data(m.id), etcd.corruption];
     const isDamaged = data !== undefined && etcd.corruption.isUnreadable(data.memberId);
     return ok(isDamaged && new RegExp(args(c)[0] ?? '').test(lastLine) ? `${lastLine}\n` : '');
+  },
+  'missing-mounts': (m, c) => {
+    const line = m.unmounted === args(c)[0] ? fstabLineOf(m) : 0;
+    return ok(line === 0 ? '' : `boot|${line}|${m.unmounted}\n`);
   },
   'listening-ports': (m, _c, world) => ok(text(listeners(m, world))),
   'disk-space': (m, c) => {

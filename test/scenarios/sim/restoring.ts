@@ -13,6 +13,7 @@ import type { BackupToRestore } from '../../../src/plan/types.ts';
 import type { RestoreIntent } from '../../../src/plan/workflows/restore.ts';
 import type { EtcdEndpoint } from '../../../src/ports/etcd-admin.ts';
 import { restoredOn } from '../../../src/state/etcd/restored-on.ts';
+import { returnedData } from '../../../src/state/etcd/returned-data.ts';
 import { backupKeysOf } from '../../../src/state/keys/backup-keys.ts';
 import { survivorEndpoint } from '../../../src/steps/etcd/survivor.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
@@ -215,7 +216,7 @@ export class Restores {
     const sim = this.#sim;
     return {
       saveBeforeRestore: async ({ ports }, view) => {
-        if (restoredOn(view) !== undefined) return null;
+        if (restoredOn(view) !== undefined && returnedData(view) === null) return null;
         const saved = await saveFrom(sim, ports, view, writtenNow(sim));
         this.#wayBack = saved ?? this.#wayBack;
         return saved === null ? null : { file: saved.backup.file, isWayBack: true };

@@ -18,12 +18,15 @@ import { situationOf } from '../../../state/situation.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
 import { initialMembers, membersMayHaveStarted } from './initial-members.ts';
+import { unlessUnmounted } from './missing-mounts.ts';
 
 /**
  * Refuses the plan when etcd members of a bootstrapped cluster have lost their data and cannot be replaced. keelson never starts or bootstraps a member again
  * after its data is lost. `apply` replaces the member instead, but this is possible only while the other members have a quorum.
  */
-export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
+export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => unlessUnmounted(view, lossesIn(view, intent));
+
+function lossesIn(view: View, intent: IntentOf<'apply'>): readonly Finding[] {
   if (!isBootstrapped(view.desired.cluster.phase)) return intent.restartFounding === true ? [] : lostFounders(view);
   // A machine that has never been an etcd member has lost no data. The refusal `initialMembers` reports such a machine.
   if (initialMembers(view, intent).length > 0) return [];
@@ -38,7 +41,7 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   // The quorum check is skipped if the plan only replaces etcd's damaged or expired certificates. keelson cannot read etcd's member list until they are
   // replaced. That plan starts no member, and the next one has this check.
   return situationOf(view).etcd === 'needs-certificates' ? [] : withoutQuorum(view, losses);
-};
+}
 
 interface Losses {
   /** The etcd members that cluster.yaml lists. */

@@ -10,6 +10,7 @@ import { holdsData, presentMembers, voters } from '../../../state/etcd/new-membe
 import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
+import { unlessUnmounted } from './missing-mounts.ts';
 
 /**
  * Refuses when etcd has no quorum, and could regain it only with members that do not answer, and that cluster.yaml no longer lists. keelson repairs only
@@ -32,7 +33,7 @@ export const lostQuorum: PlanRefusal<IntentOf<'apply'>> = (view) => {
   const destroyed = gone.length === 0 ? '' : `, with ${gone.map(({ host }) => `--destroyed ${host}`).join(' ')}`;
   const message = `etcd has no quorum without machines that do not answer, and that cluster.yaml does not list: ${names.join(', ')}`;
   const action = `Bring enough of these machines back with their disks. If they are permanently lost, restore a backup: keelson restore${destroyed}.`;
-  return [{ ...refusal('safety.quorum', message, away[0]?.host), action }];
+  return unlessUnmounted(view, [{ ...refusal('safety.quorum', message, away[0]?.host), action }]);
 };
 
 /** Refuses if the quorum needs leaving members whose machine answers while their etcd does not, as after their certificates have expired. */

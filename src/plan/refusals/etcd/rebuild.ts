@@ -11,6 +11,7 @@ import { backupRefusals } from '../backup.ts';
 import type { PlanRefusal } from '../types.ts';
 import { oldCluster } from '../vault/old-cluster.ts';
 import { oldVault } from '../vault/old-vault.ts';
+import { mountsBeforeRestore } from './missing-mounts.ts';
 
 type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
 
@@ -69,6 +70,7 @@ const newerVersion: RestoreRefusal = (view) => {
  * then creates the cluster with an `apply`, whose own checks run when that `apply` is planned.
  */
 export const rebuildRefusals: readonly RestoreRefusal[] = [
+  mountsBeforeRestore,
   heldElsewhere,
   oldVault,
   ...backupRefusals,

@@ -9,6 +9,7 @@ import { isStolen } from '../../../ports/history.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { unfinishedAdoption } from '../../../state/adoption/adoption.ts';
 import { restoredOn } from '../../../state/etcd/restored-on.ts';
+import { returnedData, servedClusters } from '../../../state/etcd/returned-data.ts';
 import { clustersAside, hasUnused, isBetween } from '../../../state/etcd/set-aside-data.ts';
 import { factIfKnown, factOf } from '../../../state/fact.ts';
 import { historyOf, historyOn } from '../../../state/history.ts';
@@ -19,11 +20,17 @@ import type { PlanRefusal } from '../types.ts';
 import { oldKeys } from './old-keys.ts';
 import { outdatedEtcdCa } from './outdated-etcd-ca.ts';
 
+/** Refuses unless the vault fits the cluster: the vault is an outdated copy, or etcd serves the data from before the last restore. */
+export const oldVault: PlanRefusal = (view, intent) => {
+  const outdated = outdatedCopy(view, intent);
+  return outdated.length > 0 ? outdated : [returnedData(view) ?? []].flat();
+};
+
 /**
  * Refuses an outdated copy of the vault: one that was made before the last restore, a key rotation or `keelson release`. For example, a restore gives the
  * machines a new etcd cluster id. With the outdated vault, keelson would compare their data with a cluster that no longer exists.
  */
-export const oldVault: PlanRefusal = (view) => {
+export const outdatedCopy: PlanRefusal = (view) => {
   const { cluster, machines, leaving } = view.desired;
   const { etcdClusterId: present, phase } = cluster;
   if (!isBootstrapped(phase) || present === null) return [];
@@ -34,7 +41,8 @@ export const oldVault: PlanRefusal = (view) => {
     ...oldEncryption(view),
     ...oldHistory(view),
   ].slice(0, 1);
-  if (rotated.length > 0) return rotated;
+  // The vault is not outdated if old data has returned, and a restore resolves that state.
+  if (rotated.length > 0 || returnedData(view) !== null) return rotated;
   const isEnded = (host: HostId): boolean => clustersAside(view, host).includes(present);
   const listed = machines.map(({ id }) => id);
   const all = [
@@ -84,19 +92,14 @@ function restoredElsewhere(view: View, present: string): Finding[] {
  * out. Their data has the restore’s marker, which shows that the vault is not outdated.
  */
 function servedInstead(
-  { facts, desired }: View,
+  view: View,
   present: string,
   ended: ReadonlySet<string>,
 ): readonly { host: HostId; id: string }[] {
-  const endpoints = facts.etcd.is === 'known' ? [...facts.etcd.value.endpoints] : [];
-  const served = endpoints.flatMap(([host, { status, linearizableRead }]) =>
-    status.is === 'ok' && linearizableRead.is === 'ok' && desired.members.some((member) => member.host === host)
-      ? [{ host, id: status.value.clusterId }]
-      : [],
-  );
+  const served = servedClusters(view);
   if (served.some(({ id }) => id === present)) return [];
   return served.filter(({ host, id }) => {
-    const data = factIfKnown(facts, host, 'etcdData');
+    const data = factIfKnown(view.facts, host, 'etcdData');
     return !ended.has(id) && data !== undefined && data.insteadOf !== present;
   });
 }

@@ -29,7 +29,8 @@ export function candidatesWithout(view: View, down: readonly HostId[]): readonly
   revokeRights(view, writable, add);
   const members = view.desired.members.flatMap(({ host }) => (down.includes(host) ? [] : [host]));
   const repaired = repairCertificates(view, members, claims([], add), add);
-  const { issued, renew } = renewals(view, joinedControlPlanes(view), [...writable, ...repaired.values()], add);
+  const controlPlanes = joinedControlPlanes(view).filter(({ host }) => !down.includes(host));
+  const { issued, renew } = renewals(view, controlPlanes, [...writable, ...repaired.values()], add);
   const renewed = renew(
     members.filter((on) => !repaired.has(on)),
     issued,

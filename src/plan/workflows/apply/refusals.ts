@@ -17,6 +17,7 @@ import { initialMembers } from '../../refusals/etcd/initial-members.ts';
 import { joiningData } from '../../refusals/etcd/joining-data.ts';
 import { lostData } from '../../refusals/etcd/lost-data.ts';
 import { lostQuorum } from '../../refusals/etcd/lost-quorum.ts';
+import { missingMounts } from '../../refusals/etcd/missing-mounts.ts';
 import { removedMembers } from '../../refusals/etcd/removed-members.ts';
 import { restartFounding } from '../../refusals/etcd/restart-founding.ts';
 import { unknownMembers } from '../../refusals/etcd/unknown-members.ts';
@@ -45,6 +46,7 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   newMistakes,
   duplicateHosts,
   ownership,
+  missingMounts,
   oldVault,
   replaced,
   foreignNodes,

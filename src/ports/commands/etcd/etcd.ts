@@ -89,6 +89,11 @@ export function etcdDamage(dataDir: string): ReadCommand {
   return readCommand('etcd-damage', script(text, [DAMAGE.join('|'), dataDir]));
 }
 
+/** Prints the mounts at or above the directory that /etc/fstab or an enabled mount unit has, but that are not mounted. */
+export function missingMounts(directory: string): ReadCommand {
+  return readCommand('missing-mounts', script(shellFile(import.meta.url, './missing-mounts.sh'), [directory]));
+}
+
 /**
  * A new etcd member first runs in a separate container, without the kubelet. This command prints that member's last log lines if it has exited, and nothing
  * while it runs.
