@@ -9,6 +9,7 @@ import { KUBERNETES_CA } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
 import { dnsEndpoints } from './kubeadm-inert.ts';
 import { KUBELET_CONFIG } from './kubelet.ts';
+import { LOGGED } from './network-pods.ts';
 import { evictPod, removePod } from './pods.ts';
 import type { InProcess } from './ports.ts';
 
@@ -119,7 +120,9 @@ export function simKubeApi(own: InProcess, borrowed?: { ca: string }): KubeApi {
     podLog: (call, { namespace, name }) =>
       verb(`log ${name}`, call, (store) => {
         const pod = store.find({ apiVersion: 'v1', kind: 'Pod', namespace, name });
-        return pod === undefined ? ({ is: 'absent' } as const) : ({ is: 'ok', text: '' } as const);
+        return pod === undefined
+          ? ({ is: 'absent' } as const)
+          : ({ is: 'ok', text: pod.metadata.annotations?.[LOGGED] ?? '' } as const);
       }),
     // Nobody approves the request of a kubelet that asks the cluster for its serving certificate.
     kubeletHealth: (call, node) =>

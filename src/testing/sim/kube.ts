@@ -17,6 +17,7 @@ import { KubeStore } from './kube-store.ts';
 import { completeRecorded } from './kubeadm-inert.ts';
 import { KUBECONFIG, KUBELET_CERTIFICATE, kubeconfigText, type SimKubelet, type SimLogin } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
+import { NetworkPods } from './network-pods.ts';
 import { outlineOf } from './outline.ts';
 import { PODS_MOVE_MS } from './pod-cgroups.ts';
 import { settlePods, showStaticPod } from './pods.ts';
@@ -145,6 +146,10 @@ export class SimKube {
   readonly deadBalancers = new Set<string>();
   #virtualIps: readonly string[] = [];
   #givenUp: ReadonlySet<string> = new Set();
+  readonly networkPods = new NetworkPods({
+    wallMs: () => this.#options.wallMs(),
+    leadsNowhere: (from, endpoint) => this.#leadsNowhere(from, endpoint),
+  });
 
   constructor(options: SimKubeOptions) {
     this.#options = options;
@@ -345,14 +350,29 @@ export class SimKube {
   #reach(from: SimMachine, endpoint: string, serverOn: (id: HostId) => SimServer | undefined): KubeStore | null {
     const { machines, connected } = this.#options;
     const named = this.#named(from, endpoint);
-    if (named === undefined && this.isDead(addressIn(endpoint))) return null;
-    if (named === undefined && this.#oldAddresses.has(addressIn(endpoint))) return null;
+    if (named === undefined && this.#isGone(addressIn(endpoint))) return null;
     for (const { id } of named === undefined ? machines.values() : [named]) {
       if (id !== from.id && !connected(from.id, id)) continue;
       const server = serverOn(id);
       if (server?.is === 'ready') return server.store;
     }
     return null;
+  }
+
+  #isGone(address: string): boolean {
+    return this.isDead(address) || this.#oldAddresses.has(address);
+  }
+
+  #leadsNowhere(from: SimMachine, endpoint: string): boolean {
+    const named = this.#named(from, endpoint);
+    return named === undefined ? this.#isGone(addressIn(endpoint)) : !named.up || !named.files.has(KUBECONFIG);
+  }
+
+  /** Says which Services answer on the machine. That of the API needs kube-proxy, and that of DNS needs the pod network too. */
+  servicesOn(machine: SimMachine): { api: boolean; dns: boolean } {
+    const store = this.reach(machine, 'any');
+    const api = store !== null && this.networkPods.hasServices(store, machine);
+    return { api, dns: api && this.networkPods.hasRoutes(store, machine) };
   }
 
   /** Whether no load balancer serves a name or address: a test has ended it, or the machines have only other virtual IPs. */
@@ -495,6 +515,7 @@ export class SimKube {
       store.put({ ...definition, status: { conditions: [{ type: 'Established', status: 'True' }] } }, 'the server');
     const speaking = this.#runKubelets(store);
     initialiseNodes(store);
+    this.networkPods.settle(store, speaking);
     const networked = store.all('DaemonSet').some(({ metadata }) => !metadata.name.startsWith('kube-proxy'));
     for (const node of store.all('Node'))
       this.#readiness(node, store, { machine: speaking.get(node.metadata.name), networked });

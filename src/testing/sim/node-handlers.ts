@@ -148,14 +148,17 @@ export const nodeHandlers = {
   'other-holders': () => ok(),
   'heard-routers': () => ok(),
   'listen-for-routers': () => ok(),
-  'service-reach': (m, _c, world) =>
-    ok(world.kube.reach(m, 'any') === null || world.kube.areServicesBroken ? '' : `api=ok\ndns=${DNS_ANSWER}\n`),
+  'service-reach': (m, _c, { kube }) => {
+    const { api, dns } = kube.servicesOn(m);
+    return ok(!api || kube.areServicesBroken ? '' : `api=ok\n${dns ? `dns=${DNS_ANSWER}\n` : ''}`);
+  },
   'pod-reach': (m, c, world) => {
     const [resolvConf = '', , , ...addresses] = args(c);
-    const pods = world.kube.reach(m, 'any')?.all('Pod') ?? [];
+    const store = world.kube.reach(m, 'any');
+    const pods = store?.all('Pod') ?? [];
     const answers = (address: string): boolean => {
       const pod = pods.find(({ status }) => (status as { podIP?: string } | undefined)?.podIP === address);
-      if (pod === undefined) return address === '10.96.0.10';
+      if (pod === undefined) return address === '10.96.0.10' && (store === null || world.kube.servicesOn(m).dns);
       const ends = [m.id, (pod.spec as { nodeName: string }).nodeName];
       return !ends.some((node) => world.kube.withoutPodRoutes.has(node));
     };

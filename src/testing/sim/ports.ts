@@ -103,7 +103,7 @@ export function simPorts(sim: SimCluster, gate: Gate): Ports {
     dns: ({ on }) =>
       operator('ask the DNS', () => {
         const machine = sim.machines.get(on);
-        return machine?.up === true && sim.kube.reach(machine, 'any') !== null ? null : 'timeout';
+        return machine?.up === true && sim.kube.servicesOn(machine).dns ? null : 'timeout';
       }),
   };
 }

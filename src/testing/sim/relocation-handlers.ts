@@ -1,3 +1,4 @@
+import { urlHost } from '../../model/ip.ts';
 import type { BuilderName } from '../../ports/command.ts';
 import { args, type Handler, ok, seconds } from './handler.ts';
 
@@ -26,6 +27,13 @@ export const relocationHandlers = {
     m.forwarding = { pairs, boots: m.boots, untilMs: world.wallMs() + 900_000 };
     return ok();
   },
-  'forward-endpoint': () => ok(),
-  'restart-network-pods': () => ok(),
+  'forward-endpoint': (m, c, { kube }) => {
+    const [host = '', port] = args(c);
+    kube.networkPods.forward(m, `${urlHost(host)}:${port}`);
+    return ok();
+  },
+  'restart-network-pods': (m, c, { kube }) => {
+    if (args(c).includes('kube-proxy')) for (const store of kube.stores()) kube.networkPods.restartProxy(store, m);
+    return ok();
+  },
 } satisfies Partial<Record<BuilderName, Handler>>;
