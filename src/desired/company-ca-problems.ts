@@ -1,10 +1,12 @@
 import { parseEndpoint } from '../config/fields/address.ts';
 import type { ClusterConfig } from '../config/schema.ts';
-import type { LeafNames } from '../model/authority.ts';
+import { type Advice, advise, run } from '../model/advice.ts';
+import { isRenewalOf, type LeafNames } from '../model/authority.ts';
 import { chainProblems, covers } from '../model/ca-chain.ts';
 import { type Finding, finding, refusal } from '../model/finding.ts';
 import { parseIp } from '../model/ip.ts';
 import { bannedAs, type History } from '../ports/history.ts';
+import type { CaName } from '../ports/vault.ts';
 import { type CompanyCaName, caFilesOf, companyCaFields, companyCaNames, namedCa } from './company-ca.ts';
 import { keyTitles, rotates, signerOf } from './key-rotation.ts';
 import { controlPlaneEndpoint, kubeadmClusterOf } from './kubeadm-cluster.ts';
@@ -77,11 +79,22 @@ export function pastProblem(desired: Desired, history: History, name: CompanyCaN
   return past === null ? undefined : `its key is recorded as ${past}, and its old clients could log in again`;
 }
 
-/** Finds CAs in cluster.yaml that the cluster does not use. Only a rotation changes to them. */
+/** Finds CAs in cluster.yaml that the cluster does not use. Only a rotation changes to another key. `apply` takes a new certificate of the same key, so it does not warn of that. */
 export function unusedCas(desired: Desired, history: History, severity: Finding['severity']): Finding[] {
   return companyCaNames.flatMap((name) => {
     const [files, held] = [caFilesOf(desired.config, name), signerOf(desired, name)];
     if (files === undefined || held === '' || rotates(desired, name) || namedCa(desired, name) === held) return [];
+    if (isRenewalOf(namedCa(desired, name) ?? '', held))
+      return severity === 'info'
+        ? [
+            finding(
+              'status.other-ca',
+              severity,
+              `${keyTitles[name]} lacks its new certificate in ${files.certificate}`,
+              advise`${run('apply')}.`,
+            ),
+          ]
+        : [];
     const problem = desired.files.cas?.[name]?.problem ?? pastProblem(desired, history, name);
     const [message, action] =
       problem === undefined
@@ -96,4 +109,11 @@ export function unusableCa(config: ClusterConfig, name: CompanyCaName, problems:
   const message = `the CA in ${caFilesOf(config, name)?.certificate} cannot be ${keyTitles[name]}: ${problems.join('; ')}`;
   const action = `Set spec.pki.${companyCaFields[name]} to an intermediate CA that has no other purpose: a file with its chain up to the root, and its key. Or remove the field: keelson then creates a CA.`;
   return [{ ...refusal('pki.ca-unusable', message), action }];
+}
+
+export function expiredCaAdvice(config: ClusterConfig, name: CaName): Advice {
+  const files = name === 'etcd-ca' ? config.spec.pki.ca : caFilesOf(config, name);
+  if (files === undefined) return advise`${run('apply')}, which gives the CA a new certificate for the same key.`;
+  const field = name === 'etcd-ca' ? 'ca' : companyCaFields[name];
+  return advise`Have your company sign the CA’s key again with the same subject, and put the new chain into ${files.certificate}. Or remove spec.pki.${field}, so that keelson signs it. Then ${run('apply')}.`;
 }

@@ -2,7 +2,7 @@ import type { ClusterConfig } from '../config/schema.ts';
 import { mayCertifyCas } from '../model/authority.ts';
 import { isIntermediate } from '../model/ca-chain.ts';
 import { certificatesIn } from '../model/trusted.ts';
-import { keyIds } from '../ports/history.ts';
+import { isRenewal, keyIds } from '../ports/history.ts';
 import type { CaFiles } from '../ports/issuer.ts';
 import type { CaChain, ClusterKeyName, VaultState } from '../ports/vault.ts';
 import { chainOf, signerOf } from './key-rotation.ts';
@@ -41,7 +41,8 @@ export function companyState(
   const times = companyCaNames.flatMap((name) => {
     const [id = ''] = keyIds(name, signerOf(held, name));
     const rotation = history?.rotations.findLast(({ to, back }) => back !== true && to.includes(id));
-    return rotation !== undefined && isIntermediate(signerOf(held, name)) ? [[name, rotation.begunAt] as const] : [];
+    const isDated = rotation !== undefined && (isRenewal(rotation) || isIntermediate(signerOf(held, name)));
+    return isDated ? [[name, rotation.begunAt] as const] : [];
   });
   return {
     ...(chains && { chains }),

@@ -2,7 +2,7 @@ import { publicHalvesIn } from '../model/trusted.ts';
 import { type KeyAlgorithm, kindOfKey, publicKeyAlgorithm, tryParseCertificate } from '../model/x509.ts';
 import type { KeyRotation } from '../ports/key-rotation.ts';
 import { formerSigns } from '../ports/rotation.ts';
-import type { ClusterKeyName } from '../ports/vault.ts';
+import type { CaName, ClusterKeyName } from '../ports/vault.ts';
 import { paths } from './paths.ts';
 import type { Desired } from './types.ts';
 
@@ -19,6 +19,8 @@ export const keyTitles: Readonly<Record<ClusterKeyName, string>> = {
   'front-proxy-ca': 'the front proxy’s CA',
   'service-account': 'the service accounts’ key',
 };
+
+export const caTitles: Readonly<Record<CaName, string>> = { ...keyTitles, 'etcd-ca': 'etcd’s CA' };
 
 type Rotating = Pick<Desired, 'keyRotation' | 'anchored'>;
 
@@ -94,7 +96,7 @@ export function chainOf({ keyRotation }: Rotating): string {
 }
 
 /**
- * Returns the time (ISO 8601) at which a rotation created this CA. The time is read from the CA's common name, or for a company's CA from the history.
+ * Returns the time (ISO 8601) at which this CA was renewed, or a rotation created it. The time is read from the history, or from the CA's common name.
  * Returns an empty string if no rotation created the CA, or if the CA is being rotated now.
  */
 export function replacedAt(
@@ -104,7 +106,6 @@ export function replacedAt(
   if (rotates(desired, name)) return '';
   const commonName = tryParseCertificate(signerOf(desired, name))?.subject.commonName ?? '';
   const stamp = /^.*-(\d{4})(\d\d)(\d\d)t(\d\d)(\d\d)(\d\d)z$/;
-  return stamp.test(commonName)
-    ? commonName.replace(stamp, '$1-$2-$3T$4:$5:$6.000Z')
-    : (desired.rotatedAt?.get(name) ?? '');
+  const named = stamp.test(commonName) ? commonName.replace(stamp, '$1-$2-$3T$4:$5:$6.000Z') : '';
+  return desired.rotatedAt?.get(name) ?? named;
 }

@@ -64,6 +64,7 @@ const vaultCalls: Calls<Vault> = {
   storeBackupAccess: 'writes',
   finishAdoption: 'writes',
   storeChains: 'writes',
+  renewCa: 'writes',
   recordTheft: 'writes',
   sealedCopy: 'reads',
   restartFounding: 'writes',

@@ -1,4 +1,5 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
+import { KeelsonError } from '../model/errors.ts';
 import { type CallDeadline, type CallLimits, startCallDeadline } from '../net/deadline.ts';
 import { telling } from '../net/tls.ts';
 import type {
@@ -116,6 +117,8 @@ export function createEtcdAdmin(options: EtcdAdminOptions): OpenEtcdAdmin {
       if (signal.aborted) throw signal.reason;
       if (deadline.isOver()) return timedOut(endpoint, deadline.isReached(), limits);
       if (closing.signal.aborted) return failed('other', 'the etcd client was closed');
+      // An expired CA cannot issue keelson's certificate, and no member would accept one.
+      if (error instanceof KeelsonError && error.code === 'pki.ca-unusable') return failed('tls', error.message);
       throw error;
     } finally {
       deadline.end();

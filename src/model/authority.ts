@@ -71,6 +71,17 @@ export function hasExpired(ca: string, at: Date): boolean {
   return certificate !== null && certificate.notAfter <= at.toISOString();
 }
 
+/** Whether `next` is another certificate of the CA `former`: it has the same key, subject and key identifier, so it verifies the same leaves. */
+export function isRenewalOf(next: string, former: string): boolean {
+  if (next === former) return false;
+  const [one, other] = [tryParseCertificate(next), tryParseCertificate(former)];
+  if (one === null || other === null || one.fingerprint256 === other.fingerprint256) return false;
+  if (one.publicKeySpkiSha256 !== other.publicKeySpkiSha256 || (other.ski !== null && one.ski !== other.ski))
+    return false;
+  // Go compares the encoded names.
+  return ownParts(next).subject.join() === ownParts(former).subject.join();
+}
+
 /** Whether the CA may certify another CA for any names: it has no name constraints, and its path length is not 0. */
 export function mayCertifyCas(pem: string): boolean {
   return pathLengthOf(pem) > 0 && !extensionsOf(fieldsOf(pem)).some(({ oid }) => oid === NAME_CONSTRAINTS);

@@ -85,6 +85,13 @@ export function createIssuer(options: IssuerOptions): Issuer {
       extensions.push(...authority(ca.subjectKeyId));
       return signed({ serial: serial(random), issuer: ca.subject, subject, ...times, spki, extensions }, ca.privateKey);
     },
+    renewCa: async ({ validitySeconds }, pair) => {
+      const { notAfter } = validity(options.clock.now(), validitySeconds, 0);
+      const notBefore = new Date(parseCertificate(pair.certificate).notBefore);
+      const { subject, extensions } = ownParts(pair.certificate);
+      const fields = { serial: serial(random), issuer: subject, subject, notBefore, notAfter, extensions };
+      return signed({ ...fields, spki: spkiOf(pair.certificate) }, openCa(pair).privateKey);
+    },
     createKeyPair: async (algorithm) => {
       const { spki, privateKey } = await newKey(algorithm);
       return { public: writePem('PUBLIC KEY', spki), key: privateKey };

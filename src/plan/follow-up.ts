@@ -6,6 +6,7 @@ import type { HostId } from '../model/ids.ts';
 import { kubeadmBegan } from '../state/cluster-complete.ts';
 import { joinsOrLeaves, replacements } from '../state/control-plane/lost-control-plane.ts';
 import { factIfKnown } from '../state/fact.ts';
+import { renewsEtcdCa } from '../state/keys/ca-renewal.ts';
 import {
   awaitsRestoredData,
   hasOwnKeys,
@@ -113,6 +114,7 @@ export const leftBySteps: readonly FollowUpReason[] = [
   { after: [inventory], left: whenBootstrapped },
   // The settings of an object can be compared with cluster.yaml only when it exists.
   { after: [objectsChecked], left: () => when('the missing objects are back') },
+  { left: (view) => renewsEtcdCa(view) && when('etcd has the new certificate of its CA') },
   { left: (view) => awaitsEtcd(view) && when('etcd answers again') },
 ];
 

@@ -62,6 +62,7 @@ export type BuilderName =
   | 'make-directory'
   | 'own-by-root'
   | 'set-server'
+  | 'set-authorities'
   | 'close-file'
   | 'remove-paths'
   | 'found-member'

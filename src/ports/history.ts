@@ -86,6 +86,17 @@ export function withRotation(history: History = NO_HISTORY, record: AnyRecord, e
   return 'stolen' in record ? withTheft(changed, { at: record.begunAt, keys: entry.from }) : changed;
 }
 
+/** Returns the history with the renewal of a CA, which it lists as a rotation from a key to the same key. */
+export function withRenewal(history: History = NO_HISTORY, name: KeyName, certificate: string, at: string): History {
+  const ids = keyIds(name, certificate);
+  const entry: PastRotation = { begunAt: at, from: ids, to: ids, pass: 'drop', ended: true };
+  return { ...history, serial: history.serial + 1, rotations: [...history.rotations, entry] };
+}
+
+export function isRenewal({ from, to }: PastRotation): boolean {
+  return from.join() === to.join();
+}
+
 /** Adds a theft to the history. Returns the history unchanged if it already lists all these keys as stolen. */
 export function withTheft(history: History = NO_HISTORY, theft: Theft): History {
   if (theft.keys.every((id) => isStolen(history, id))) return history;
@@ -106,5 +117,11 @@ export function isDropped({ rotations }: History, id: KeyId): boolean {
 export function bannedAs({ rotations, thefts }: History, pem: string): 'stolen' | 'retired' | null {
   const isOwn = (id: KeyId): boolean => id.endsWith(`:${publicKeySha256(pem)}`);
   if (thefts.some(({ keys }) => keys.some(isOwn))) return 'stolen';
-  return rotations.some(({ from, back }) => back !== true && from.some(isOwn)) ? 'retired' : null;
+  return rotations.some((one) => one.back !== true && !isRenewal(one) && one.from.some(isOwn)) ? 'retired' : null;
+}
+
+/** Returns the fingerprints of all keys of this name that rotations have replaced or brought in. */
+export function rotatedKeys({ rotations }: History = NO_HISTORY, name: KeyName): readonly string[] {
+  const ids = rotations.flatMap((one) => (isRenewal(one) ? [] : [...one.from, ...one.to]));
+  return ids.filter((id) => nameOfKey(id) === name).map((id) => id.slice(name.length + 1));
 }

@@ -47,6 +47,8 @@ export interface Issuer {
   readonly createCa: (spec: CaSpec) => Promise<CertificatePair>;
   /** Cross-signs the CA `next` with `former`. Clients that trust only `former` then accept leaves of `next` that are sent with the returned certificate. */
   readonly crossSign: (next: string, former: CertificatePair) => Promise<string>;
+  /** Returns a new self-signed certificate for a CA's key, also if the CA has expired. Its subject, extensions and `notBefore` stay. */
+  readonly renewCa: (spec: Pick<CaSpec, 'validitySeconds'>, ca: CertificatePair) => Promise<string>;
   /** Makes the key pair of the service accounts: the public key in PEM, and the private one as kubeadm writes it. */
   readonly createKeyPair: (algorithm: KeyAlgorithm) => Promise<{ public: string; key: Secret }>;
   /** Encrypts a file's text as kubeadm does for the Secret kubeadm-certs, and returns the result in base64. `certificateKey` has 64 hexadecimal digits. */

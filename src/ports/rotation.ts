@@ -1,3 +1,4 @@
+import { Secret } from '../model/secret.ts';
 import type { CertificatePair, SigningPair } from './issuer.ts';
 
 /**
@@ -48,7 +49,7 @@ export interface RotationRecord extends RotationState {
   lent?: CertificatePair;
   /**
    * Set when the new CA replaces the old one without a transition period: the rotation begins at its last pass, `drop`. This happens when the old CA's key is
-   * lost and there is no `lent` certificate. `former.key` is then empty. Members that have not restarted yet cannot connect to those that have.
+   * lost and there is no `lent` certificate, and when the CA is renewed. `former.key` is then empty. Members that have not restarted yet cannot connect to those that have.
    */
   outright?: true;
 }
@@ -75,6 +76,11 @@ interface Authorities {
 export function lentIn(record: RotationRecord | null | undefined): LentClient | null {
   if (record?.lent === undefined) return null;
   return { client: record.lent, trusted: authoritiesIn(record).signs.certificate, signs: formerSigns(record) };
+}
+
+/** Returns the record for a new certificate of etcd's CA. A member that has read the earlier one refuses the others, so there is no transition period. */
+export function renewalRecord(former: string, next: CertificatePair, begunAt: string): RotationRecord {
+  return { pass: 'drop', outright: true, begunAt, former: { certificate: former, key: new Secret('') }, next };
 }
 
 export function formerSigns({ pass, back }: RotationState): boolean {

@@ -94,6 +94,8 @@ export interface Adoption {
 export const clusterKeyNames = ['kubernetes-ca', 'front-proxy-ca', 'service-account'] as const;
 export type ClusterKeyName = (typeof clusterKeyNames)[number];
 
+export type CaName = 'etcd-ca' | Exclude<ClusterKeyName, 'service-account'>;
+
 export interface CaChain {
   /** The certificates from the Kubernetes CA up to the company's root (PEM). */
   chain: string;
@@ -343,6 +345,8 @@ export interface Vault {
   /** Records that the adoption is finished. Does nothing if it already is. */
   readonly finishAdoption: () => Promise<void>;
   readonly storeChains: (chains: readonly CaChain[]) => Promise<void>;
+  /** Stores a new certificate for a CA's key. For etcd's CA, this begins a rotation at its last pass. */
+  readonly renewCa: (name: CaName, certificate: string) => Promise<void>;
   /** Records that somebody else may have these keys. */
   readonly recordTheft: (theft: Theft) => Promise<void>;
   /** Returns the vault's files as one age file for the vault's recipients. Each backup includes it. With `content`, encrypts that instead. */

@@ -114,6 +114,8 @@ import { networkMoved, serverMoved } from './relocation/cluster-moved.ts';
 import { machineMoved } from './relocation/machine-moved.ts';
 import { movesRecorded } from './relocation/moves-recorded.ts';
 import { oldPeers, quorumBack } from './relocation/old-peers.ts';
+import { caCertificates } from './rotation/ca-certificates.ts';
+import { casRenewed } from './rotation/cas-renewed.ts';
 import { clusterInfo } from './rotation/cluster-info.ts';
 import { formerKeysCleared } from './rotation/former-keys-cleared.ts';
 import { keysEnded } from './rotation/keys-ended.ts';
@@ -293,6 +295,8 @@ export const stepKinds: readonly Step[] = [
   rotationSettled,
   rotationEnded,
   keysMoved,
+  casRenewed,
+  caCertificates,
   clusterInfo,
   kubeletKeys,
   trustPublished,

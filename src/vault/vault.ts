@@ -26,6 +26,7 @@ import {
   type VaultState,
 } from '../ports/vault.ts';
 import { backupDatabase } from './backup.ts';
+import { renewCa } from './ca-renewal.ts';
 import { packFiles } from './copy.ts';
 import { storeEncryption } from './encryption.ts';
 import {
@@ -197,6 +198,8 @@ export function createVault(options: VaultOptions): Vault {
           await writeIdentity(context, age, { ...identity, adopted: { at: identity.adopted.at } });
       }),
     storeChains: (chains) => change(({ age, identity }) => writeIdentity(context, age, { ...identity, chains })),
+    renewCa: (name, certificate) =>
+      change((vault) => renewCa(context, vault, name, certificate, options.clock.now().toISOString())),
     recordTheft: (theft) =>
       change(async (vault) => {
         const history = withTheft(vault.identity.history, theft);

@@ -10,6 +10,7 @@ import { create, toBinary } from '@bufbuild/protobuf';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createEtcdAdmin, type EtcdAdminOptions, type OpenEtcdAdmin } from '../../src/etcd/admin.ts';
 import { SnapshotResponseSchema, StatusResponseSchema } from '../../src/etcd/gen/rpc_pb.ts';
+import { KeelsonError } from '../../src/model/errors.ts';
 import { hostId } from '../../src/model/ids.ts';
 import type { EtcdEndpoint } from '../../src/ports/etcd-admin.ts';
 import { type TestLeaf, testAuthority, testLeaf } from './etcd-admin-certificates.ts';
@@ -268,6 +269,12 @@ describe('connections', () => {
     second.abort(new Error('second'));
     await expect(asked[1]).rejects.toThrow('second');
     expect(signals.map((s) => s.aborted)).toEqual([true]);
+  });
+
+  it('counts a member as not answering if the CA has expired', async () => {
+    const fake = await fakeMember(good);
+    const credentials = () => Promise.reject(new KeelsonError('pki.ca-unusable', 'it expired'));
+    expect(await admin({ credentials }).status(fake.endpoint, never)).toMatchObject({ is: 'failed', reason: 'tls' });
   });
 
   it('asks for credentials anew for each connection, and passes on why there are none', async () => {

@@ -28,7 +28,7 @@ import {
   removePaths,
   wholeFiles,
 } from '../../src/ports/commands/files/files.ts';
-import { certificatesIn, setServer } from '../../src/ports/commands/kubeadm/kubeadm.ts';
+import { certificatesIn, setAuthorities, setServer } from '../../src/ports/commands/kubeadm/kubeadm.ts';
 import { exchangeComponent, replaceEtcdPod } from '../../src/ports/commands/kubeadm/replace-static-pod.ts';
 import {
   checkLoadBalancer,
@@ -527,6 +527,20 @@ export const contractCases = {
       await tree(s);
       const codes = [(await s.run(ownByRoot([`${D}/text`]))).exitCode];
       return [codes, attributes((await s.run(inspectFiles([`${D}/text`]))).stdout)];
+    },
+  },
+  'set-authorities': {
+    play: async (s) => {
+      await tree(s);
+      const file = `${D}/kubelet.conf`;
+      await s.write(file, '- cluster:\n    certificate-authority-data: b2xk\n    server: https://kept:6443\n', '600');
+      const set = async (path: string) => (await s.run(setAuthorities('new???', [path]))).exitCode;
+      const codes = [await set(file), await set(`${D}/absent`)];
+      return [
+        codes,
+        (await s.run(readFiles([file]))).stdout.trim(),
+        attributes((await s.run(inspectFiles([file]))).stdout),
+      ];
     },
   },
   'set-server': {

@@ -100,6 +100,9 @@ function withHigherQuota(shape: Shape): Subject {
 }
 
 const goldens: Record<string, Record<string, Case>> = {
+  'renew-cas': {
+    'stacked-1+1: the CAs have expired': running(at('stacked-1+1'), undefined, (sim) => age(sim, 3700)),
+  },
   'convert-layout': {
     'stacked-3+1: KubeKey': installedBy('KubeKey', 'stacked-3+1'),
     'external-3+2+1: Kubespray': installedBy('Kubespray', 'external-3+2+1'),

@@ -1,7 +1,8 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { certificateFiles, etcdCa } from '../../desired/certificates.ts';
 import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
-import { caFilesOf } from '../../desired/company-ca.ts';
+import { caFilesOf, companyCaNames } from '../../desired/company-ca.ts';
+import { expiredCaAdvice } from '../../desired/company-ca-problems.ts';
 import { keyTitles, rotates, signerOf } from '../../desired/key-rotation.ts';
 import { KUBELET_SERVING, signsKubelets } from '../../desired/kubelet-serving.ts';
 import { API_SERVER_CERTIFICATE, authorityFiles, KUBELET_CERTIFICATE } from '../../desired/node-certificates.ts';
@@ -13,7 +14,7 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { kindOfKey, type ParsedCertificate, publicKeyAlgorithm, tryParseCertificate } from '../../model/x509.ts';
 import type { Reply } from '../../ports/etcd-admin.ts';
-import { type ClusterKeyName, isBootstrapped } from '../../ports/vault.ts';
+import { type CaName, type ClusterKeyName, isBootstrapped } from '../../ports/vault.ts';
 import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { type CertificateFault, certificateFaults, ofMember } from '../../state/keys/certificates.ts';
@@ -120,7 +121,14 @@ export const certificateAges: StatusCheck = ({ view, certificates, now }) => {
     const action = severity === null ? undefined : renewalOf(view, one, now);
     return { ...one, name: path.slice(path.lastIndexOf('/') + 1), title, severity, group: title ?? host, action };
   });
-  return expiryFindings(judged, now);
+  const expired = judged.filter(({ title, notAfter }) => title !== undefined && Date.parse(notAfter) <= now);
+  // An expired CA explains its leaves, whose renewal alone would not help.
+  return expiryFindings(judged, now).map((found) => {
+    const own = expired.find(({ title }) => found.message.startsWith(`${title} `));
+    return own === undefined
+      ? found
+      : { ...found, ...expiredCaAdvice(view.desired.config, caAt(own.path)), isOwn: true };
+  });
 };
 
 /**
@@ -194,15 +202,22 @@ function renewalOf(
 ): string | undefined {
   const isOver = now >= Date.parse(notAfter);
   if (authorityFiles.has(path)) {
-    const name = clusterKeyFiles.find((file) => file.public === path)?.name ?? 'etcd-ca';
-    return isOver || now < Date.parse(notBefore) ? undefined : rotateAction(desired, name);
+    return isOver || now < Date.parse(notBefore) ? undefined : rotateAction(desired, caAt(path));
   }
   // `apply` reissues a kubelet's certificate only after it has expired.
   if (path === KUBELET_CERTIFICATE) return isOver ? undefined : BY_KUBELET;
   if (path === KUBELET_SERVING.certPath && !signsKubelets(desired.config))
     return 'Set spec.pki.signKubelets to true, and run keelson apply. Or renew it with the tool that has issued it.';
   const ca = desired.caCertificate === null ? null : tryParseCertificate(desired.caCertificate);
-  return ca?.notAfter === notAfter && certificateFiles.some((file) => file.certPath === path) ? WITH_CA : undefined;
+  return !isOver && ca?.notAfter === notAfter && certificateFiles.some((file) => file.certPath === path)
+    ? WITH_CA
+    : undefined;
+}
+
+function caAt(path: string): CaName {
+  return (
+    companyCaNames.find((one) => clusterKeyFiles.some((file) => file.name === one && file.public === path)) ?? 'etcd-ca'
+  );
 }
 
 function rotateAction({ config }: View['desired'], name: ClusterKeyName | 'etcd-ca'): string {

@@ -1,5 +1,6 @@
 import { commandOf, keyTitles } from '../../desired/key-rotation.ts';
 import type { View } from '../../facts/types.ts';
+import { advise, run } from '../../model/advice.ts';
 import { hasExpired } from '../../model/authority.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { joinWords } from '../../model/text.ts';
@@ -7,6 +8,7 @@ import { tryParseCertificate } from '../../model/x509.ts';
 import type { KeyRotation } from '../../ports/key-rotation.ts';
 import { chainIn, type Rotation } from '../../ports/rotation.ts';
 import { commandAfterTheft, historyOf, namesOf, stolenInUse } from '../../state/history.ts';
+import { renewsEtcdCa } from '../../state/keys/ca-renewal.ts';
 import { hasOwnKeys, isLastState, isProved, noteIn } from '../../state/keys/encryption.ts';
 import type { StatusCheck } from './types.ts';
 
@@ -30,6 +32,10 @@ export const rotations: StatusCheck = ({ view, locks }) => {
   }
   // Nothing is reported while a run holds the cluster lock, because that run may be performing the rotation.
   if (locks.some(({ isDead }) => !isDead)) return [];
+  if (renewsEtcdCa(view))
+    return [
+      finding('status.rotation', 'warning', 'the renewal of etcd’s CA is not complete', advise`${run('apply')}.`),
+    ];
   if (keyRotation !== undefined) return [ofKeys(keyRotation)];
   const { vault } = view.facts;
   return rotation === undefined

@@ -4,6 +4,7 @@ import { KUBELET } from '../../desired/units.ts';
 import type { LiveGrant } from '../../facts/live-grants.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { bindingText, grantedBy, subjectText } from '../../model/rbac.ts';
+import { isRenewal } from '../../ports/history.ts';
 import { bindingNames } from '../../render/rights.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { otherAdministrators } from '../../state/control-plane/administrators.ts';
@@ -88,7 +89,7 @@ export const credentials: StatusCheck = ({ view }) => {
     ];
   });
   const isRevoked = historyOf(view).rotations.some(
-    ({ ended, back, to }) => ended && !back && namesOf(to).includes('etcd-ca'),
+    (one) => one.ended && !one.back && !isRenewal(one) && namesOf(one.to).includes('etcd-ca'),
   );
   const withEtcdKey = workers.flatMap(({ host, hasEtcdKey }) => (hasEtcdKey && !isRevoked ? [host] : []));
   return [

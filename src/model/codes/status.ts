@@ -113,7 +113,7 @@ export const statusCodes = {
   },
   'status.other-ca': {
     exit: 3,
-    when: 'spec.pki.kubernetesCa or spec.pki.frontProxyCa names a CA that the cluster does not use, or an unusable file. keelson apply never replaces these CAs.',
+    when: 'spec.pki.kubernetesCa or spec.pki.frontProxyCa names a CA that the cluster does not use, or an unusable file. keelson apply takes only a new certificate for the same key.',
     action: 'Run keelson rotate kubernetes-ca, or keelson rotate front-proxy-ca.',
   },
   'status.service-account-key': {
@@ -125,7 +125,7 @@ export const statusCodes = {
     exit: 3,
     when: 'A certificate on a machine has expired, or is not valid yet.',
     action:
-      'If the certificate has expired, run keelson apply, which issues leaf certificates again. If the certificate is not valid yet, compare the clocks of the machines.',
+      'If the certificate has expired, run keelson apply, which issues it again. If the certificate is not valid yet, compare the clocks of the machines.',
   },
   'status.certificate-damaged': {
     exit: 3,

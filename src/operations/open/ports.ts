@@ -9,6 +9,7 @@ import type { Machines } from '../../host/machines.ts';
 import { createKubeApi } from '../../kube/api.ts';
 import { askOver } from '../../kube/dns.ts';
 import { hasExpired } from '../../model/authority.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import type { RunEvent } from '../../model/events.ts';
 import type { HostId } from '../../model/ids.ts';
 import { createIssuer, ephemeralClientCertificate, etcdClient, kubernetesClient } from '../../pki/issuer.ts';
@@ -96,6 +97,7 @@ export async function openPorts(
     },
     credentials: async () => {
       const { public: certificate, key: caKey } = await vault.clusterKey('kubernetes-ca');
+      if (hasExpired(certificate, clock.now())) throw new KeelsonError('kube.tls', 'the Kubernetes CA has expired');
       const made = await ephemeralClientCertificate(kubernetesClient, { certificate, key: caKey }, clock);
       return { ca: certificate, cert: made.certificate, key: made.key };
     },
@@ -118,7 +120,11 @@ export async function openPorts(
       loadCa: ({ certificate, key }, leaves) =>
         issuer.loadCa({ certificate: resolvePath(certificate, folder), key: resolvePath(key, folder) }, leaves),
     },
-    vault: { ...vault, moveKeyRotation: (to) => vault.moveKeyRotation(to).finally(kube.renewCredentials) },
+    vault: {
+      ...vault,
+      moveKeyRotation: (to) => vault.moveKeyRotation(to).finally(kube.renewCredentials),
+      renewCa: (name, certificate) => vault.renewCa(name, certificate).finally(kube.renewCredentials),
+    },
     clock,
     random: systemRandom,
     cache: factCache(vaultFolder),

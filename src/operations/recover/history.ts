@@ -1,5 +1,5 @@
 import type { View } from '../../facts/types.ts';
-import { type History, keyIds, type PastRotation, withTheft } from '../../ports/history.ts';
+import { type History, isRenewal, keyIds, type PastRotation, withTheft } from '../../ports/history.ts';
 import { historyOn } from '../../state/history.ts';
 import type { RecoveredVault, VaultRemains } from '../../vault/recover.ts';
 
@@ -18,6 +18,7 @@ export function withHistory(vault: RecoveredVault, view: View, remains: VaultRem
     .filter(({ begunAt }) => begunAt !== vault.keyRotation?.begunAt)
     // Any other rotation is recorded as ended. The keys that the machines now sign with show whether it was completed or undone.
     .map(({ back, ...rotation }): PastRotation => {
+      if (isRenewal(rotation)) return { ...rotation, ended: true };
       const isUndone =
         rotation.from.some((id) => present.includes(id)) ||
         (back === true && !rotation.to.some((id) => present.includes(id)));

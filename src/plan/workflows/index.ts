@@ -28,6 +28,7 @@ import { release } from '../refusals/release.ts';
 import { reset } from '../refusals/reset.ts';
 import { rotate } from '../refusals/rotation/rotate.ts';
 import { rotateKeys } from '../refusals/rotation/rotate-keys.ts';
+import { renewalPending } from '../refusals/rotation/rotate-now.ts';
 import type { PlanRefusal } from '../refusals/types.ts';
 import { readOnlyHosts, unreachableHosts } from '../refusals/unreachable-hosts.ts';
 import { awaitedOnWorkers } from '../refusals/upgrade/awaited-programs.ts';
@@ -140,6 +141,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     // A rotation runs the steps of `apply`, so the refusals of `apply` are checked too.
     refusals: [
       unreachableHosts,
+      renewalPending,
       (view, intent) => rotationOf(intent).refusal(view, intent),
       relocationPending,
       rotationInEndpointChange,

@@ -8,6 +8,7 @@ import { chainsTo } from '../../model/x509.ts';
 import { factOf } from '../fact.ts';
 import { isUnreachable } from '../nodes/leaving-machine.ts';
 import { situationOf } from '../situation.ts';
+import { earlierCasOn } from './ca-renewal.ts';
 
 /** The outdated parts of a node, during and after a rotation of Kubernetes' keys. */
 export interface KubeletLacks {
@@ -47,8 +48,12 @@ export function kubeletLacks(view: View, on: HostId): KubeletLacks {
   const wanted = kubeletMark(view);
   const cas = desired.clusterKeys.get('kubernetes-ca');
   const tokens = rotates(desired, 'service-account') && wanted.tokens !== '' && mark.tokens !== wanted.tokens;
-  // The node's CAs are checked only during a rotation, or if an earlier rotation has left its record on the node.
-  const isHeld = rotates(desired, 'kubernetes-ca') || tokens || text.has(paths.kubeletKeys);
+  // The node's CAs are checked only during a rotation or a renewal, or if an earlier one has left its record on the node.
+  const isHeld =
+    rotates(desired, 'kubernetes-ca') ||
+    tokens ||
+    text.has(paths.kubeletKeys) ||
+    earlierCasOn(view, on).hasKubernetesCa;
   const certificate = node?.kubeconfigCertificates.get('kubelet') ?? '';
   return {
     caFile: isHeld && text.get(paths.kubernetesCa) !== cas,

@@ -1,6 +1,7 @@
 import { ETCD_SERVICE } from '../../desired/installers.ts';
 import { paths } from '../../desired/paths.ts';
 import { isReady } from '../../etcd-cluster/facts/conditions.ts';
+import { isRenewalOf } from '../../model/authority.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { SimCluster } from './cluster.ts';
 import type { Invariant } from './invariant.ts';
@@ -53,7 +54,9 @@ function foreign({ machines }: SimCluster): string[] {
 /** Finds API servers that have used a Kubernetes CA that no copy of the vault has known, and processes that have refused each other during a rotation. */
 function authorities({ kube, vault, backups, destroyed }: SimCluster): string[] {
   const known = [vault, ...backups].flatMap((one) => one.clusterKeys.get('kubernetes-ca')?.public ?? []);
-  const isOther = [...kube.authorities].some((ca) => known.length > 0 && !known.includes(ca));
+  const isOther = [...kube.authorities].some(
+    (ca) => known.length > 0 && !known.some((one) => one === ca || isRenewalOf(one, ca)),
+  );
   // A machine that was away when it left the cluster keeps its keys.
   const refused = [...kube.distrusts].filter((line) => !line.split(' ').some((word) => destroyed.has(word as HostId)));
   return [...(isOther ? ['an API server has served with another CA'] : []), ...refused];

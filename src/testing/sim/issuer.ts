@@ -32,7 +32,7 @@ export function fixtureIssuer(
     return outside(pair);
   }
 
-  function dated(spec: LeafSpec): DatedLeaf {
+  function dated<Spec extends object>(spec: Spec): Spec & Pick<DatedLeaf, 'issuedOn'> {
     const issuedOn = laterDay();
     return issuedOn === undefined ? spec : { ...spec, issuedOn };
   }
@@ -41,6 +41,7 @@ export function fixtureIssuer(
     createCa: (spec) => numbered(`ca ${JSON.stringify(spec)}`, () => real.createCa(spec)),
     createKeyPair: (algorithm) => numbered(`key ${algorithm} ${isCopy}`, () => real.createKeyPair(algorithm)),
     crossSign: (next, former) => outside(real.crossSign(next, former)),
+    renewCa: (spec, ca) => outside(real.renewCa(dated(spec), ca)),
     certify: (spec, holder, ca) => outside(real.certify(dated(spec), holder, ca)),
     encryptForUpload: real.encryptForUpload,
     issue: (spec, ca) =>

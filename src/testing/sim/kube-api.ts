@@ -1,3 +1,4 @@
+import { hasExpired, isRenewalOf } from '../../model/authority.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { tokenKeyId } from '../../model/token-key.ts';
@@ -66,7 +67,10 @@ export function simKubeApi(own: InProcess, borrowed?: { ca: string }): KubeApi {
       });
     const authority = borrowed?.ca ?? sim.vault.clusterKeys.get('kubernetes-ca')?.public;
     const [signer] = certificatesIn(authority ?? '');
-    if (signer === undefined || machine.files.get(KUBERNETES_CA)?.content.includes(signer) !== true)
+    // TLS knows a CA by its key and name, so another certificate of the same CA does as well until it expires.
+    const isValid = (ca: string): boolean => !hasExpired(ca, new Date(sim.clock.wallMs()));
+    const trusted = certificatesIn(machine.files.get(KUBERNETES_CA)?.content ?? '').filter(isValid);
+    if (signer === undefined || !isValid(signer) || !trusted.some((ca) => ca === signer || isRenewalOf(signer, ca)))
       throw new KeelsonError('kube.tls', `no trusted connection to the API server on ${on}`, { host: on });
     const served = tryParseCertificate(machine.files.get(SERVED)?.content ?? '');
     if (served?.isCa === false && Date.parse(served.notAfter) <= sim.clock.wallMs())

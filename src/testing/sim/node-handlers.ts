@@ -203,15 +203,8 @@ export const nodeHandlers = {
     const objects = [...madeByInit(config, m, world.wallMs(), server), ...besideInit(true)];
     return ok(objects.map((object) => `---\n${JSON.stringify(object)}\n`).join(''));
   },
-  'set-server': (m, c, world) => {
-    const [url = '', ...files] = args(c);
-    for (const path of files) {
-      const file = m.files.get(path);
-      if (file === undefined) return fail(2, `sed: can't read ${path}: No such file or directory`);
-      m.putFile(path, file.content.replaceAll(/^( *server: *).*/gm, `$1${url}`), file.mode, seconds(world));
-    }
-    return ok();
-  },
+  'set-server': setField('server'),
+  'set-authorities': setField('certificate-authority-data'),
   'kubeadm-certificates': (m, c, world) => {
     const authorities = ['ca', 'front-proxy-ca'].map((name) => `${PKI}/${name}.key`);
     if (!authorities.every((path) => m.files.has(path))) return fail(1, 'cp: cannot stat');
@@ -264,4 +257,22 @@ function certificateIn(path: string, content: string): string | undefined {
   const data = path.endsWith('.conf') ? /^ *client-certificate-data: *(\S+)/m.exec(content)?.[1] : undefined;
   const pem = path.endsWith('.conf') ? atob(data ?? '') : content;
   return /^-----BEGIN CERTIFICATE-----\n(?:[A-Za-z0-9+/=]+\n)*-----END CERTIFICATE-----$/m.exec(pem)?.[0];
+}
+
+/** Returns the handler of a command that sets one field in kubeconfigs. */
+function setField(field: string): Handler {
+  return (m, c, world) => {
+    const [value = '', ...files] = args(c);
+    for (const path of files) {
+      const file = m.files.get(path);
+      if (file === undefined) return fail(2, `sed: can't read ${path}: No such file or directory`);
+      m.putFile(
+        path,
+        file.content.replaceAll(new RegExp(`^( *${field}: *).*`, 'gm'), `$1${value}`),
+        file.mode,
+        seconds(world),
+      );
+    }
+    return ok();
+  };
 }

@@ -76,6 +76,7 @@ export function simPorts(sim: SimCluster, gate: Gate): Ports {
     pki: {
       createCa: (spec) => made(sim.issuer.createCa(spec)),
       crossSign: sim.issuer.crossSign,
+      renewCa: sim.issuer.renewCa,
       certify: sim.issuer.certify,
       encryptForUpload: sim.issuer.encryptForUpload,
       createKeyPair: async (algorithm) => {

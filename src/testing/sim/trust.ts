@@ -1,5 +1,6 @@
 import { createPublicKey } from 'node:crypto';
 import { paths } from '../../desired/paths.ts';
+import { excludedNames } from '../../model/authority.ts';
 import type { HostId } from '../../model/ids.ts';
 import { memoize } from '../../model/memoize.ts';
 import { certificatesIn, isTrusted, publicHalvesIn } from '../../model/trusted.ts';
@@ -11,9 +12,16 @@ const PKI = '/etc/kubernetes/pki';
 
 /** Whether a program with these CAs accepts a file with a leaf, which may be followed by the certificate of its issuer. */
 export function isAccepted(shown: string, trusted: string): boolean {
-  if (isTrusted(shown, trusted)) return true;
+  const leaf = tryParseCertificate(shown);
+  // Go checks all names of a leaf against the constraints of the CA that it trusts.
+  const allows = (ca: string): boolean => leaf !== null && excludedNames(ca, [leaf]).length === 0;
+  if (certificatesIn(trusted).some((ca) => chainsTo(shown, ca) && allows(ca))) return true;
   const [, issuer] = certificatesIn(shown);
-  return issuer !== undefined && chainsTo(shown, issuer) && isTrusted(issuer, trusted);
+  return (
+    issuer !== undefined &&
+    chainsTo(shown, issuer) &&
+    certificatesIn(trusted).some((ca) => chainsTo(issuer, ca) && allows(ca))
+  );
 }
 
 /** The service accounts' keys with which an API server has started. */

@@ -1,8 +1,9 @@
+import { isRenewalOf } from '../../model/authority.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { Secret } from '../../model/secret.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import { changedRecord, type EncryptionRecord, encryptionIn } from '../../ports/encryption.ts';
-import { type AnyRecord, type KeyName, withRotation, withTheft } from '../../ports/history.ts';
+import { type AnyRecord, type KeyName, withRenewal, withRotation, withTheft } from '../../ports/history.ts';
 import { type Reconciled, reconcile } from '../../ports/history-check.ts';
 import type { SigningPair } from '../../ports/issuer.ts';
 import {
@@ -21,6 +22,7 @@ import {
   lentIn,
   mayFollow,
   type RotationRecord,
+  renewalRecord,
   rotationIn,
 } from '../../ports/rotation.ts';
 import {
@@ -245,6 +247,19 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
         return adopted === undefined ? {} : { identity: { ...identity(), adopted: { at: adopted.at } } };
       }),
     storeChains: (chains) => store('store chains', () => ({ identity: { ...identity(), chains } })),
+    renewCa: (name, certificate) =>
+      call(`renew ${name}`, () => {
+        const at = now().toISOString();
+        if (name === 'etcd-ca') {
+          const { certificate: former, key } = held(current().ca, 'CA');
+          conflictIf(Boolean(current().rotation) || !isRenewalOf(certificate, former), 'that is no renewal');
+          return rotate(renewalRecord(former, { certificate, key }, at));
+        }
+        const { public: former, key } = held(keysIn(current()).get(name), name);
+        conflictIf(!isRenewalOf(certificate, former), 'that is no renewal');
+        current().identity = { ...identity(), history: withRenewal(identity().history, name, certificate, at) };
+        current().clusterKeys = new Map(current().clusterKeys).set(name, { public: certificate, key });
+      }),
     recordTheft: (theft) =>
       store('record theft', () => ({ identity: { ...identity(), history: withTheft(identity().history, theft) } })),
     sealedCopy: () => call('copy', () => 'a sealed copy of the vault\n'),

@@ -278,6 +278,8 @@ export const issuer: Issuer = {
       : firstIssuer.createCa(spec),
   issue: ({ issuedOn, ...spec }: DatedLeaf, ca) =>
     (issuedOn === undefined ? firstIssuer : issuerOn(issuedOn)).issue(spec, ca),
+  renewCa: ({ issuedOn, ...spec }: Pick<DatedLeaf, 'issuedOn' | 'validitySeconds'>, ca) =>
+    (issuedOn === undefined ? firstIssuer : issuerOn(issuedOn)).renewCa(spec, ca),
   certify: ({ issuedOn, ...spec }: DatedLeaf, holder, ca) =>
     (issuedOn === undefined ? firstIssuer : issuerOn(issuedOn)).certify(spec, holder, ca),
 };

@@ -7,6 +7,7 @@ import { tryParseCertificate } from '../../../model/x509.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { isStaticPod } from '../../../state/etcd/member-health.ts';
 import { factIfKnown } from '../../../state/fact.ts';
+import { isDue } from '../../../state/keys/ca-renewal.ts';
 import { isOnlyVaultBehind } from '../../../state/network/relocation.ts';
 import type { PlanRefusal } from '../types.ts';
 import { versionPath } from '../upgrade/version-path.ts';
@@ -63,7 +64,7 @@ export const changes: PlanRefusal = (view) => {
   found.push(...versionPath(view));
   // During a rotation of etcd's CA, cluster.yaml may name either the old or the new CA.
   const isComing = configuredCa !== null && isSameCertificate(configuredCa, desired.rotation?.other ?? '');
-  if (isOther && !isComing) {
+  if (isOther && !isComing && !isDue(view, 'etcd-ca')) {
     found.push(refusal('change.ca', 'the CA that cluster.yaml names is not the one that the members trust'));
   }
   // The vault's CA is not compared with the inventory during a rotation of etcd's CA. The rotation is recorded outside the inventory, so the inventory may

@@ -8,15 +8,17 @@ import {
   namedCa,
 } from '../../../desired/company-ca.ts';
 import {
+  expiredCaAdvice,
   namedCaProblems,
   pastProblem,
   servedNames,
   sharedWithEtcd,
   unusableCa,
 } from '../../../desired/company-ca-problems.ts';
-import { keyTitles, signerOf } from '../../../desired/key-rotation.ts';
+import { keyTitles, rotates, signerOf } from '../../../desired/key-rotation.ts';
 import type { View } from '../../../facts/types.ts';
-import { excludedNames } from '../../../model/authority.ts';
+import { advise, run } from '../../../model/advice.ts';
+import { excludedNames, hasExpired } from '../../../model/authority.ts';
 import { covers } from '../../../model/ca-chain.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { joinWords } from '../../../model/text.ts';
@@ -24,21 +26,33 @@ import { certificatesIn } from '../../../model/trusted.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import type { ClusterKeyName } from '../../../ports/vault.ts';
 import { historyOf } from '../../../state/history.ts';
+import { isDue } from '../../../state/keys/ca-renewal.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /** Refuses a company's CA that this plan would store but that Kubernetes cannot use, and SANs that the Kubernetes CA may not sign. */
-export const companyCas: PlanRefusal = ({ desired, facts: { vault } }) => {
+export const companyCas: PlanRefusal = (view) => {
+  const { desired } = view;
+  const { vault } = view.facts;
   if (vault.is === 'unknown' || vault.value.is === 'sealed' || desired.nodes.length === 0) return [];
   const found = companyCaNames.flatMap((name) => {
     const isNew = !desired.clusterKeys.has(name);
-    return isNew || (name === 'kubernetes-ca' && hasNewChain(desired))
+    return isNew || isDue(view, name) || (name === 'kubernetes-ca' && hasNewChain(desired))
       ? unusableCa(desired.config, name, namedCaProblems(desired, name, new Date(vault.at), isNew))
       : [];
   });
   // Until the bootstrap has ended, `apply` may change etcd's CA.
   if (found.length === 0 && vault.value.is === 'open' && vault.value.caCertificate !== desired.caCertificate)
     found.push(...sharedWithEtcd(desired));
-  if (found.length > 0 || hasNewChain(desired)) return found;
+  if (found.length > 0 || hasNewChain(desired) || isDue(view, 'kubernetes-ca')) return found;
+  const files = caFilesOf(desired.config, 'kubernetes-ca');
+  const isOver = hasExpired(signerOf(desired, 'kubernetes-ca'), new Date(vault.at));
+  if (isOver && files !== undefined && !rotates(desired, 'kubernetes-ca'))
+    return [
+      {
+        ...refusal('pki.ca-unusable', 'the Kubernetes CA has expired'),
+        ...expiredCaAdvice(desired.config, 'kubernetes-ca'),
+      },
+    ];
   // Either CA of a rotation may sign next.
   const other = desired.keyRotation?.pass === 'drop' ? undefined : desired.keyRotation?.others;
   const chains = [desired.clusterKeys, other ?? new Map()].map((clusterKeys) =>
@@ -49,9 +63,12 @@ export const companyCas: PlanRefusal = ({ desired, facts: { vault } }) => {
   );
   if (names.size === 0) return [];
   const message = `the name constraints of the Kubernetes CA’s chain do not allow ${[...names].join(', ')}`;
-  const action =
-    'Remove these names from cluster.yaml. To use them later, first change to a CA that allows them, with keelson rotate kubernetes-ca.';
-  return [{ ...refusal('pki.ca-unusable', message), action }];
+  const place = files?.certificate ?? 'a file that spec.pki.kubernetesCa names';
+  const advice =
+    desired.keyRotation === undefined
+      ? advise`Have your company sign the CA’s key again, with the same subject and with constraints that allow these names. Put the new chain into ${place}, and ${run('apply')}. That also works while the cluster is down. Or remove these names from cluster.yaml.`
+      : { action: 'Remove these names from cluster.yaml until the rotation has ended.' };
+  return [{ ...refusal('pki.ca-unusable', message), ...advice }];
 };
 
 /** Refuses to begin a rotation to a company's CA that cannot replace the current one. */

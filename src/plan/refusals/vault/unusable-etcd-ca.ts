@@ -1,11 +1,14 @@
 import type { CertificateSpec } from '../../../desired/certificates.ts';
+import { expiredCaAdvice } from '../../../desired/company-ca-problems.ts';
 import type { DesiredHost } from '../../../desired/types.ts';
 import type { View } from '../../../facts/types.ts';
-import { authorityProblems } from '../../../model/authority.ts';
+import { advise, run } from '../../../model/advice.ts';
+import { authorityProblems, hasExpired } from '../../../model/authority.ts';
 import { refusal } from '../../../model/finding.ts';
 import { certificatesIn } from '../../../model/trusted.ts';
 import { formerSigns } from '../../../ports/rotation.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
+import { isDue } from '../../../state/keys/ca-renewal.ts';
 import { leafProblems } from '../../../state/keys/certificates.ts';
 import type { PlanRefusal } from '../types.ts';
 
@@ -15,7 +18,7 @@ import type { PlanRefusal } from '../types.ts';
  */
 export const unusableEtcdCa: PlanRefusal = (view) => {
   const { desired, facts } = view;
-  if (facts.vault.is === 'unknown') return [];
+  if (facts.vault.is === 'unknown' || isDue(view, 'etcd-ca')) return [];
   const { ca: files } = desired.config.spec.pki;
   const founded = isBootstrapped(desired.cluster.phase);
   // Takes the first certificate, because during a CA rotation `caCertificate` holds two CAs, with the signing CA first. The code does not look for a record of
@@ -40,10 +43,15 @@ export const unusableEtcdCa: PlanRefusal = (view) => {
   if (problems.length === 0) return [];
   const named = files !== undefined && !founded;
   const message = `the CA${named ? ` in ${files.certificate}` : ''} cannot sign certificates for etcd: ${problems.join('; ')}`;
-  const action = named
-    ? 'Get a CA that allows this, and set spec.pki.ca to its files. Or remove spec.pki.ca: keelson then creates a CA.'
-    : 'Remove names that the CA does not allow from cluster.yaml. If the CA has expired, replace it by hand: keelson rotate needs a valid one.';
-  return [{ ...refusal('pki.ca-unusable', message), action }];
+  const advice = named
+    ? {
+        action:
+          'Get a CA that allows this, and set spec.pki.ca to its files. Or remove spec.pki.ca: keelson then creates a CA.',
+      }
+    : hasExpired(signing, new Date(facts.vault.at))
+      ? expiredCaAdvice(desired.config, 'etcd-ca')
+      : advise`Remove names that the CA does not allow from cluster.yaml. While etcd is down, as after a move, you can instead have the CA’s key signed again with the same subject and wider constraints. Name that certificate in spec.pki.ca, and ${run('apply')}. While etcd works, change to another CA with keelson rotate etcd-ca.`;
+  return [{ ...refusal('pki.ca-unusable', message), ...advice }];
 };
 
 /** Whether a member needs a new certificate from the old CA, although that CA's private key is lost. A vault can lack the key after `keelson vault recover`. */

@@ -11,6 +11,7 @@ import { changeAddresses } from './modes/change-addresses.ts';
 import { converge } from './modes/converge.ts';
 import { convertLayout } from './modes/convert-layout.ts';
 import { raiseEtcdQuota } from './modes/raise-etcd-quota.ts';
+import { isRenewingCas, renewCas } from './modes/renew-cas.ts';
 import { repairEtcdCertificates } from './modes/repair-etcd-certificates.ts';
 import { replaceCni } from './modes/replace-cni.ts';
 import { upgradeCluster } from './modes/upgrade.ts';
@@ -35,6 +36,12 @@ interface Mode {
 
 /** The first mode that applies makes the plan. Each does one job, and leaves the work of those below it to a follow-up plan. */
 const modes: readonly Mode[] = [
+  {
+    name: 'renew-cas',
+    applies: isRenewingCas,
+    plan: renewCas,
+    followUps: [followsWhen('this part of the CAs’ renewal is done')],
+  },
   {
     name: 'convert-layout',
     applies: (view) => situationOf(view).layout === 'installer',

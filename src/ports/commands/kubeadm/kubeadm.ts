@@ -95,6 +95,14 @@ export function setServer(url: string, files: readonly string[]): WriteCommand {
   return writeCommand('set-server', script(shellFile(import.meta.url, './set-server.sh'), [url, ...files]));
 }
 
+/** Replaces the CAs in kubeconfigs, and keeps all their other settings. */
+export function setAuthorities(cas: string, files: readonly string[]): WriteCommand {
+  return writeCommand(
+    'set-authorities',
+    script(shellFile(import.meta.url, './set-authorities.sh'), [btoa(cas), ...files]),
+  );
+}
+
 /**
  * The directory where kubeadm issues an API server's new certificates before they replace the old ones. A separate directory is needed, because kubeadm does
  * not overwrite existing certificates.
