@@ -11,7 +11,8 @@ import {
   type Document as YamlDocument,
 } from 'yaml';
 import { KeelsonError } from '../model/errors.ts';
-import { chainsTo, tryParseCertificate } from '../model/x509.ts';
+import { certificatesIn, isTrusted } from '../model/trusted.ts';
+import { publicKeySha256, tryParseCertificate } from '../model/x509.ts';
 import { yaml11 } from '../model/yaml-words.ts';
 import type { KubeconfigEntry } from './kubeconfig.ts';
 
@@ -67,10 +68,7 @@ export function checkEntries(files: readonly Kubeconfig[], entry: KubeconfigEntr
   const remove = (what: string, name: string): string =>
     `Remove this entry if nobody needs it (kubectl config delete-${what} ${name}), or write to a separate file with --out FILE.`;
   const cluster = holderOf(files, 'clusters', entry.cluster);
-  if (
-    cluster !== undefined &&
-    !sameCertificate(decoded(cluster.item, 'cluster', 'certificate-authority-data'), entry.ca)
-  )
+  if (cluster !== undefined && !isOwnCa(decoded(cluster.item, 'cluster', 'certificate-authority-data'), entry))
     throw taken(
       cluster.file.path,
       `it already has a different cluster with the name ${entry.cluster}`,
@@ -78,12 +76,16 @@ export function checkEntries(files: readonly Kubeconfig[], entry: KubeconfigEntr
     );
   const user = holderOf(files, 'users', entry.context);
   const certificate = user === undefined ? null : decoded(user.item, 'user', 'client-certificate-data');
-  const isOurs = certificate !== null && chainsTo(certificate, entry.ca);
+  const context = holderOf(files, 'contexts', entry.context);
+  // No certificate of a dropped CA is kept. So after a rotation, a user is the cluster's own if its context joins it to the cluster's entry.
+  const isJoined =
+    cluster !== undefined && context !== undefined && textIn(context.item, 'context', 'user') === entry.context;
+  const wasRotated = (entry.otherCaKeys ?? []).length > 0;
+  const isOurs = certificate !== null && (isTrusted(certificate, entry.ca) || (wasRotated && isJoined));
   const asks = JSON.stringify(user?.item.getIn(['user', 'exec', 'args']) ?? []);
   const same = isOurs || (entry.user.is === 'login' && asks.includes(`--oidc-issuer-url=${entry.user.login.issuer}"`));
   if (user !== undefined && !same)
     throw taken(user.file.path, `its user ${entry.context} belongs to another cluster`, remove('user', entry.context));
-  const context = holderOf(files, 'contexts', entry.context);
   if (context !== undefined && textIn(context.item, 'context', 'cluster') !== entry.cluster)
     throw taken(
       context.file.path,
@@ -105,9 +107,10 @@ export function holderOf<File extends Kubeconfig>(
   return undefined;
 }
 
-function sameCertificate(pem: string | null, other: string): boolean {
-  const fingerprint = pem === null ? undefined : tryParseCertificate(pem)?.fingerprint256;
-  return fingerprint !== undefined && fingerprint === tryParseCertificate(other)?.fingerprint256;
+/** Compares keys, because a renewed CA has another certificate. */
+function isOwnCa(pem: string | null, { ca, otherCaKeys = [] }: KubeconfigEntry): boolean {
+  const key = tryParseCertificate(pem ?? '')?.publicKeySpkiSha256;
+  return key !== undefined && [...certificatesIn(ca).map(publicKeySha256), ...otherCaKeys].includes(key);
 }
 
 function decoded(item: YAMLMap, key: string, field: string): string | null {

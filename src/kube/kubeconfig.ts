@@ -25,6 +25,8 @@ export interface KubeconfigEntry {
   server: string;
   /** PEM. */
   ca: string;
+  /** The SHA-256 of the public keys of the cluster's other CAs, past and present. An entry with one of them is the cluster's own. */
+  otherCaKeys?: readonly string[];
   /** How the user authenticates: with a client certificate, or with a token that kubectl gets from an OpenID Connect provider. */
   user: { is: 'certificate'; certificate: string; key: Secret } | { is: 'login'; login: KubectlLogin };
 }
@@ -72,7 +74,7 @@ export async function writeKubeconfig({ path, target }: KubeconfigFile, entry: K
 /**
  * Merges the entry into the kubeconfig files that kubectl reads. The first file has precedence. All other text in the files is kept as far as YAML allows.
  *
- * - An existing entry with the same name is replaced if it belongs to the same cluster (the same CA). Otherwise nothing is written, and the call rejects with
+ * - An existing entry with the same name is replaced if it belongs to the same cluster (one of its present or earlier CAs). Otherwise nothing is written, and the call rejects with
  *   `kubeconfig.taken`.
  * - A new entry goes into the file that already has an entry of the cluster, or else into the file that kubectl would write to.
  * - The context becomes the current one when `use` is true, or when no file has a current context.

@@ -18,6 +18,8 @@ import { parse } from 'yaml';
 import { ClusterConfig } from '../../config/schema.ts';
 import { chainsTo, parseCertificate } from '../../model/x509.ts';
 import { createIssuer } from '../../pki/issuer.ts';
+import { keyIds, NO_HISTORY } from '../../ports/history.ts';
+import type { VaultState } from '../../ports/vault.ts';
 import { systemClock } from '../open/local.ts';
 import { type KubeconfigRequest, kubectlFiles, makeKubeconfig } from './kubeconfig.ts';
 
@@ -53,12 +55,15 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 function make(
   more: Partial<KubeconfigRequest> = {},
-  { name = 'lab', roles = ['control-plane'], pair = ours, rights = {} } = {},
+  { name = 'lab', roles = ['control-plane'], pair = ours, rights = {}, history = NO_HISTORY } = {},
 ) {
   return makeKubeconfig(
     {
       config: configOf(name, roles, rights),
-      vault: { clusterKey: async () => ({ public: pair.certificate, key: pair.key }) },
+      vault: {
+        clusterKey: async () => ({ public: pair.certificate, key: pair.key }),
+        read: async () => ({ is: 'open', identity: { history } }) as VaultState,
+      },
       issuer,
       clock: systemClock,
     },
@@ -68,6 +73,35 @@ function make(
 
 const merge = (use = false): Partial<KubeconfigRequest> => ({ to: { is: 'merge', paths: [file], use } });
 const read = (): string => readFileSync(file, 'utf8');
+
+describe.each([
+  ['its own file', () => ({})],
+  ['--merge', merge],
+])('with %s', (_how, to) => {
+  const idsOf = ({ certificate }: typeof ours) => keyIds('kubernetes-ca', certificate);
+
+  it('a kubeconfig of an earlier CA is replaced during and after a rotation, but not that of another cluster', async () => {
+    const next = await issuer.createCa(ca);
+    const rotations = [{ begunAt: '', from: idsOf(ours), to: idsOf(next), pass: 'issue' as const }];
+    const history = { ...NO_HISTORY, rotations };
+    for (const pair of [{ ...next, certificate: next.certificate + ours.certificate }, next]) {
+      rmSync(file, { force: true });
+      for (const user of ['ann', 'bob']) await make({ ...to(), user });
+      for (const user of ['ann', 'bob']) await make({ ...to(), user }, { pair, history });
+      expect(atob(parse(read()).clusters[0].cluster['certificate-authority-data'])).toBe(pair.certificate);
+    }
+    rmSync(file);
+    await make(to(), { pair: another });
+    await expect(make(to(), { pair: next, history })).rejects.toThrow('a different cluster with the name lab');
+  });
+
+  it('a kubeconfig is replaced after the CA has been renewed', async () => {
+    await make(to());
+    const certificate = await issuer.renewCa({ validitySeconds: 1e8 }, ours);
+    await make(to(), { pair: { ...ours, certificate } });
+    expect(read()).toContain(btoa(certificate));
+  });
+});
 
 it('a kubeconfig without --validity expires with a CA that expires first', async () => {
   const { expiresAt } = await make({}, { rights: { pki: { leafValidity: '8760h' } } });

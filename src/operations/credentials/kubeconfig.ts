@@ -17,6 +17,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import { createIssuer } from '../../pki/issuer.ts';
 import type { Clock } from '../../ports/clock.ts';
+import { rotatedKeys } from '../../ports/history.ts';
 import type { Issuer } from '../../ports/issuer.ts';
 import type { Vault } from '../../ports/vault.ts';
 import { locate, type OpenOptions } from '../open/context.ts';
@@ -119,8 +120,10 @@ export async function makeKubeconfig(
   const ca = await vault.clusterKey('kubernetes-ca');
   const cluster = config.metadata.name;
   const state = await vault.read?.();
-  const trusted = withAnchors(ca.public, state?.is === 'open' ? state.identity.chains : []);
-  const place = { cluster, server: `https://${controlPlaneEndpoint(config)}`, ca: trusted };
+  const { chains, history } = state?.is === 'open' ? state.identity : {};
+  const trusted = withAnchors(ca.public, chains);
+  const otherCaKeys = rotatedKeys(history, 'kubernetes-ca');
+  const place = { cluster, server: `https://${controlPlaneEndpoint(config)}`, ca: trusted, otherCaKeys };
   if (request.login === true) {
     const entry = { ...place, context: cluster, user: { is: 'login' as const, login: loginOf(config, request) } };
     const expiresAt = parseCertificate(ca.public).notAfter;
