@@ -1,5 +1,4 @@
 import { METRICS_PORTS } from '../../config/fields/monitoring.ts';
-import { overlap, parsePrefix } from '../../config/fields/prefix.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import { metricsUnits } from '../../desired/metrics.ts';
@@ -10,6 +9,7 @@ import { kubeletPort, waysOf } from '../../facts/preflight/reachability.ts';
 import type { Listener, PeersFact } from '../../facts/preflight/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
 import { parseIp } from '../../model/ip.ts';
 import { fileExists } from '../../state/fact.ts';
 import { joinWords, sanitizedLine } from '../text.ts';
@@ -181,29 +181,26 @@ function unreachable(
     const failed = asked.flatMap(({ from, reach }) =>
       reach.is === 'failed' ? [{ from, why: sanitizedLine(reach.why) }] : [],
     );
-    const { loadBalancer } = target.view.desired;
-    // Clients use the virtual IP, which does not exist yet. A router may admit the port only for that address.
-    const mayPass = (from: Subject): boolean =>
-      loadBalancer?.kind === 'haproxy-keepalived' && loadBalancer.port === port && isBehindRouter(from, target);
     if (failed.length === 0) return [];
     const place = `${target.id} on port ${port}`;
-    if (failed.length === asked.length && failed.length > 1 && !failed.some(({ from }) => mayPass(from))) {
-      return [
-        finding('check.peers', 'error', `no other machine reaches ${place} (${failed[0]?.why})`, { host: target.id }),
-      ];
-    }
-    return failed.map(({ from, why }) =>
-      finding('check.peers', mayPass(from) ? 'warning' : 'error', `${from.id} does not reach ${place} (${why})`, {
-        host: from.id,
-      }),
-    );
+    const action = mayAdmitVirtualIp(target, port);
+    const say = (message: string, host: HostId): Finding =>
+      finding('check.peers', action === undefined ? 'error' : 'warning', message, { host, action });
+    if (failed.length === asked.length && failed.length > 1)
+      return [say(`no other machine reaches ${place} (${failed[0]?.why})`, target.id)];
+    return failed.map(({ from, why }) => say(`${from.id} does not reach ${place} (${why})`, from.id));
   });
 }
 
-function isBehindRouter({ preflight: { fitness } }: Subject, { machine: { address } }: Subject): boolean {
-  const target = parsePrefix(`${address}/${address.includes(':') ? 128 : 32}`);
-  const own = (fitness?.addresses ?? []).flatMap(({ cidr }) => parsePrefix(cidr) ?? []);
-  return target !== null && own.length > 0 && !own.some((network) => overlap(network, target));
+/**
+ * Returns advice if the port is haproxy's. Clients use the virtual IP, but the test uses the machine's own address, because the machine may not hold the virtual
+ * IP yet. A firewall on a router or on the machine may admit only the former.
+ */
+function mayAdmitVirtualIp({ id, view }: Subject, port: number): string | undefined {
+  const { loadBalancer } = view.desired;
+  if (loadBalancer?.kind !== 'haproxy-keepalived' || loadBalancer.port !== port) return undefined;
+  if (!loadBalancer.hosts.some(({ host }) => host === id)) return undefined;
+  return `If your firewall admits port ${port} only for the virtual IP ${loadBalancer.virtualIp}, nothing is wrong. Otherwise open the port on ${id}: nodes cannot reach the API while it holds the virtual IP.`;
 }
 
 /** Finds machines whose pod network packets do not arrive on other machines. */

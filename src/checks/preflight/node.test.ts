@@ -397,18 +397,6 @@ it('says that keelson can make the load balancer where cluster.yaml names none',
   expect(action(STACKED)).not.toContain('spec.controlPlane.loadBalancer');
 });
 
-it('the load balancer’s port may be closed behind a router, which perhaps admits only the virtual IP', () => {
-  const severity = (cidr: string) => {
-    const { preflight, ...closed } = ways(8443, ['worker-0 cp-1']);
-    const { fitness } = brings('worker-0', { addresses: [{ interface: 'eth0', cidr }] }).preflight?.['worker-0'] ?? {};
-    const seen = { ...preflight, 'worker-0': { ...preflight?.['worker-0'], fitness } };
-    return found('check.peers', { ...closed, spec: OWN_BALANCER, preflight: seen } as Scene).map(
-      (one) => one.split(' ')[0],
-    );
-  };
-  expect([severity('10.77.0.30/24'), severity('10.99.0.30/24')]).toEqual([['error'], ['warning']]);
-});
-
 it('lets a machine join a cluster that runs inside its pod network, unless flannel would take the addresses', () => {
   const hosts = CLUSTER_HOSTS.slice(0, 3).map(({ name, address, role }) => ({ name, address, roles: [role] }));
   const said = (podSubnet: string, ofFlannel: readonly string[], cidr = '10.77.0.30/24') =>

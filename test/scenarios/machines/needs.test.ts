@@ -172,17 +172,27 @@ it('check names the SELinux booleans that an enforcing load balancer machine nee
 });
 
 it.each([
-  ['services', 'cp-0', 8443],
-  ['hosts', 'lb-1', 6443],
-] as const)('check finds a firewall that drops the port of haproxy (%s)', async (balancer, host, port) => {
-  const balancers = balancer === 'hosts' ? 2 : 0;
-  const shape: Shape = { ...plain, nodes: { topology: 'stacked', controlPlanes: 1, workers: 1, balancer, balancers } };
-  const sim = newCluster(shape, 1);
-  machineOf(sim, 'worker-0').dropped = [`${machineOf(sim, host).address}:${port}`];
-  expect((await errorsOf(sim, subjectOf(shape))).map(([, message]) => message)).toEqual([
-    `worker-0 does not reach ${host} on port ${port} (no answer)`,
-  ]);
-});
+  ['services', 'cp-0', 8443, 'warning'],
+  ['hosts', 'lb-1', 6443, 'warning'],
+  ['hosts', 'cp-0', 6443, 'error'],
+] as const)(
+  'a firewall may admit haproxy’s port only for the virtual IP (%s, %s)',
+  async (balancer, host, port, is) => {
+    const balancers = balancer === 'hosts' ? 2 : 0;
+    const shape: Shape = {
+      ...plain,
+      nodes: { topology: 'stacked', controlPlanes: 1, workers: 1, balancer, balancers },
+    };
+    const sim = newCluster(shape, 1);
+    machineOf(sim, 'worker-0').dropped = [`${machineOf(sim, host).address}:${port}`];
+    const { ready, findings } = await sim.clock.drive(checkCluster(subjectOf(shape), sim.process().ports, never));
+    expect(findings.filter(({ code }) => code === 'check.peers')).toMatchObject([
+      { severity: is, message: `worker-0 does not reach ${host} on port ${port} (no answer)` },
+    ]);
+    expect(ready).toBe(is === 'warning');
+    if (ready) expect(await applied(sim, shape)).toBe('done');
+  },
+);
 
 it('containerd gets its updates, and plan and status name the hold that an older keelson has set', async () => {
   const shape: Shape = { members: 1, source: 'packages' };
