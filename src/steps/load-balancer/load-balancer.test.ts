@@ -332,14 +332,6 @@ describe('apply', () => {
     expect(did[1]).toBe('check-load-balancer haproxy');
   });
 
-  it('names the command for a package that no earlier step has installed', async () => {
-    const view = viewOf({ source: 'packages', machine: { absentPrograms: ['haproxy'] } });
-    await expect(applied(view)).rejects.toMatchObject({
-      code: 'load-balancer.programs',
-      action: 'On cp-1, run: apt-get install -y haproxy',
-    });
-  });
-
   it('keeps the socket of an older keelson on Debian, and moves it where a boot removes its directory', async () => {
     const good = await goodFiles();
     const content = String(good[paths.haproxyConfig]?.content).replace('socket /var/lib/', 'socket /run/');

@@ -105,9 +105,6 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
   apply: async ({ among, dead, former }, ctx, view, on) => {
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) throw new KeelsonError(nic.code, nic.message, { host: on });
-    // An upgrade's plan has no step `packages` on control planes.
-    const lacking = uninstalled(view, on);
-    if (lacking !== null) throw new KeelsonError(lacking.code, lacking.message, { host: on, action: lacking.action });
     await mustStayDown(ctx, view, dead ?? []);
     await refuseUsedIp(ctx, view, balancerOf(view).virtualIp);
     await endPods(ctx, view, on);

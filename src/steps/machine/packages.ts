@@ -22,15 +22,19 @@ import { defineStep } from '../lib/types.ts';
 import { installPackages, markPackages, refreshLists } from './apt.ts';
 import { installWithDnf } from './dnf.ts';
 
+/** What a step may install apart from all other packages. */
+const PARTS = { backups: 'backups', 'load-balancer': 'the load balancer' } as const;
+
 interface Params {
-  isForBackups: boolean;
+  /** Limits the step to the programs that this needs. */
+  part: (typeof PARTS)[keyof typeof PARTS] | undefined;
 }
 
 /**
  * Installs all packages that a machine needs. kubelet and kubeadm get exactly the configured version, and are put on hold. The others (`neededPrograms`) come
  * from the distribution, whose updates still apply to them. The programs of backups have a late step of their own, so that no renewal or join needs them.
  */
-export const packages = defineStep<Params, { for?: 'backups' }>({
+export const packages = defineStep<Params, { for?: keyof typeof PARTS }>({
   kind: 'packages',
   traits: { sparesEtcd: true },
   risk: 'safe',
@@ -39,10 +43,10 @@ export const packages = defineStep<Params, { for?: 'backups' }>({
   parse: (params) => {
     const { for: purpose, ...others } = Object(params);
     noParams(others);
-    return { isForBackups: purpose === 'backups' };
+    return { part: Object.entries(PARTS).find(([name]) => name === purpose)?.[1] };
   },
-  title: ({ isForBackups }, on) =>
-    `install ${isForBackups ? 'the programs of backups' : 'the Kubernetes packages'} on ${on}`,
+  title: ({ part }, on) =>
+    `install ${part === undefined ? 'the Kubernetes packages' : `the programs of ${part}`} on ${on}`,
   reads: (_params, on) => [
     { on, fact: 'files' },
     { on, fact: 'machine' },
@@ -53,7 +57,7 @@ export const packages = defineStep<Params, { for?: 'backups' }>({
     const files = factOf(view, on, 'files');
     const lacking = missingPackages(params, view, on);
     const installs = lacking.map((name) => ({ summary: `install ${name}` }));
-    if (params.isForBackups) return verdictFor(installs);
+    if (params.part !== undefined) return verdictFor(installs);
     const changes = [
       ...sourceFiles(view, on).flatMap((spec) => fileChanges(files, spec)),
       ...installs,
@@ -73,7 +77,7 @@ export const packages = defineStep<Params, { for?: 'backups' }>({
   apply: async (params, ctx, view, on) => {
     const names = missingPackages(params, view, on);
     const files = factOf(view, on, 'files');
-    const source = params.isForBackups ? [] : sourceFiles(view, on);
+    const source = params.part === undefined ? sourceFiles(view, on) : [];
     const { os } = factOf(view, on, 'machine');
     const isStale = source.some((spec) => fileChanges(files, spec).length > 0);
     if (source.length > 0 && (names.length > 0 || isStale)) await placeFiles(ctx, view, on, source);
@@ -83,7 +87,7 @@ export const packages = defineStep<Params, { for?: 'backups' }>({
       const broken = await refreshLists(ctx);
       if (names.length > 0) await installPackages(ctx, names, broken, os);
     }
-    if (params.isForBackups) return;
+    if (params.part !== undefined) return;
     const loose = unheld(view, on);
     if (loose.length > 0) await markPackages(ctx, 'hold', loose);
     // In container images, and in some machine templates, installing a package does not start its service.
@@ -95,8 +99,8 @@ export const packages = defineStep<Params, { for?: 'backups' }>({
 
 /** Returns the installation that these steps would run, for the preflight checks to try; null if the machine has all packages. */
 export function trialOf(view: View, on: HostId, withBackups: boolean): PackageTrial | null {
-  const names = (withBackups ? [false, true] : [false]).flatMap((isForBackups) =>
-    missingPackages({ isForBackups }, view, on),
+  const names = (withBackups ? [undefined, PARTS.backups] : [undefined]).flatMap((part) =>
+    missingPackages({ part }, view, on),
   );
   if (names.length === 0) return null;
   const { config } = view.desired;
@@ -128,18 +132,19 @@ function runs(view: View, on: HostId): boolean {
 export const KUBERNETES = ['kubelet', 'kubeadm'];
 
 /** Returns the packages to install. Their versions leave the package revision (such as `-1.1`) open, because the repository determines it. */
-function missingPackages({ isForBackups }: Params, view: View, on: HostId): string[] {
+function missingPackages({ part }: Params, view: View, on: HostId): string[] {
   const tools = factOf(view, on, 'tools');
   const version = wantedVersion(view);
   const manager = packageManagerOf(view, on);
   const between = manager === 'dnf' ? '-' : '=';
   // The package is checked as well as the program, because an interrupted installation may have installed only the program.
   const isWhole = (tool: string): boolean => tools.get(tool)?.version === version && tools.get(tool)?.packaged !== '';
-  const kubernetes = !isForBackups && hasKubelet(view.desired, on) ? KUBERNETES.filter((tool) => !isWhole(tool)) : [];
+  const kubernetes =
+    part === undefined && hasKubelet(view.desired, on) ? KUBERNETES.filter((tool) => !isWhole(tool)) : [];
   return [
     ...kubernetes.map((tool) => `${tool}${between}${version}-*`),
     ...lackingPrograms(view, on)
-      .filter(({ neededBy }) => (neededBy === 'backups') === isForBackups)
+      .filter(({ neededBy }) => (part === undefined ? neededBy !== 'backups' : neededBy === part))
       .map(({ from }) => from[manager]),
   ];
 }

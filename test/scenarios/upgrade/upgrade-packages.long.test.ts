@@ -40,6 +40,21 @@ it.each(['stacked-3+1', 'external-3+2+1'])('packages bring %s to another version
   expect(await stepsOf(sim, at(text, TO))).toEqual([]);
 });
 
+it('the plan of an upgrade installs a haproxy that a control plane lacks', async () => {
+  const nodes = { topology: 'stacked', controlPlanes: 1, workers: 0, balancer: 'services' } as const;
+  const [from, to] = [FROM, TO].map((version): Shape => ({ ...at('stacked-1+0', version), nodes })) as [Shape, Shape];
+  const sim = await runningCluster(from, 1);
+  const machine = sim.machines.get(hostId('cp-0'));
+  for (const path of machine?.files.keys() ?? [])
+    if (path.endsWith('bin/haproxy') || path === paths.haproxyConfig) machine?.files.delete(path);
+  const shown = await planOf(sim, to);
+  expect('plan' in shown && shown.plan.steps.flatMap(({ changes }) => changes)).toContainEqual({
+    summary: 'install haproxy',
+  });
+  expect(await applyOnce(sim, to)).toBe('done');
+  expect(wrongIn(sim)).toEqual([]);
+});
+
 it('an installation that was cut off is done again by the next apply', async () => {
   const to = at('stacked-1+1', TO);
   const sim = await runningCluster(at('stacked-1+1', FROM), 1);

@@ -1,7 +1,9 @@
 import { endpointWatchers, type HaproxyKeepalived } from '../../../../desired/load-balancer.ts';
+import { hasKubelet } from '../../../../desired/needed-programs.ts';
 import type { View } from '../../../../facts/types.ts';
 import type { HostId } from '../../../../model/ids.ts';
 import { isInUse } from '../../../../state/cluster-complete.ts';
+import { replacements } from '../../../../state/control-plane/lost-control-plane.ts';
 import { appliedLast, isKnown } from '../../../../state/last-applied.ts';
 import { endpointChange } from '../../../../state/network/endpoint-change.ts';
 import { moveOf } from '../../../../state/network/relocation.ts';
@@ -13,6 +15,7 @@ import { kubeVip } from '../../../../steps/load-balancer/kube-vip.ts';
 import { loadBalancer } from '../../../../steps/load-balancer/load-balancer.ts';
 import { loadBalancerLeave, runsBalancer } from '../../../../steps/load-balancer/load-balancer-leave.ts';
 import { loadBalancerPods } from '../../../../steps/load-balancer/load-balancer-pods.ts';
+import { packages } from '../../../../steps/machine/packages.ts';
 import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import type { PlanContext } from '../phases/prepare-hosts.ts';
 import { balancerPackages, reachableLeavers } from './machines.ts';
@@ -72,7 +75,7 @@ function configureBalancers(
 
 /**
  * Lists the steps that update the settings of haproxy and keepalived. On a new machine they wait for the step from `claimOf`, which marks the machine as part
- * of this cluster.
+ * of this cluster. The modes that call this install no other packages on control planes, so the load balancer's own are installed here.
  */
 export function reconcileBalancer(
   view: View,
@@ -81,7 +84,14 @@ export function reconcileBalancer(
   add: AddStep,
 ): StepKeys {
   const installed = balancerPackages(view, add);
-  const begin = (on: HostId) => installed(on, isKnown(view, on) ? after : [...after, claimOf(on)]);
+  const { desired } = view;
+  const begin = (on: HostId): StepKeys => {
+    const claimed = isKnown(view, on) ? after : [...after, claimOf(on)];
+    if (desired.software.source !== 'packages' || !hasKubelet(desired, on)) return installed(on, claimed);
+    // A machine that replaces a lost one has got all its packages by then.
+    if (replacements(view).includes(on)) return claimed;
+    return [add(packages, on, claimed, 'spec.software.source is packages', { for: 'load-balancer' })];
+  };
   return configureBalancers(view, begin, add, 'requests must move to other API servers before one stops');
 }
 
