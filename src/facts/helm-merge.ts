@@ -91,11 +91,18 @@ export function confusedPorts(live: KubeObject, before: Fields, after: KubeObjec
   return [...new Set(confused.map((number) => JSON.stringify(number)))];
 }
 
+/** The ports of each container, by its name. Those of a Service have the empty name. */
+export type PortsByOwner = Readonly<Record<string, readonly Fields[]>>;
+
+export function portsByOwner(object: KubeObject): PortsByOwner {
+  return Object.fromEntries(portListsIn(object, object.kind).map(({ owner, ports }) => [owner.name ?? '', ports]));
+}
+
 /** Returns a Service or a workload with the ports of another version of it. */
-export function withPortsOf(object: KubeObject, other: KubeObject): KubeObject {
+export function withPorts(object: KubeObject, others: PortsByOwner): KubeObject {
   const copy = structuredClone(object);
   for (const { owner } of portListsIn(copy, copy.kind)) {
-    const ports = portsOf(other, copy.kind, owner.name);
+    const ports = others[String(owner.name ?? '')] ?? [];
     if (ports.length > 0) Object.assign(owner, { ports });
   }
   return copy;

@@ -5,6 +5,7 @@ import type { KubeObject } from '../model/kube-object.ts';
 import { ownersOf } from '../model/managed-fields.ts';
 import type { ChartRequest, KubeApi, KubeCall, KubeSelection } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
+import { type PortCorrections, readCorrections } from './port-corrections.ts';
 import type { ReleasePreview } from './release-preview.ts';
 
 /** The label in which keelson records the digest of a Helm revision's chart and values. */
@@ -33,6 +34,8 @@ export interface ReleaseFact {
   revisions: readonly Revision[];
   /** The DaemonSets and Deployments in the release's namespace that belong to it. */
   workloads: readonly KubeObject[];
+  /** Set if a run has ended before it had corrected the ports that helm confuses. */
+  corrections?: PortCorrections;
   /** Set while the release differs from cluster.yaml. */
   preview?: ReleasePreview;
 }
@@ -44,11 +47,12 @@ export async function readReleases(
   call: KubeCall,
 ): Promise<ReadonlyMap<string, ReleaseFact>> {
   const read = async (release: HelmRelease): Promise<[string, ReleaseFact]> => {
-    const [revisions, workloads] = await Promise.all([
+    const [revisions, workloads, corrections] = await Promise.all([
       readRevisions(release, kube, call),
       readWorkloads(release, ['DaemonSet', 'Deployment'], kube, call),
+      readCorrections(release.entry, kube, call),
     ]);
-    return [release.id, { revisions, workloads }];
+    return [release.id, { revisions, workloads, ...(corrections && { corrections }) }];
   };
   return new Map(await Promise.all(releases.map(read)));
 }
@@ -131,6 +135,10 @@ export function upgradedRevision(revisions: readonly Revision[]): Revision | und
   return revisions.findLast(({ status }) => status === 'deployed') ?? last;
 }
 
+export function nextNumber(revisions: readonly Revision[]): number {
+  return (revisions.at(-1)?.number ?? 0) + 1;
+}
+
 /** How long helm waits for each hook of a chart. This is helm's own default. */
 const HOOK_MS = 300_000;
 
@@ -142,7 +150,7 @@ export function chartRequest(
   patience = 1,
 ): ChartRequest {
   const { path, sha256, values, digest } = chart;
-  const labels = { [DIGEST]: digest, [REVISION]: String((revisions.at(-1)?.number ?? 0) + 1) };
+  const labels = { [DIGEST]: digest, [REVISION]: String(nextNumber(revisions)) };
   return {
     name: entry.name,
     namespace: entry.namespace,

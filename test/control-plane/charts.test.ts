@@ -229,6 +229,21 @@ spec:
     expect(await both()).toEqual(first);
     await apply({});
     expect(await both()).toEqual(first);
+
+    // keelson is killed when helm has ended.
+    const installChart: typeof api.installChart = async (...asked) => {
+      await api.installChart(...asked);
+      throw new Error('killed');
+    };
+    for (const values of [{ udp: 8443 }, {}]) {
+      const doomed = await listing('ports', files, values, '1.0.0', { ...plane, api: { ...api, installChart } });
+      await expect(doomed.apply()).rejects.toThrow('killed');
+      const next = await listing('ports', files, values);
+      expect(await next.plan()).toContainEqual(expect.stringMatching(/^correct port 443 of Deployment ports\/web/));
+      await next.apply();
+      expect((await both()).map(({ length }) => length)).toEqual('udp' in values ? [2, 2] : [1, 1]);
+    }
+    expect(await both()).toEqual(first);
   });
 
   it('is left alone once a GitOps tool applies one of its objects, until it is taken back', async () => {

@@ -1,6 +1,13 @@
 import type { Chart, HelmRelease } from '../../desired/charts.ts';
 import { refOf } from '../../facts/kube-refs.ts';
-import { chartRequest, isSettled, readRevisions, readWorkloads, unfinished } from '../../facts/kube-releases.ts';
+import {
+  chartRequest,
+  isSettled,
+  nextNumber,
+  readRevisions,
+  readWorkloads,
+  unfinished,
+} from '../../facts/kube-releases.ts';
 import { hasAllPods } from '../../facts/kube-workloads.ts';
 import { readCrds } from '../../facts/release-preview.ts';
 import type { View } from '../../facts/types.ts';
@@ -12,7 +19,7 @@ import { liveCluster } from '../../state/cluster-view.ts';
 import { rollsOut } from '../lib/rollout.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { isCrdNeeded, NOT_SERVED_YET, releaseMask } from './chart-plan.ts';
-import { correctPorts } from './chart-ports.ts';
+import { correctPorts, leftCorrections, recordCorrections } from './chart-ports.ts';
 import { protectDropped } from './dropped-objects.ts';
 import { mustApply, mustRemove, START_MS, titleOf } from './manifest-changes.ts';
 
@@ -35,7 +42,10 @@ export async function installChart(
 ): Promise<void> {
   const { id, chart, entry } = release;
   const fact = liveCluster(view)?.releases?.get(id);
-  if (chart === undefined || isSettled(chart, fact)) return;
+  if (chart === undefined) return;
+  if (fact?.corrections !== undefined)
+    await correctPorts(ctx, call, release, leftCorrections(fact), fact.revisions.at(-1)?.status === 'deployed');
+  if (isSettled(chart, fact)) return;
   const crds = (await readCrds(release, ctx.kube, call)).filter((crd) => isCrdNeeded(crd, id));
   await mustApply(
     ctx,
@@ -82,8 +92,10 @@ async function runHelm(
   const left = revisions.filter((revision) => !removed.includes(revision));
   const unprotected = await protectDropped(ctx, call, view, { release, chart, revisions: left, remove });
   if (unprotected !== null) return unprotected;
+  const preview = liveCluster(view)?.releases?.get(release.id)?.preview;
+  const corrections = await recordCorrections(ctx, call, release, preview, nextNumber(left));
   const result = await ctx.kube.installChart(call, chartRequest(release, chart, left, ctx.patience));
-  await correctPorts(ctx, call, liveCluster(view)?.releases?.get(release.id)?.preview, result.is === 'ok');
+  if (corrections.length > 0) await correctPorts(ctx, call, release, corrections, result.is === 'ok');
   return result.is === 'ok' ? null : result.message;
 }
 

@@ -11,6 +11,7 @@ import { joinWords, sanitizedLine } from '../../model/text.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import type { Change, Risk } from '../lib/types.ts';
 import { chartObjectChanges } from './chart-objects.ts';
+import { leftCorrections, portsNamed } from './chart-ports.ts';
 import { deletionOf } from './dropped-objects.ts';
 import { titleOf } from './manifest-changes.ts';
 
@@ -23,14 +24,19 @@ export type ChartChange = Change & { risk?: Exclude<Risk, 'safe'> };
  */
 export const NOT_SERVED_YET = /^(?!.*current release manifest).*(?:no matches for kind|failed calling webhook)/s;
 
-/** Returns the plan's lines for a release. The list is empty if helm has nothing to do. */
+/** Returns the plan's lines for a release. The list is empty if there is nothing to do. */
 export function chartChanges(
   view: View,
   { id, chart }: HelmRelease,
   remove: readonly string[],
 ): readonly ChartChange[] {
   const fact = liveCluster(view)?.releases?.get(id);
-  if (chart === undefined || isSettled(chart, fact)) return [];
+  if (chart === undefined) return [];
+  const ports = leftCorrections(fact).map((one) => ({
+    summary: `correct ${portsNamed(one)}: helm confuses TCP and UDP, and the last apply did not finish`,
+    risk: 'disruptive' as const,
+  }));
+  if (isSettled(chart, fact)) return ports;
   const { revisions = [], preview } = fact ?? {};
   const { deployed, failure, changes, dropped = [] } = preview ?? {};
   const mask = releaseMask(view, id, chart);
@@ -46,6 +52,7 @@ export function chartChanges(
     ...unbundled(view, chart),
   ];
   return [
+    ...ports,
     ...summaries.map((summary) => ({ summary })),
     ...hooksOf(chart, isNew ? 'install' : 'upgrade'),
     // If keelson cannot read the installed release, it cannot tell which objects will change. So any pod of the release may restart.
