@@ -24,7 +24,7 @@ import type { Stage } from './stage.ts';
 import type { Intent, LeavingMachine, PlannedStep, PlanResult } from './types.ts';
 import { plannedView } from './unreachable.ts';
 import { untestedVersion } from './untested-version.ts';
-import { type Lack, lackedBy, lacksIn, type Wait, withoutWaits } from './waiting.ts';
+import { type Lack, lackedBy, lacksIn, type Wait, waitOf, withoutWaits } from './waiting.ts';
 import { workflowOf } from './workflows/index.ts';
 
 /**
@@ -134,12 +134,11 @@ function judge(candidate: Candidate, view: View, policy: Policy, lacks: readonly
       ? { is: 'needed', changes: [], risk: isWorker(view, candidate.on) ? 'safe' : bound.risk }
       : bound.judge(view);
   if (check.is === 'satisfied') return check;
-  if (check.is === 'blocked' && check.waits !== undefined) {
-    const step = plannedStep(candidate, bound, { is: 'needed', changes: [] });
-    const lack: Lack = { finding: { ...check.finding, severity: 'warning' }, needs: [] };
-    return { is: 'waits', candidate, step, lacks: [lack], holdsOthers: check.waits === 'with-dependants' };
+  if (check.is === 'blocked') {
+    const wait = waitOf(check, candidate, view);
+    if (wait === null) return { is: 'refused', finding: check.finding, risk: bound.risk };
+    return { is: 'waits', candidate, step: plannedStep(candidate, bound, { is: 'needed', changes: [] }), ...wait };
   }
-  if (check.is === 'blocked') return { is: 'refused', finding: check.finding, risk: bound.risk };
   const draft = { candidate, step: plannedStep(candidate, bound, check) };
   return lacked === null ? { is: 'needed', ...draft } : { is: 'waits', ...draft, ...lacked };
 }

@@ -3,6 +3,7 @@ import type { Finding } from '../model/finding.ts';
 import type { StepId } from '../model/ids.ts';
 import { joinWords } from '../model/text.ts';
 import { situationOf } from '../state/situation.ts';
+import type { StepVerdict } from '../steps/lib/types.ts';
 import type { Candidate } from './candidate.ts';
 import { type Need, needs, unusableIn } from './needs.ts';
 import type { Intent, PlannedStep } from './types.ts';
@@ -48,6 +49,19 @@ export function lackedBy({ kind, on }: Candidate, view: View, all: readonly Lack
     canJudge: unmet.every(({ isEnough }) => isEnough === undefined),
     holdsOthers: !unmet.every(({ isEnough }) => isEnough?.(view, on)),
   };
+}
+
+/** Says how a blocked step waits; null if it refuses the plan. */
+export function waitOf(
+  { finding, waits }: Extract<StepVerdict, { is: 'blocked' }>,
+  candidate: Candidate,
+  view: View,
+): Omit<Wait, 'step'> | null {
+  if (waits === undefined) return null;
+  const warning: Finding = { ...finding, severity: 'warning' };
+  if (typeof waits !== 'string')
+    return lackedBy(candidate, view, [{ finding: warning, needs: needs[waits.asWithout] }]);
+  return { lacks: [{ finding: warning, needs: [] }], holdsOthers: waits === 'with-dependants' };
 }
 
 /** Takes the steps that wait, and their dependants, out of `ordered`. Each lack becomes a warning that lists them, or a refusal if the rest cannot run alone. */

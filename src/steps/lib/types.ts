@@ -1,4 +1,5 @@
 import type { Component } from '../../desired/components.ts';
+import type { Input } from '../../desired/operator-files.ts';
 import type { FactRef, View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -27,8 +28,8 @@ export type StepVerdict =
    * - `needsApply` says that no waiting brings these changes about. If they appear after `apply`, the step is applied again.
    */
   | { is: 'needed'; changes: readonly Change[]; risk?: Risk; title?: string; effect?: string; needsApply?: boolean }
-  /** A blocked step refuses the whole plan, unless it has `waits`: then it waits alone, or with the steps that depend on it. */
-  | { is: 'blocked'; finding: Finding; waits?: 'alone' | 'with-dependants' };
+  /** A blocked step refuses the whole plan, unless it has `waits`: then it waits alone, or with the steps that depend on it, or as if that input were missing. */
+  | { is: 'blocked'; finding: Finding; waits?: 'alone' | 'with-dependants' | { asWithout: Input } };
 
 /** Work that cannot be planned yet. `apply` makes another plan for it. */
 export interface FollowUp {

@@ -41,11 +41,10 @@ export const addonsApplied = defineStep({
     const left = liveCluster(view)?.addons?.left ?? [];
     if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
     const manifests = view.desired.addons.flatMap((addon) => missing(view, addon));
-    const releases = view.desired.addons.flatMap((addon) => releaseOf(view, addon) ?? []);
-    const [refusal = foreignObjects(view, manifests) ?? chartRefusal(view, releases)] = view.desired.addons.flatMap(
-      (addon) => needsNamespace(view, addon),
-    );
-    if (refusal !== null) return { is: 'blocked', finding: refusal };
+    const finding = addonRefusal(view, view.desired.addons);
+    // Before the cluster exists, nothing is urgent, and the user corrects the mistake first.
+    if (finding !== null && liveCluster(view) === null) return { is: 'blocked', finding };
+    if (finding !== null) return { is: 'blocked', finding, waits: { asWithout: 'addon-charts' } };
     const deleted = left.map((object) => deletionOf(view, object));
     const applied = view.desired.addons.flatMap((addon): readonly ChartChange[] => {
       const release = releaseOf(view, addon);
@@ -91,6 +90,14 @@ export const addonsApplied = defineStep({
     }
   },
 });
+
+/** Returns the first reason why one of these add-ons must not be applied; otherwise null. */
+export function addonRefusal(view: View, addons: readonly Addon[]): Finding | null {
+  const manifests = addons.flatMap((addon) => missing(view, addon));
+  const releases = addons.flatMap((addon) => releaseOf(view, addon) ?? []);
+  const [unplaced] = addons.flatMap((addon) => needsNamespace(view, addon));
+  return unplaced ?? foreignObjects(view, manifests) ?? chartRefusal(view, releases);
+}
 
 function releaseOf({ desired }: View, { entry, isChart }: Addon): HelmRelease | undefined {
   return desired.releases.find(({ id }) => isChart && id === entry);

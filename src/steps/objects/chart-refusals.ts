@@ -59,7 +59,7 @@ function ofDryRun({ id, entry: { name, namespace } }: HelmRelease, failure: stri
       'error',
       `helm cannot upgrade the release ${id}, because it has objects of an API that the cluster no longer serves`,
       {
-        action: `Correct the release’s record with the plug-in mapkubeapis: helm mapkubeapis ${name} -n ${namespace}`,
+        action: `Run helm mapkubeapis ${name} -n ${namespace}, a plug-in that corrects the release’s record.`,
       },
     );
   const object = /([^:]+) exists and cannot be imported/.exec(failure)?.[1]?.trim().replace(' in namespace ""', '');

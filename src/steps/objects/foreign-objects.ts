@@ -23,7 +23,7 @@ export function foreignObjects(view: View, manifests: readonly KubeManifest[]): 
   const { kind, metadata } = first.found;
   const target = `${metadata.namespace === undefined ? '' : `-n ${metadata.namespace} `}${kind.toLowerCase()} ${metadata.name}`;
   const message = `keelson does not overwrite objects that it has not created: ${joinWords(foreign.map(({ text }) => text))}`;
-  const action = `Remove the add-on from cluster.yaml, or remove the object from its manifest, or delete the object from the cluster. To let keelson overwrite the object instead, run: kubectl annotate ${target} ${APPLIED}=`;
+  const action = `Remove the add-on from cluster.yaml, or remove the object from its manifest, or delete the object from the cluster. Or run kubectl annotate ${target} ${APPLIED}= to let keelson overwrite the object.`;
   return finding('kube.foreign', 'error', message, { action });
 }
 

@@ -30,8 +30,12 @@ export const podNetwork = defineStep({
   reads: () => ['kube'],
   judge: ({ remove }, view) => {
     const manifests = missing(view);
-    const foreign = foreignObjects(view, manifests) ?? chartRefusal(view, releases(view));
+    const foreign = foreignObjects(view, manifests);
     if (foreign !== null) return { is: 'blocked', finding: foreign };
+    const finding = chartRefusal(view, releases(view));
+    if (finding !== null && runsAndStays(view))
+      return { is: 'blocked', finding, waits: { asWithout: 'network-chart' } };
+    if (finding !== null) return { is: 'blocked', finding };
     const changes = manifests.flatMap((manifest) => manifestChanges(view, manifest));
     const ofChart = releases(view).flatMap((release) => chartChanges(view, release, remove));
     const risk = riskOf(ofChart) ?? (disturbsPods(view, manifests) ? 'disruptive' : undefined);
@@ -55,6 +59,12 @@ export const podNetwork = defineStep({
 
 function releases({ desired }: View): readonly HelmRelease[] {
   return desired.releases.filter(({ isPodNetwork }) => isPodNetwork);
+}
+
+/** Whether the pods keep a network if its chart waits. In a replacement, other steps would take the old network away. */
+function runsAndStays(view: View): boolean {
+  const revisions = releases(view).flatMap(({ id }) => liveCluster(view)?.releases?.get(id)?.revisions ?? []);
+  return networkChange(view) === null && revisions.some(({ status }) => status === 'deployed');
 }
 
 function missing(view: View): readonly KubeManifest[] {

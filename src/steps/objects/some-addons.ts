@@ -1,10 +1,10 @@
 import { isAddonName } from '../../config/fields/addons.ts';
 import type { Addon } from '../../desired/addons.ts';
-import type { Desired } from '../../desired/types.ts';
 import type { View } from '../../facts/types.ts';
 import { OPERATOR } from '../../model/ids.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { defineStep } from '../lib/types.ts';
-import { addonsApplied } from './addons-applied.ts';
+import { addonRefusal, addonsApplied } from './addons-applied.ts';
 import { removeParam } from './dropped-objects.ts';
 
 const removing = (names: readonly string[]) => addonsApplied.bind({ remove: names.join(',') }, OPERATOR);
@@ -17,25 +17,30 @@ const all = removing([]);
 export const cloudController = someAddons(
   'cloud-controller',
   'install the cloud controller manager',
-  ({ addons, config }) => {
+  ({ desired: { addons, config } }) => {
     const last = addons.findIndex(({ entry }) => entry === config.spec.cloudProvider?.addon);
     return addons.slice(0, Math.max(0, last) + 1);
   },
 );
 
-/** Applies the add-ons before the first one that could not be read, and the built-in ones. Later ones may need its CRDs, or overwrite its namespaces. */
-export const addonsReadable = someAddons(
-  'addons-readable',
-  'install the add-ons that need no missing file or chart',
-  ({ addons, files }) => {
-    const isUnread = ({ entry, isChart }: Addon): boolean =>
-      !isAddonName(entry) && (isChart ? files.charts : files.addons)?.[entry] === undefined;
-    return addons.filter(({ entry }, n) => isAddonName(entry) || !addons.slice(0, n + 1).some(isUnread));
-  },
-);
+/** Applies the add-ons before the first one that is unreadable or refused, and the built-in ones. Later ones may need its CRDs, or overwrite its namespaces. */
+export const addonsReadable = someAddons('addons-readable', 'install the add-ons that need not wait', (view) => {
+  const { addons, files } = view.desired;
+  const isUnread = ({ entry, isChart }: Addon): boolean =>
+    !isAddonName(entry) && (isChart ? files.charts : files.addons)?.[entry] === undefined;
+  const waits = addons.map((addon) => isUnread(addon) || addonRefusal(view, [addon]) !== null);
+  return addons.filter(({ entry }, n) => !waits.slice(isAddonName(entry) ? n : 0, n + 1).includes(true));
+});
 
-function someAddons(kind: string, title: string, chosen: (desired: Desired) => readonly Addon[]) {
-  const narrowed = ({ desired, facts }: View): View => ({ facts, desired: { ...desired, addons: chosen(desired) } });
+/** Whether some add-ons cannot be applied, so that {@link addonsReadable} has to apply the others. */
+export function someAddonsWait(view: View): boolean {
+  const { addons, files } = view.desired;
+  if (files.unusable?.some(({ input }) => input.startsWith('addon-')) === true) return true;
+  return liveCluster(view) !== null && addonRefusal(view, addons) !== null;
+}
+
+function someAddons(kind: string, title: string, chosen: (view: View) => readonly Addon[]) {
+  const narrowed = (view: View): View => ({ ...view, desired: { ...view.desired, addons: chosen(view) } });
   return defineStep({
     kind,
     traits: { changesCluster: true, seenByApi: true, besideEtcd: true, appliesManifests: true },
