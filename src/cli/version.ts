@@ -1,4 +1,4 @@
-import manifest from '../../package.json' with { type: 'json' };
+import { KEELSON_VERSION } from '../model/keelson-version.ts';
 import { ownCommit } from './commit.ts';
 
 export interface VersionReport {
@@ -8,12 +8,12 @@ export interface VersionReport {
   platform: string;
 }
 
-export const NAME_AND_VERSION = `keelson ${manifest.version}`;
+export const NAME_AND_VERSION = `keelson ${KEELSON_VERSION}`;
 
 /** Runs git in a checkout. */
 export function versionReport(): VersionReport {
   const platform = `${process.platform}-${process.arch}`;
-  return { version: manifest.version, commit: ownCommit(), node: process.version, platform };
+  return { version: KEELSON_VERSION, commit: ownCommit(), node: process.version, platform };
 }
 
 export function versionText({ commit } = versionReport()): string {

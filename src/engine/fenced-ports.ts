@@ -89,6 +89,7 @@ const vaultCalls: Calls<Vault> = {
   saveTold: 'writes',
   forgetHostKeys: 'writes',
   reseal: 'writes',
+  recordChange: 'writes',
   recordRelease: 'writes',
   retire: 'writes',
 };

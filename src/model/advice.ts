@@ -13,6 +13,7 @@ export type Move =
   | { is: 'switch-off'; host: HostId }
   | { is: 'mount'; host: HostId; path: string }
   | { is: 'make-writable'; host: HostId }
+  | { is: 'install-keelson'; version: string }
   | { is: 'shell'; host: HostId; command: string };
 
 /** What keelson cannot see, but a user can find out. */
@@ -47,6 +48,7 @@ export const bringBack = (host: HostId, called: string = host): Move => ({ is: '
 export const switchOff = (host: HostId): Move => ({ is: 'switch-off', host });
 export const mount = (host: HostId, path: string): Move => ({ is: 'mount', host, path });
 export const makeWritable = (host: HostId): Move => ({ is: 'make-writable', host });
+export const installKeelson = (version: string): Move => ({ is: 'install-keelson', version });
 export const runOn = (host: HostId, command: string): Move => ({ is: 'shell', host, command });
 
 export const ifLost = (host: HostId): Condition => ({ is: 'permanently-lost', host });
@@ -77,6 +79,8 @@ export function wordsFor(part: Move | Condition): string {
       return `mount ${part.path} on ${part.host}`;
     case 'make-writable':
       return `make the disk of ${part.host} writable`;
+    case 'install-keelson':
+      return `install keelson ${part.version} or newer`;
     case 'shell':
       return `run ${part.command} on ${part.host}`;
     case 'permanently-lost':

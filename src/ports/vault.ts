@@ -187,6 +187,9 @@ export interface Inventory {
   reboot?: RebootRequest;
 }
 
+/** The name of the vault's file with {@link InClear.changedBy}. */
+export const CHANGED_BY_FILE = 'changed-by.txt';
+
 /** The machines that the vault has recorded. These records are not encrypted. */
 export interface RecordedMachines {
   inventory?: Inventory;
@@ -219,16 +222,22 @@ export interface Reseal {
   listed: boolean;
 }
 
+/** The records that can be read without the age identity. */
+interface InClear extends RecordedMachines {
+  /** The version of the keelson that last began to change the cluster. Absent if that keelson did not record it. */
+  changedBy?: string;
+}
+
 export type VaultState =
   | { is: 'absent' }
-  | (RecordedMachines & {
+  | (InClear & {
       /** The vault's files exist, but the age identity that decrypts them is missing. The unencrypted files can still be read. */
       is: 'sealed';
       code: 'vault.identity-missing' | 'vault.identity-wrong';
       because: string;
       caCertificate?: string;
     })
-  | (RecordedMachines & {
+  | (InClear & {
       is: 'open';
       identity: ClusterIdentity;
       caCertificate?: string;
@@ -370,6 +379,8 @@ export interface Vault {
   readonly forgetHostKeys: (addresses: readonly string[]) => Promise<void>;
   /** Encrypts all files again for the wanted recipients. A file is replaced only after the new file was read back and decrypted. */
   readonly reseal: () => Promise<void>;
+  /** Records that this version of keelson changes the cluster. Writes nothing if the vault says so already, or is absent or sealed. */
+  readonly recordChange: () => Promise<void>;
   /** Records that keelson no longer manages the cluster. */
   readonly recordRelease: (at: string) => Promise<void>;
   /**

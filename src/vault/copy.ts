@@ -15,6 +15,7 @@ function copiedPaths(folder: string): readonly string[] {
   return [
     paths.readme,
     paths.knownHosts,
+    paths.changedBy,
     ...recordPaths(paths).filter((path) => path !== paths.cluster),
     paths.cluster,
   ];

@@ -11,6 +11,7 @@ import { type KeyRotationRecord, otherIn, signersIn } from '../ports/key-rotatio
 import { authoritiesIn, type RotationRecord } from '../ports/rotation.ts';
 import {
   type AppliedSettings,
+  CHANGED_BY_FILE,
   type ClusterIdentity,
   type ClusterKey,
   type ClusterKeyName,
@@ -25,6 +26,7 @@ import {
   decodeAppliedSettings,
   decodeBackupAccess,
   decodeCaKey,
+  decodeChangedBy,
   decodeEncryption,
   decodeIdentity,
   decodeInventory,
@@ -64,6 +66,7 @@ export function vaultPaths(folder: string) {
     joining: join(folder, 'joining.json'),
     applied: join(folder, 'applied.age'),
     told: join(folder, 'told.json'),
+    changedBy: join(folder, CHANGED_BY_FILE),
     knownHosts: join(folder, 'known_hosts'),
     readme: join(folder, 'README.txt'),
     lock: join(folder, 'vault.lock'),
@@ -74,6 +77,7 @@ interface InClear {
   caCertificate: string | null;
   inventory: Inventory | null;
   joining: readonly InventoryHost[];
+  changedBy: string | null;
 }
 
 export interface OpenVault extends InClear {
@@ -159,7 +163,9 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
   if (rotationText === null) checkInventory(inventory, certificate, paths);
   checkClusterKeys(inventory, halves);
   const joining = joiningText === null ? [] : decodeJoining(joiningText, paths.joining);
-  const clear = { caCertificate, inventory, joining };
+  const changedByText = await readOptional(fs, paths.changedBy);
+  const changedBy = changedByText === null ? null : decodeChangedBy(changedByText, paths.changedBy);
+  const clear = { caCertificate, inventory, joining, changedBy };
   const recipients = await readOptional(fs, paths.recipients);
   const sealedTo = recipients === null ? [] : decodeRecipients(recipients, paths.recipients);
 

@@ -27,6 +27,8 @@ encryption.age      Sealed, with spec.encryption: the keys with which API server
 backup-access.age   Sealed. Keys and credentials for the targets of backups, and passwords for registries and the proxy.
                     Lost: "keelson backup access" and "keelson login" ask for them again.
 recipients.txt      Whose identities can open the sealed files.
+changed-by.txt      The version of the keelson that last changed the cluster. An older one refuses to change it.
+                    Lost: an older keelson is not stopped, until the next change writes the file again.
 inventory.json      In clear, without secrets: what was applied last. Lost: the next apply writes it again.
 applied.age         Sealed. The configuration of the last apply. Lost: the next plan does not list the changed fields.
 joining.json        In clear, without secrets, only while an apply is to be finished: the machines that it has begun to add.

@@ -3,6 +3,7 @@ import { encryptable } from '../model/encryptable.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { parseJson } from '../model/fields.ts';
 import type { Digest, HostId } from '../model/ids.ts';
+import { isKeelsonVersion } from '../model/keelson-version.ts';
 import { reveal } from '../model/reveal.ts';
 import { Secret } from '../model/secret.ts';
 import { ENCRYPTION_MARK, type EncryptionRecord, encryptionText } from '../ports/encryption.ts';
@@ -329,6 +330,17 @@ export function decodeRecipients(text: string, where: string): string[] {
   if (!first.startsWith(RECIPIENTS_HEADER)) throw damaged(where, 'its first line is not the expected one');
   checkVersion(Number(first.slice(RECIPIENTS_HEADER.length)), where);
   return lines.filter((line) => line !== '' && !line.startsWith('#'));
+}
+
+/** The file has no format number, because every keelson must be able to read it. Later versions may add lines. */
+export function encodeChangedBy(version: string): string {
+  return `${version}\n`;
+}
+
+export function decodeChangedBy(text: string, where: string): string {
+  const version = text.trim().split(/\s/)[0] ?? '';
+  if (isKeelsonVersion(version)) return version;
+  throw damaged(where, 'it must begin with a version of keelson, such as 1.2.3');
 }
 
 const copySchema = z.strictObject({ files: z.record(z.string(), z.string()) });

@@ -72,6 +72,17 @@ it('a new vault has everything, and makes the identity that opens it', async () 
   expect(reveal((await vault.clusterKey('kubernetes-ca')).key)).toBe(reveal(kubernetesCa.key));
 });
 
+it.each([
+  ['99.0.0', '99.0.0'],
+  ['damaged', undefined],
+])('a recovery keeps the version of the keelson that changed the cluster, if it is whole: %s', async (text, kept) => {
+  await writeRecovered(options, recovered);
+  writeFileSync(join(options.folder, 'changed-by.txt'), text);
+  await writeRecovered(options, recovered);
+  const state = await createVault(options).read();
+  expect(state.is === 'open' && state.changedBy).toBe(kept);
+});
+
 it('a vault without the key of etcd’s CA opens, and says that it lacks the key', async () => {
   await writeRecovered(options, { ...recovered, etcdCa: { certificate: etcdCa.certificate, key: null } });
   const vault = createVault(options);

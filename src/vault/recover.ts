@@ -33,6 +33,7 @@ import {
   decodeAppliedSettings,
   decodeBackupAccess,
   decodeCaKey,
+  decodeChangedBy,
   decodeEncryption,
   decodeIdentity,
   decodeInventory,
@@ -160,6 +161,9 @@ export async function writeRecovered(options: VaultOptions, vault: RecoveredVaul
     const contents = await contentsOf(options, vault, wantedRecipients(age, options.recipients));
     const setAside = await copyAside(options);
     await remove(fs, paths.cluster);
+    // A recovery does not change the cluster, so the record of the keelson that did stays, unless it is damaged.
+    const changedBy = (await readOptional(fs, paths.changedBy)) ?? '';
+    if (ifWhole(() => decodeChangedBy(changedBy, paths.changedBy)) === null) await remove(fs, paths.changedBy);
     for (const path of recordPaths(paths)) if (!contents.has(path)) await remove(fs, path);
     for (const [path, content] of contents) await writeAtomic(fs, path, content);
     return { identityMade: made ? identityFile : null, setAside };
@@ -226,9 +230,10 @@ async function contentsOf(
   return files.set(paths.cluster, await seal(encodeIdentity(identity), recipients));
 }
 
-/** Returns the paths of the vault files that a recovery replaces. Host keys, journals and saved plans are not included: they stay as they are. */
+/** Returns the paths of the vault files that a recovery replaces. Host keys, keelson's version, journals and saved plans are not included: they stay as they are. */
 export function recordPaths({
   knownHosts: _hosts,
+  changedBy: _changedBy,
   lock: _lock,
   readme: _readme,
   ...paths

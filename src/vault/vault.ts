@@ -4,6 +4,7 @@ import { syncFolder } from '../files/sync-folder.ts';
 import type { ErrorCode } from '../model/codes.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { parseJson } from '../model/fields.ts';
+import { KEELSON_VERSION } from '../model/keelson-version.ts';
 import { reveal } from '../model/reveal.ts';
 import { Secret } from '../model/secret.ts';
 import { parseCertificate } from '../model/x509.ts';
@@ -52,6 +53,7 @@ import {
   encodeAppliedSettings,
   encodeBackupAccess,
   encodeCaKey,
+  encodeChangedBy,
   encodeEncryption,
   encodeIdentity,
   encodeInventory,
@@ -258,6 +260,10 @@ export function createVault(options: VaultOptions): Vault {
         if (kept !== null && kept !== text) await writeAtomic(fs, paths.knownHosts, kept);
       }),
     reseal: () => change((vault) => reseal(context, vault)),
+    recordChange: async () => {
+      const vault = await context.open();
+      if (vault.is === 'open' && vault.changedBy !== KEELSON_VERSION) await change(() => writeChangedBy(context));
+    },
     recordRelease: (releasedAt) =>
       change(({ age, identity }) => writeIdentity(context, age, { releasedAt, ...identity })),
     retire: () => retire(context),
@@ -283,6 +289,7 @@ function stateOf(vault: VaultContent, configured: readonly string[]): VaultState
     ...(vault.caCertificate === null ? {} : { caCertificate: vault.caCertificate }),
     ...(vault.inventory === null ? {} : { inventory: vault.inventory }),
     ...(vault.joining.length === 0 ? {} : { joining: vault.joining }),
+    ...(vault.changedBy === null ? {} : { changedBy: vault.changedBy }),
   };
   if (vault.is === 'sealed') return { is: 'sealed', code: vault.code, because: vault.because, ...clear };
   const change = resealOf(vault, configured);
@@ -325,6 +332,7 @@ async function create(context: Context, identity: ClusterIdentity): Promise<Vaul
       : await makeIdentity(fs, options.identityFile, options.clock);
     await writeAtomic(fs, paths.readme, vaultReadme(options.cluster));
     await writeAtomic(fs, paths.recipients, encodeRecipients(wantedRecipients(age, options.recipients)));
+    await writeChangedBy(context);
     // cluster.age is written last, because the vault counts as existing as soon as this file does.
     await writeIdentity(context, age, identity);
     return { identityMade: made ? options.identityFile : null };
@@ -457,6 +465,7 @@ async function retire(context: Context): Promise<string> {
     await ensureFolder(fs, target);
     const clusterKeys = Object.values(paths.clusterKeys).flatMap((files) => [files.public, files.key]);
     for (const path of [
+      paths.changedBy,
       paths.applied,
       paths.told,
       paths.joining,
@@ -480,6 +489,10 @@ async function retire(context: Context): Promise<string> {
     }
   });
   return target;
+}
+
+function writeChangedBy({ fs, paths }: Context): Promise<void> {
+  return writeAtomic(fs, paths.changedBy, encodeChangedBy(KEELSON_VERSION));
 }
 
 async function writeIdentity(context: Context, age: AgeIdentity, identity: ClusterIdentity): Promise<void> {

@@ -90,6 +90,7 @@ export const law: Law = {
       }),
     ),
     'src/engine': pureArea([...core.slice(0, -1), ...pods], []),
+    'src/model/keelson-version.ts': pureArea(['src/model', 'package.json'], []),
     // The one part of the core that reads files: scripts for machines, which are constants as if they stood in the module. The build writes them there.
     'src/model/shell-file.ts': { ...pureArea([], []), builtins: { 'node:fs': ['readFileSync'] } },
     // The operator's computer: files, which keep their owner, and processes.
@@ -117,10 +118,7 @@ export const law: Law = {
       ['p-limit', 'yaml', 'zod'],
     ),
     // The command line may import the types of plans, but not the code that makes them.
-    'src/cli': edge(
-      ['src/model', 'src/operations', 'src/plan/types.ts', 'package.json'],
-      ['@clack/prompts', 'commander', 'yaml'],
-    ),
+    'src/cli': edge(['src/model', 'src/operations', 'src/plan/types.ts'], ['@clack/prompts', 'commander', 'yaml']),
     // The manual clock lets the event loop turn, to see whether everything is idle.
     'src/testing': { ...pureArea([...core, ...pods], ['yaml']), pure: ['setImmediate'] },
     // These fakes hold real certificates, because the checks read them.

@@ -13,7 +13,17 @@ type Name = keyof typeof statusChecks;
 
 /** The checks of `keelson status` that do not run here, by reason. Every other one runs over a drafted configuration. */
 const LEFT_OUT: Readonly<Record<string, readonly Name[]>> = {
-  needVaultOrRecords: ['vault', 'founding', 'clusterId', 'replaceable', 'unopened', 'rotations', 'leftLock', 'notMade'],
+  needVaultOrRecords: [
+    'vault',
+    'olderKeelson',
+    'founding',
+    'clusterId',
+    'replaceable',
+    'unopened',
+    'rotations',
+    'leftLock',
+    'notMade',
+  ],
   needPlan: ['mounts', 'refusals', 'drift', 'unread'],
   compareWithClusterFile: [
     'membership',

@@ -5,6 +5,7 @@ import { type EtcdPhase, isBootstrapped } from '../../ports/vault.ts';
 import { isUnmounted, notMounted } from '../../state/etcd/missing-mount.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { returnedData } from '../../state/etcd/returned-data.ts';
+import { newerKeelson } from '../../state/newer-keelson.ts';
 import { joinWords, sanitizedLine } from '../text.ts';
 import { GO_ON, lostData, recordOf, traces } from './data.ts';
 import { withoutQuorum } from './members.ts';
@@ -45,6 +46,10 @@ export const vault: StatusCheck = ({ view }) => {
   const lost = 'the private key of the CA is missing in the vault, so keelson cannot ask the members';
   return [finding('vault.ca-key-missing', 'error', `${lost}; ${shown}`)];
 };
+
+/** Warns that this keelson is too old to change the cluster. */
+export const olderKeelson: StatusCheck = ({ view: { facts } }) =>
+  newerKeelson(facts.vault.is === 'known' ? facts.vault.value : null, 'warning');
 
 /** Returns a text such as `etcd runs on etcd-0 and etcd-1; etcd-2 could not be looked at`. */
 function whatRuns(view: View): string {

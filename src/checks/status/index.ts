@@ -22,7 +22,7 @@ import { databaseSize, uncompacted } from './database.ts';
 import { room } from './disk-space.ts';
 import { dnsService } from './dns-service.ts';
 import { drift } from './drift.ts';
-import { clusterId, founding, mounts, refusals, replaceable, unopened, vault } from './identity.ts';
+import { clusterId, founding, mounts, olderKeelson, refusals, replaceable, unopened, vault } from './identity.ts';
 import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
 import { login } from './login.ts';
@@ -62,6 +62,7 @@ import { workloads } from './workloads.ts';
 /** `keelson inspect` runs these too, except those that inspect/of-status.ts names. */
 export const statusChecks = {
   vault: (input) => vault(input).map((found) => ({ ...found, part: 'vault' })),
+  olderKeelson,
   founding,
   clusterId,
   mounts,

@@ -61,7 +61,7 @@ export const vaultCodes = {
   },
   'vault.version': {
     exit: 1,
-    when: 'The vault was written by a newer version of keelson.',
+    when: 'A newer version of keelson has written a file of the vault in a format that this version cannot read. Or a newer version has changed the cluster: then this version still reads the cluster and makes backups, but refuses to change it.',
     action: 'Use that version of keelson, or a newer one.',
   },
   'vault.ca-mismatch': {

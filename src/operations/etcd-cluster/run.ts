@@ -14,10 +14,12 @@ import { progressOf } from '../../host/uplink.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Digest, type HostId, KUBERNETES } from '../../model/ids.ts';
 import { checkApproved } from '../../plan/approved.ts';
+import { recordKeelson, unlessOlder } from '../../plan/older-keelson.ts';
 import type { IntentOf, Plan, PlanResult } from '../../plan/types.ts';
 import type { Artefact, LockHost, WriteHost } from '../../ports/host.ts';
 import { leaseLock } from '../../ports/lease-lock.ts';
 import type { Machine } from '../../ports/machine.ts';
+import type { VaultState } from '../../ports/vault.ts';
 import { type Operator, runLocked } from '../run/locked-run.ts';
 import { type Ran, type RunRequest, refused } from '../run/run.ts';
 import type { EtcdClusterContext } from './open.ts';
@@ -39,7 +41,13 @@ export async function planEtcdCluster(
 ): Promise<SetPlan> {
   const now = context.clock.now().toISOString();
   const view = await read(context, intent, signal);
-  return { result: resultOf(view, context.configDigest, now, intent), view };
+  const result = resultOf(view, context.configDigest, now, intent);
+  return { result: unlessOlder(result, await readableVault(context), 'apply'), view };
+}
+
+/** Returns null if the vault cannot be read. The facts report that if the etcd needs its vault. */
+export function readableVault({ vault }: EtcdClusterContext): Promise<VaultState | null> {
+  return vault.read().catch(() => null);
 }
 
 function resultOf(view: EtcdClusterView, config: Digest, now: string, intent: SetIntent): PlanResult {
@@ -100,6 +108,7 @@ export async function applyEtcdCluster(
     if (plan.steps.length === 0) return 'nothing-to-do';
     checkApproved(plan, approved);
     await runStore.savePlan(plan.digest, plan);
+    if ((await readableVault(context)) !== null) await recordKeelson(vault, plan.intent);
     engineBegins();
     const outcome = await executePlan(
       plan,

@@ -20,13 +20,14 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { PlanResult } from '../../plan/types.ts';
+import { newerKeelson } from '../../state/newer-keelson.ts';
 import { storedPlanFindings } from '../status/stored-plans.ts';
 import { authenticationFindings } from './authentication.ts';
 import { readBackupStatus } from './backup-status.ts';
 import { caFindings } from './ca-status.ts';
 import { readMember, type SetMemberReport } from './member-status.ts';
 import type { EtcdClusterContext } from './open.ts';
-import { planEtcdCluster } from './run.ts';
+import { planEtcdCluster, readableVault } from './run.ts';
 
 /** A certificate as it is stored in its Secret. */
 export interface SetCertificateReport {
@@ -109,13 +110,18 @@ export async function readEtcdClusterStatus(
     members,
     certificates,
     ...(backups === null ? {} : { backup: backups.backup }),
-    findings: [...findings, ...(await storedPlanFindings(context.runStore))],
+    findings: [
+      ...findings,
+      ...newerKeelson(await readableVault(context), 'warning'),
+      ...(await storedPlanFindings(context.runStore)),
+    ],
   };
 }
 
 /** Returns the findings from a plan: the reasons for its refusal, or the changes that `apply` would make. */
 function planned(result: PlanResult): readonly Finding[] {
-  if (!result.ok) return result.refusals;
+  // An etcd is no less healthy because this keelson is too old to change it.
+  if (!result.ok) return result.refusals.filter(({ code }) => code !== 'vault.version');
   const steps = result.plan.steps.filter(({ changes }) => changes.length > 0);
   const [first, ...more] = steps.map(({ title }) => title);
   if (first === undefined) return [];

@@ -17,6 +17,7 @@ import type { Finding } from '../../model/finding.ts';
 import type { Digest, HostId, RunId } from '../../model/ids.ts';
 import { withoutWaiting } from '../../plan/approved.ts';
 import { changedNodes } from '../../plan/changed-nodes.ts';
+import { recordKeelson, unlessOlder } from '../../plan/older-keelson.ts';
 import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import { beingAdopted } from '../../plan/refusals/ownership/adoption.ts';
@@ -86,7 +87,9 @@ export async function makePlan(
   // Pods are read only for the nodes that change, so an empty plan reads none.
   const view = await withRunningPods(read, changedNodes(draft.result, read), ports.kube, signal);
   const { result, view: planned } = view === read ? draft : planWith(view);
-  return { result, view, planned, readView };
+  const { vault } = view.facts;
+  const allowed = unlessOlder(result, vault.is === 'known' ? vault.value : null, intent.kind);
+  return { result: allowed, view, planned, readView };
 }
 
 function readerOf(subject: Subject, ports: Ports, policy: Policy): ReadView {
@@ -175,6 +178,7 @@ export async function runPlan(
     if (plan.steps.length === 0) return 'nothing-to-do';
     policy.approves(plan, request.approved);
     await ports.runStore.savePlan(plan.digest, plan);
+    await recordKeelson(ports.vault, intent);
     const view = await recorded(ports, fresh.planned, request.intent);
     engineBegins();
     const held = { view: fresh.view, run, note, signal };

@@ -508,6 +508,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
     renewCa: (issuerName: string, pem: string) => certManager.renew(issuerName, pem),
     /** Returns the etcd versions of the members that serve. */
     versions: () => [...pods.keys()].filter((pod) => members.serves(pod)).map(versionOf),
+    vault,
     /** Simulates using the vault of another etcd, which has a different CA. */
     swapVault: () => {
       if (vault.ca !== null) vault.ca = { ...vault.ca, certificate: authorities[0] ?? '' };

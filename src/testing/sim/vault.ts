@@ -1,5 +1,6 @@
 import { isRenewalOf } from '../../model/authority.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import { KEELSON_VERSION } from '../../model/keelson-version.ts';
 import { Secret } from '../../model/secret.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import { changedRecord, type EncryptionRecord, encryptionIn } from '../../ports/encryption.ts';
@@ -54,6 +55,7 @@ export interface VaultStore {
   joining: readonly InventoryHost[];
   told: AppliedSettings | null;
   applied?: unknown;
+  changedBy?: string;
   backupAccess?: ReadonlyMap<string, Secret>;
   encryption?: EncryptionRecord;
   /** Set when the recipients in cluster.yaml differ from those for which the vault is encrypted. */
@@ -65,7 +67,8 @@ export function emptyVault(): VaultStore {
 }
 
 export function clearVault(store: VaultStore): void {
-  for (const name of ['applied', 'backupAccess', 'rotation', 'keyRotation', 'encryption'] as const) delete store[name];
+  for (const name of ['applied', 'changedBy', 'backupAccess', 'rotation', 'keyRotation', 'encryption'] as const)
+    delete store[name];
   Object.assign(store, emptyVault());
 }
 
@@ -126,6 +129,7 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
           vault.identity !== null && vault.identity.clusterUid !== wanted.clusterUid,
           'the vault is another cluster’s',
         );
+        if (vault.identity === null) vault.changedBy = KEELSON_VERSION;
         vault.identity ??= wanted;
         return { identityMade: null };
       }),
@@ -283,6 +287,10 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
         identity();
         delete current().reseal;
       }),
+    // This is no numbered call, so that recorded cuts keep their places.
+    recordChange: async () => {
+      if (current().identity !== null) current().changedBy = KEELSON_VERSION;
+    },
     recordRelease: (releasedAt) => store('record release', () => ({ identity: { releasedAt, ...identity() } })),
     retire: () =>
       call('retire', () => {
@@ -341,6 +349,7 @@ function stateOf(files: VaultStore): VaultState {
     ...(store.encryption === undefined ? {} : { encryption: encryptionIn(store.encryption) }),
     ...(store.inventory === null ? {} : { inventory: store.inventory }),
     ...(store.joining.length === 0 ? {} : { joining: store.joining }),
+    ...(store.changedBy === undefined ? {} : { changedBy: store.changedBy }),
     ...(store.told === null ? {} : { told: store.told }),
   };
 }
