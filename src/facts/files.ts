@@ -4,8 +4,10 @@ import { managedPaths, ownFolders } from '../desired/managed.ts';
 import { paths } from '../desired/paths.ts';
 import { plainPaths } from '../desired/release.ts';
 import { SURVIVOR_COPY } from '../desired/survivor.ts';
+import type { Desired } from '../desired/types.ts';
 import type { FileFact } from '../model/file.ts';
 import { parseHostRecord } from '../model/host-record.ts';
+import type { HostId } from '../model/ids.ts';
 import { memoize } from '../model/memoize.ts';
 import type { Answer } from '../ports/answer.ts';
 import { missingMounts } from '../ports/commands/etcd/etcd.ts';
@@ -124,6 +126,12 @@ function fullDisk(disk: DiskFact | undefined): { full?: DiskFact } {
   return disk === undefined || (disk.writable && disk.availableBytes >= LOG_FILE_BYTES) ? {} : { full: disk };
 }
 
+const KUBELET_DIRECTORY = '/var/lib/kubelet';
+
+function hasMember({ members, leaving }: Desired, on: HostId): boolean {
+  return members.some(({ host }) => host === on) || leaving.some(({ host, member }) => host === on && member !== null);
+}
+
 /** Determines the state of etcd's data directory. etcd stores only `member` and `.etcd*` there; `lost+found` belongs to the file system. */
 export const etcdDataProbe = defineProbe<DataDirectoryFact>({
   commands: (desired, on) => [
@@ -135,9 +143,7 @@ export const etcdDataProbe = defineProbe<DataDirectoryFact>({
       paths.restoreDirectory,
     ]),
     diskSpace([desired.config.spec.etcd.dataDir]),
-    ...([...desired.members, ...desired.leaving.flatMap(({ member }) => member ?? [])].some(({ host }) => host === on)
-      ? [missingMounts(desired.config.spec.etcd.dataDir)]
-      : []),
+    missingMounts(hasMember(desired, on) ? desired.config.spec.etcd.dataDir : KUBELET_DIRECTORY),
   ],
   parse: ([stat, list, disk, mounts], desired) => {
     if (stat === undefined || list === undefined)

@@ -178,7 +178,7 @@ interface Kept {
   full?: DiskFact;
   /** The paths of the unencrypted backup, or of its parts, that an interrupted restore has copied to the machine. */
   copied?: readonly string[];
-  /** The mounts that belong at or above the directory, but are not mounted. Read only on machines of etcd. */
+  /** The mounts that belong at or above the directory, but are not mounted. On a machine without a member, they are those of the kubelet's directory. */
   unmounted?: readonly MissingMount[];
 }
 

@@ -7,6 +7,7 @@ export type Move =
   | { is: 'remove-host'; host: HostId; called: string }
   | { is: 'put-host-back'; host: HostId }
   | { is: 'set'; field: string; value: string }
+  | { is: 'revert'; field: string }
   | { is: 'kubectl'; args: readonly string[] }
   | { is: 'bring-back'; host: HostId; called: string }
   | { is: 'replace-machine'; host: HostId }
@@ -42,6 +43,7 @@ export const runAgain: Move = { is: 'run-again' };
 export const removeHost = (host: HostId, called: string = host): Move => ({ is: 'remove-host', host, called });
 export const putHostBack = (host: HostId): Move => ({ is: 'put-host-back', host });
 export const setField = (field: string, value: string): Move => ({ is: 'set', field, value });
+export const revert = (field: string): Move => ({ is: 'revert', field });
 export const kubectl = (...args: readonly string[]): Move => ({ is: 'kubectl', args });
 export const replaceMachine = (host: HostId): Move => ({ is: 'replace-machine', host });
 export const bringBack = (host: HostId, called: string = host): Move => ({ is: 'bring-back', host, called });
@@ -67,6 +69,8 @@ export function wordsFor(part: Move | Condition): string {
       return `put ${part.host} back into cluster.yaml`;
     case 'set':
       return `set ${part.field} to ${part.value}`;
+    case 'revert':
+      return `restore the old ${part.field} in cluster.yaml`;
     case 'kubectl':
       return `run kubectl ${part.args.join(' ')}`;
     case 'replace-machine':
@@ -78,7 +82,7 @@ export function wordsFor(part: Move | Condition): string {
     case 'mount':
       return `mount ${part.path} on ${part.host}`;
     case 'make-writable':
-      return `make the disk of ${part.host} writable`;
+      return 'mount it writable';
     case 'install-keelson':
       return `install keelson ${part.version} or newer`;
     case 'shell':

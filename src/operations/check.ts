@@ -7,6 +7,7 @@ import { gatherPreflight } from '../facts/preflight/gather.ts';
 import type { Fact, View } from '../facts/types.ts';
 import { type Finding, finding, holdsSteps } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
+import { plannedView } from '../plan/unreachable.ts';
 import type { ImageTrial } from '../ports/commands/software/image-trial.ts';
 import type { PackageTrial } from '../ports/commands/software/package-trial.ts';
 import { proxyVariables } from '../render/proxy.ts';
@@ -51,7 +52,8 @@ export async function unfitFindings(
   // One `apply` may run several plans in a row. So a machine without a step in this plan may still join in a later one, and is checked too. Other commands
   // leave such a machine alone.
   const isMeant = (host: HostId): boolean => intent.kind === 'apply' || steps.some(({ on }) => on === host);
-  const joining = view.desired.nodes.map(({ host }) => host).filter((host) => isUntouched(view, host) && isMeant(host));
+  const { nodes } = plannedView(view, intent).desired;
+  const joining = nodes.map(({ host }) => host).filter((host) => isUntouched(view, host) && isMeant(host));
   if (!founding && joining.length === 0) return [];
   const report = await checkCluster(subject, ports, signal, { made, quick: true, dial: dialOf({ machines }) });
   const found = blockingFindings(report).filter(

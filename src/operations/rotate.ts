@@ -1,6 +1,7 @@
 import { keyWords } from '../desired/key-rotation.ts';
 import type { RunSignals } from '../engine/types.ts';
 import { setRotationEnded } from '../etcd-cluster/steps/rotation.ts';
+import { adviceOf } from '../model/advice.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { type Finding, holdsSteps } from '../model/finding.ts';
 import { joinWords } from '../model/text.ts';
@@ -255,11 +256,11 @@ function waitsFor(behind: readonly Finding[], last: boolean): string {
 /** Returns the error for a rotation pass that could not be verified as complete. `away` has the findings about unreachable workers. */
 function notProved(away: readonly Finding[]): KeelsonError {
   const hosts = away.flatMap(({ host }) => host ?? []);
-  if (hosts.length > 0)
-    return new KeelsonError('rotate.not-proved', `this pass of the rotation has not reached ${joinWords(hosts)}`, {
-      action:
-        'Bring these machines back, and run the same command again. If one is permanently lost, remove it from cluster.yaml, and run keelson apply first.',
-    });
+  const first = away.find(({ host }) => host !== undefined);
+  if (first !== undefined) {
+    const message = `this pass of the rotation has not reached ${joinWords(hosts)}: ${first.message}`;
+    return new KeelsonError('rotate.not-proved', message, adviceOf(first));
+  }
   return new KeelsonError(
     'rotate.not-proved',
     'this pass of the rotation is not complete, but keelson finds nothing more that it can do',

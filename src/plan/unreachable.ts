@@ -1,17 +1,19 @@
 import { appliedInventory } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
-import { advise, bringBack, ifLost, ifReinstalled, removeHost, run, runAgain } from '../model/advice.ts';
+import { advise, bringBack, run, runAgain } from '../model/advice.ts';
 import type { ErrorCode } from '../model/codes.ts';
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { rememberedByIdentity } from '../model/memoize.ts';
 import { isBootstrapped } from '../ports/vault.ts';
+import { kubeletNotMounted } from '../state/etcd/missing-mount.ts';
 import { isInReboot } from '../state/nodes/reboot.ts';
 import { whyUnusable } from '../state/nodes/unusable-machine.ts';
 import { postponedFinding, postponedWorkers } from './excluded-nodes.ts';
 import { stillRunning } from './refusals/machine-removal.ts';
 import { foreignNode } from './refusals/ownership/foreign-nodes.ts';
 import { ownershipOf } from './refusals/ownership/ownership.ts';
+import { ifGone } from './refusals/unreachable-hosts.ts';
 import type { Intent } from './types.ts';
 
 // A worker never blocks other machines, because nothing in the cluster depends on it. This file alone decides which workers a command leaves out.
@@ -25,6 +27,7 @@ const REASONS: ReadonlySet<ErrorCode> = new Set([
   'safety.machine-id',
   'safety.foreign-host',
   'safety.foreign-control-plane',
+  'safety.not-mounted',
   'leave.not-dead',
 ]);
 
@@ -41,7 +44,11 @@ const troubledWorkers = rememberedByIdentity((view: View): ReadonlyMap<HostId, F
   const others = appliedInventory(view)?.hosts.filter(({ roles }) => !roles.includes('worker')) ?? [];
   const listed = nodes
     .filter(({ role, host }) => role === 'worker' && !others.some(({ name }) => name === host))
-    .map((node) => whyUnusable(view, node.host) ?? ownershipOf(view, node.host)[0] ?? foreignNode(view, node)[0]);
+    .map(
+      (node) =>
+        whyUnusable(view, node.host) ??
+        [...ownershipOf(view, node.host), ...foreignNode(view, node), ...kubeletNotMounted(view, node.host)][0],
+    );
   const running = leaving.filter(({ role }) => role === 'worker').flatMap((one) => stillRunning(view, one));
   return new Map([...running, ...listed].flatMap((found) => (found?.host === undefined ? [] : [[found.host, found]])));
 });
@@ -106,10 +113,7 @@ function without(view: View, away: ReadonlyMap<HostId, Finding | undefined>): Vi
 /** Returns the warning about a worker that the plan skips. The warning appears in the plan, and again at the end of the run. */
 function warningOf(view: View, host: HostId, why: Finding, { kind }: Intent): Finding {
   const again = kind === 'apply' || kind === 'revoke' ? run('apply') : runAgain;
-  const isListed = view.desired.machines.some(({ id }) => id === host);
   const advice =
-    why.code === 'host.unreachable' && isListed
-      ? advise`${why} keelson still works on all other machines. ${bringBack(host)}, and ${again}. ${ifLost(host)}, ${removeHost(host, 'it')}. ${ifReinstalled(host)}, ${run('hosts', 'trust', '--replace', host)}.`
-      : advise`${why} keelson still works on all other machines.`;
+    why.code === 'host.unreachable' ? advise`${why} ${bringBack(host)}, and ${again}.${ifGone(view, host)}` : {};
   return { ...why, severity: 'warning', ...advice };
 }

@@ -1,4 +1,5 @@
 import type { View } from '../facts/types.ts';
+import { advise } from '../model/advice.ts';
 import type { Finding } from '../model/finding.ts';
 import type { StepId } from '../model/ids.ts';
 import { joinWords } from '../model/text.ts';
@@ -7,6 +8,7 @@ import type { StepVerdict } from '../steps/lib/types.ts';
 import type { Candidate } from './candidate.ts';
 import { type Need, needs, unusableIn } from './needs.ts';
 import type { Intent, PlannedStep } from './types.ts';
+import { leavesOut } from './unreachable.ts';
 
 /** Something that a plan has to do without, and the steps that need it. */
 export interface Lack {
@@ -25,7 +27,7 @@ export interface Wait {
 export function lacksIn(view: View): readonly Lack[] {
   const inputs = Map.groupBy(unusableIn(view), ({ finding }) => finding.message);
   return [
-    ...view.desired.away.flatMap(({ why }) => (why === undefined ? [] : [{ finding: why, needs: [] }])),
+    ...view.desired.away.flatMap(({ why }) => (why === undefined ? [] : [{ finding: leftOut(why), needs: [] }])),
     ...[...inputs.values()].flatMap((same) =>
       same.slice(0, 1).map(
         ({ finding }): Lack => ({
@@ -35,6 +37,10 @@ export function lacksIn(view: View): readonly Lack[] {
       ),
     ),
   ];
+}
+
+function leftOut(why: Finding): Finding {
+  return leavesOut(why) ? { ...why, ...advise`${why} keelson still works on all other machines.` } : why;
 }
 
 /** Says what a step lacks; null if it has all that it needs. */

@@ -1,3 +1,4 @@
+import { advise, makeWritable } from '../../model/advice.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { factIfKnown } from '../../state/fact.ts';
@@ -48,9 +49,9 @@ export function brokenDisks({ view, room: all }: StatusInput, host: HostId): rea
     .flatMap(({ mount, writable, availableBytes, inodes, freeInodes }): Symptom[] => {
       const then = mount === ofEtcd ? ' etcd then starts by itself, within five minutes.' : '';
       if (!writable) {
-        const action = `Read dmesg on ${host}: after errors of a disk, the kernel allows no more writes. Repair it, and mount it writable.${then}`;
+        const advice = advise`Read dmesg on ${host}: after errors of a disk, the kernel allows no more writes. Repair it, and ${makeWritable(host)}.${then}`;
         const message = `the disk of ${host} is read-only (${sanitizedLine(mount)})`;
-        return [{ ...finding('check.file-system', 'error', message, { host, action }), part: 'disk' }];
+        return [{ ...finding('check.file-system', 'error', message, { host, ...advice }), part: 'disk' }];
       }
       const lacksInodes = inodes > 0 && freeInodes < FEWEST_INODES;
       if (!lacksInodes && availableBytes >= (mount === ofEtcd ? FOR_ETCD : FOR_OTHERS)) return [];

@@ -3,6 +3,7 @@ import { componentKubeconfigs, staticPodComponents } from '../../desired/compone
 import { KUBELET } from '../../desired/units.ts';
 import { type Cause, isOwnFault } from '../../diagnosis/component-cause.ts';
 import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
+import { adviceOf } from '../../model/advice.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -73,12 +74,12 @@ export function dnsHosts(view: StatusInput['view']): HostId[] {
 
 /** Makes the finding for a component whose logs show why it does not run. */
 export function causeFinding(code: Finding['code'], cause: Cause, host: HostId): Symptom {
-  const found = finding(code, 'error', cause.message, { host, action: adviceOf(cause) });
+  const found = finding(code, 'error', cause.message, { host, action: forStatus(cause) });
   return isOwnFault(cause) ? { ...found, isOwn: true } : found;
 }
 
 /** Adapts the advice of a diagnosis to `keelson status`. The original advice is written for a user who has just run `keelson apply`. */
-function adviceOf({ action }: Cause): string {
+function forStatus({ action }: Cause): string {
   return action
     .replace(
       /^Correct (spec\S+extraArgs) in cluster.yaml, .*/,
@@ -223,9 +224,9 @@ export const nodes = ofCluster((input, kubernetes) => {
     const complaint = stopped === undefined ? input.logs.get(host)?.errors.get(KUBELET) : undefined;
     const ofKubelet =
       complaint === undefined ? why : `its kubelet runs, but has stopped reporting: ${quoted(complaint)}`;
-    const action = stopped?.action ?? cause?.action;
+    const advice = stopped === undefined ? { action: cause?.action } : adviceOf(stopped);
     const told = cause === undefined ? ofKubelet : `${cause.message}. The kubelet says: ${why}`;
-    return nodeFindings(name, { ready, why: told, pressures: [] }, { host, action });
+    return nodeFindings(name, { ready, why: told, pressures: [] }, { host, ...advice });
   });
 });
 

@@ -4,6 +4,7 @@ import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
+import { kubeletNotMounted } from '../../state/etcd/missing-mount.ts';
 import { presentMembers } from '../../state/etcd/new-member.ts';
 import { factIfKnown, hasExited, isUp } from '../../state/fact.ts';
 import { hasLostKubeletCertificate } from '../../state/keys/lost-kubelet-certificate.ts';
@@ -28,7 +29,9 @@ export const services: StatusCheck = (input) => {
     const lacking = traits?.is === 'known' && isNode(view, host) ? (traits.value?.lacking ?? []) : [];
     const kubelet = units?.is === 'known' ? units.value.get(KUBELET) : undefined;
     return [
-      ...(hasLostKubeletCertificate(view, host) ? [lostCertificate(input, host)] : []),
+      ...(hasLostKubeletCertificate(view, host) && kubeletNotMounted(view, host).length === 0
+        ? [lostCertificate(input, host)]
+        : []),
       ...stoppedServices(input, host),
       ...notEnabled(host, KUBELET, kubelet),
       ...lackedFiles(host, 'the control plane', lacking),

@@ -1,4 +1,4 @@
-import { advise, runAgain } from '../advice.ts';
+import { advise, run, runAgain } from '../advice.ts';
 import type { CodeEntry } from './entry.ts';
 
 export const changeCodes = {
@@ -308,7 +308,7 @@ export const changeCodes = {
   'rotate.not-ready': {
     exit: 5,
     when: 'keelson rotate refuses to begin, because another rotation is in progress, or other changes are pending: the first keelson apply has not finished, machines are joining or leaving, or the Kubernetes version is changing.',
-    action: 'Run keelson apply first.',
+    ...advise`${run('apply')} first.`,
   },
   'rotate.own-ca': {
     exit: 5,

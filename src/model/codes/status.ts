@@ -1,3 +1,4 @@
+import { advise, run } from '../advice.ts';
 import type { CodeEntry } from './entry.ts';
 
 export const statusCodes = {
@@ -282,7 +283,7 @@ export const statusCodes = {
   'status.node-missing': {
     exit: 3,
     when: 'A machine in cluster.yaml is not a node of the cluster.',
-    action: 'Run keelson apply: it adds the machine to the cluster.',
+    ...advise`${run('apply')}: it adds the machine to the cluster.`,
   },
   'status.node-unknown': {
     exit: 3,
@@ -327,7 +328,7 @@ export const statusCodes = {
   'status.kubelet': {
     exit: 3,
     when: 'The kubelet does not run. If etcd or another pod stops, nothing starts it again.',
-    action: 'Run keelson apply: it starts the kubelet.',
+    ...advise`${run('apply')}: it starts the kubelet.`,
   },
   'status.container-runtime': {
     exit: 3,

@@ -23,10 +23,12 @@ import { gatherDiskSpace } from '../../facts/preflight/disk-space.ts';
 import { gatherStaticPods, type StaticPods } from '../../facts/static-pods.ts';
 import type { View } from '../../facts/types.ts';
 import { gatherWaiting, type WaitingObjects } from '../../facts/waiting-objects.ts';
+import { advise, bringBack } from '../../model/advice.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { ifGone } from '../../plan/refusals/unreachable-hosts.ts';
 import type { KubeApi } from '../../ports/kube-api.ts';
-import type { EtcdPhase } from '../../ports/vault.ts';
+import { type EtcdPhase, isBootstrapped } from '../../ports/vault.ts';
 import { holdsOf } from '../../state/adoption/holds.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { SYSTEM_NAMESPACE } from '../../state/control-plane/administrators.ts';
@@ -277,9 +279,11 @@ function outOfSight(input: StatusInput, host: HostId): Symptom[] {
     // A changed host key is always an error.
     const severity = well && !changed ? 'warning' : 'error';
     const stopsEtcd = finding.code === 'host.unreachable' && health !== null && !quorumSeen && isEtcdWaiting(view);
-    const action = stopsEtcd ? withoutQuorum(input) : finding.action;
+    const isDown = finding.code === 'host.unreachable' && !well && isBootstrapped(view.desired.cluster.phase);
+    const back = isDown ? advise`${finding} ${bringBack(host)}.${ifGone(view, host)}` : {};
+    const advice = stopsEtcd ? { action: withoutQuorum(input) } : back;
     const message = [finding.message, ...remarks].join('; ');
-    return { ...finding, message, severity, action, ...(!well && { part: 'machine' }) };
+    return { ...finding, message, severity, ...advice, ...(!well && { part: 'machine' }) };
   });
 }
 

@@ -5,6 +5,7 @@ import {
   bringBack,
   ifLost,
   ifReinstalled,
+  putHostBack,
   removeHost,
   replaceMachine,
   run,
@@ -14,10 +15,11 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { voters } from '../../state/etcd/new-member.ts';
+import { holdsData, voters } from '../../state/etcd/new-member.ts';
 import { restoredOn } from '../../state/etcd/restored-on.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { downMinority, isPending } from '../../state/minority.ts';
+import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { whyUnusable } from '../../state/nodes/unusable-machine.ts';
 import { versionChangeOf } from '../../state/software/upgrade.ts';
 import type { PlanRefusal } from './types.ts';
@@ -53,15 +55,27 @@ export const readOnlyHosts: PlanRefusal = (view) =>
     return found?.code === 'host.read-only' ? [found] : [];
   });
 
-/** Returns the advice for a machine that never comes back, after a space; empty if the cluster cannot do without the machine. */
-function ifGone(view: View, host: HostId): Advice | '' {
-  if (!canLeave(view, host)) return '';
+/** Returns the advice for a machine that never comes back, after a space; empty if it depends on other machines that do not answer. */
+export function ifGone(view: View, host: HostId): Advice | '' {
+  if (!canLeave(view, host)) return withoutMember(view, host);
   const replace = run('hosts', 'trust', '--replace', host);
   if (needsAnother(view, host))
     return advise` ${ifLost(host)}, ${replaceMachine(host)}: write its address into cluster.yaml, and ${replace}. Or list it under another name. It joins first, and then the upgrade goes on.`;
-  return appliedLast(view)?.includes(host) === true
-    ? advise` ${ifLost(host)}, ${removeHost(host, 'it')}. ${ifReinstalled(host)}, ${replace}.`
-    : advise` ${ifLost(host)}, ${removeHost(host, 'it')}, and ${runAgain}.`;
+  const removal = advise` ${ifLost(host)}, ${removeHost(host, 'it')}, and ${run('apply')}.`;
+  return appliedLast(view)?.includes(host) === true ? advise`${removal} ${ifReinstalled(host)}, ${replace}.` : removal;
+}
+
+/** Returns the advice for a lost member without which the others in cluster.yaml have no quorum. */
+function withoutMember(view: View, host: HostId): Advice | '' {
+  const { members, leaving } = view.desired;
+  const others = members.filter((member) => member.host !== host);
+  if (others.length === members.length || others.some((member) => isUnreachable(view, member.host))) return '';
+  const [stays] = leaving.filter((one) => one.member !== null && !isUnreachable(view, one.host));
+  if (stays !== undefined && servesReads(view))
+    return advise` ${ifLost(host)}, ${putHostBack(stays.host)}, ${removeHost(host)}, and ${run('apply')}.`;
+  if (others.some((member) => holdsData(view, member.host)))
+    return advise` ${ifLost(host)}, ${run('restore', '--from-member', '--destroyed', host)}.`;
+  return advise` ${ifLost(host)}, ${replaceMachine(host)}, ${run('hosts', 'trust', '--replace-all')}, and ${run('restore', 'FILE')}.`;
 }
 
 /** If a single member answers a linearizable read, there is a quorum, even when keelson cannot reach the other members. */
@@ -105,5 +119,6 @@ function canLeave(view: View, host: HostId): boolean {
     const ownMachines = loadBalancer?.kind === 'haproxy-keepalived' ? loadBalancer.hosts : [];
     return ownMachines.length > 1 && ownMachines.some((one) => one.host === host);
   }
+  if (nodes.some((one) => one.host === host && one.role === 'worker')) return true;
   return nodes.some((one) => one.role === 'control-plane' && isThere(one.host));
 }

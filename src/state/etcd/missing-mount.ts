@@ -1,6 +1,6 @@
 import type { MissingMount } from '../../facts/mounts.ts';
 import type { View } from '../../facts/types.ts';
-import { advise, ifDiskLost, type Move, mount, runAgain, runOn } from '../../model/advice.ts';
+import { advise, ifDiskLost, type Move, mount, run, runAgain, runOn } from '../../model/advice.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { sanitizedLine } from '../../model/text.ts';
@@ -34,6 +34,19 @@ export function notMounted(view: View, host: HostId): readonly Finding[] {
       ...advise`${first} ${ifDiskLost(host)}, ${giveUp(host, missing)}, and ${runAgain}.`,
     });
   });
+}
+
+/** Names the missing mounts of a worker whose kubelet has no files without them. A join would put new ones on the disk below. */
+export function kubeletNotMounted(view: View, host: HostId): readonly Finding[] {
+  if (factIfKnown(view.facts, host, 'node')?.kubeletConfigured !== false) return [];
+  return missingOn(view, host)
+    .filter(({ atBoot }) => atBoot)
+    .map((missing) =>
+      finding('safety.not-mounted', 'error', `${described(host, missing)}: the kubelet’s files belong on that disk`, {
+        host,
+        ...advise`${mount(host, sanitizedLine(missing.path))}, and ${run('apply')}. ${ifDiskLost(host)}, ${giveUp(host, missing)}, and ${run('apply')}.`,
+      }),
+    );
 }
 
 /** Names the missing mounts of a member that has data without them. A boot would hide this data. */

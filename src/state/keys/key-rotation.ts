@@ -16,7 +16,7 @@ export function keysLacking(view: View): readonly string[] {
   const { desired, facts } = view;
   if (desired.keyRotation === undefined) return [];
   const concernsWorkers = rotates(desired, 'kubernetes-ca') || rotates(desired, 'service-account');
-  const away = concernsWorkers ? desired.away.map(({ id }) => `${id} does not answer, and would be left behind`) : [];
+  const away = concernsWorkers ? desired.away.map(({ id }) => `${id} is left out, and would keep the old keys`) : [];
   const ofNodes = desired.nodes.flatMap(({ host, role }) => {
     const { files, node } = facts.hosts.get(host) ?? {};
     if (files?.is !== 'known' || node?.is !== 'known') return [`${host} does not report which keys it has`];

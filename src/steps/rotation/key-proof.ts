@@ -2,6 +2,7 @@ import pLimit from 'p-limit';
 import { keyTitles, signerOf } from '../../desired/key-rotation.ts';
 import type { Desired } from '../../desired/types.ts';
 import type { View } from '../../facts/types.ts';
+import { type Advice, adviceOf } from '../../model/advice.ts';
 import { hasExpired } from '../../model/authority.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -34,7 +35,7 @@ interface Question {
  */
 export async function verifyKeys(ctx: StepContext, view: View): Promise<void> {
   const missing = keysLacking(view);
-  if (missing.length > 0) throw notProved(missing);
+  if (missing.length > 0) throw notProved(missing, view.desired.away[0]?.why);
   let open = await questions(ctx, view.desired);
   let wrong: readonly string[] = [];
   const few = pLimit(view.desired.config.spec.concurrency.hosts);
@@ -53,10 +54,10 @@ export async function verifyKeys(ctx: StepContext, view: View): Promise<void> {
   if (late !== null) throw notProved(wrong);
 }
 
-function notProved(missing: readonly string[]): KeelsonError {
+function notProved(missing: readonly string[], advice?: Advice): KeelsonError {
   const more = missing.length > MOST_NAMED ? `; and ${missing.length - MOST_NAMED} more` : '';
   const message = `this pass of the rotation is not complete: ${missing.slice(0, MOST_NAMED).join('; ')}${more}`;
-  return new KeelsonError('rotate.not-proved', message);
+  return new KeelsonError('rotate.not-proved', message, advice && adviceOf(advice));
 }
 
 async function questions(ctx: StepContext, desired: Desired): Promise<readonly Question[]> {

@@ -68,9 +68,12 @@ export const nodeHandlers = {
     const ends = [KUBELET_CONFIG, paths.kubeletConfig].some((path) => REFUSED.test(m.files.get(path)?.content ?? ''));
     const said = 'E0101 00:00:00.000000 1 run.go:72] "command failed" err="imageGCHighThresholdPercent is too high"';
     const etcd = world.etcd.restartsOfEnded(m.id);
+    const ofEtcd = m.readOnly
+      ? 'cannot access data directory: open /var/lib/etcd/.touch: read-only file system'
+      : 'flag provided but not defined: -snapshot-cout';
     return ok(
       text([
-        ...(etcd === null ? ['runs|etcd'] : [`log|etcd|${etcd}|flag provided but not defined: -snapshot-cout`]),
+        ...(etcd === null ? ['runs|etcd'] : [`log|etcd|${etcd}|${ofEtcd}`]),
         `kubelet-is|${unitOf(m, 'kubelet.service').state}`,
         ...(ends ? [`kubelet|${said}`] : []),
       ]),

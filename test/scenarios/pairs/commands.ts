@@ -2,8 +2,10 @@ import { asKeelsonError, KeelsonError } from '../../../src/model/errors.ts';
 import type { RunEvent } from '../../../src/model/events.ts';
 import type { Finding } from '../../../src/model/finding.ts';
 import { hostId } from '../../../src/model/ids.ts';
+import { preview } from '../../../src/operations/apply.ts';
 import { recordReplaced } from '../../../src/operations/machines/replacement.ts';
 import { type RotatedName, rotate } from '../../../src/operations/rotate.ts';
+import { planOf } from '../../../src/operations/run/run.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import type { Life } from '../life/life.ts';
 import { type Applied, reported } from '../sim/apply.ts';
@@ -33,6 +35,13 @@ const commands: Readonly<Record<string, (given: Given) => Promise<Applied>>> = {
     const ended = await runOne(sim, process, shape, { ...mutation, request });
     if (ended.is === 'done' || ended.is === 'nothing-to-do') life.applies();
     return ended;
+  },
+  plan: ({ life: { sim, shape }, process }) => {
+    const work = async () => {
+      planOf((await preview(targetIn(process, subjectOf(shape)))).result);
+      return null;
+    };
+    return noted(sim, process, 'plan', reported(process, work));
   },
   rotate: ({ life: { sim, shape }, process, words, event }) => {
     const names = words.filter((word) => !word.startsWith('--')) as RotatedName[];

@@ -1,8 +1,10 @@
 import type { Condition, Move } from '../../../src/model/advice.ts';
+import type { HostId } from '../../../src/model/ids.ts';
 import { edited } from '../life/edits.ts';
 import type { Life } from '../life/life.ts';
 import { deleteNode } from '../sim/fault.ts';
 import { kubeadmReset } from '../sim/kubeadm-reset.ts';
+import type { Shape } from '../sim/world.ts';
 
 /** The moves that a person makes without keelson. */
 export type ByHand = Exclude<Move, { is: 'run' | 'run-again' }>;
@@ -23,9 +25,10 @@ export function byHand(life: Life, move: ByHand, lasts: boolean): (() => void) |
   const writing = (other: typeof shape | null) => (other === null ? null : () => life.write(other));
   if (move.is === 'set' && move.field === 'spec.kubernetesVersion')
     return writing(edited(shape, { version: move.value }));
+  if (move.is === 'revert') return writing(reverted(life, move.field));
   if (move.is === 'kubectl' && move.args.slice(0, 2).join(' ') === 'delete node')
     return () => deleteNode(sim, move.args[2] ?? '');
-  if (move.is === 'set' || move.is === 'kubectl') throw new Error(`the simulation cannot ${JSON.stringify(move)}`);
+  if (!('host' in move)) throw new Error(`the simulation cannot ${JSON.stringify(move)}`);
   const { host } = move;
   const machine = sim.machines.get(host);
   const canRepair = !lasts && !sim.destroyed.has(host);
@@ -46,9 +49,23 @@ export function byHand(life: Life, move: ByHand, lasts: boolean): (() => void) |
     case 'mount':
       return canRepair && sim.isUnmounted(host) ? () => sim.mount(host) : null;
     case 'make-writable':
-      return canRepair && machine?.readOnly === true ? () => sim.setReadOnly(host, false) : null;
+      return canRepair && machine?.readOnly === true ? () => repairDisk(life, host) : null;
     case 'shell':
       if (move.command !== 'kubeadm reset') throw new Error(`the simulation cannot run ${move.command}`);
       return machine?.up === true && !machine.readOnly ? () => kubeadmReset(sim, host) : null;
   }
+}
+
+/** fsck repairs a root file system only during a boot. */
+function repairDisk({ sim }: Life, host: HostId): void {
+  sim.setReadOnly(host, false);
+  sim.powerOff(host, 20_000);
+}
+
+/** Returns cluster.yaml with the value that the field had at the last `apply`; null if it has that value. */
+export function reverted({ shape, applied }: Pick<Life, 'shape' | 'applied'>, field: string): Shape | null {
+  if (field !== 'network.cni') throw new Error(`the simulation cannot restore ${field}`);
+  const { otherNetwork: _, ...rest } = shape;
+  if (shape.otherNetwork === applied.otherNetwork) return null;
+  return applied.otherNetwork ? { ...rest, otherNetwork: true } : rest;
 }

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
-import { type Advice, type Remedy, remediesOf, wordsFor } from '../../../src/model/advice.ts';
-import type { RunEvent } from '../../../src/model/events.ts';
+import { type Advice, type Move, type Remedy, remediesOf, run, wordsFor } from '../../../src/model/advice.ts';
 import type { Life } from '../life/life.ts';
+import type { Shape } from '../sim/world.ts';
 import { complaints, keelson } from './commands.ts';
-import { byHand, isTrue } from './moves.ts';
+import { byHand, isTrue, reverted } from './moves.ts';
 
 /** An operator gives up after this many commands. */
-const MOST_COMMANDS = 8;
+const MOST_COMMANDS = 10;
 /** The time in which a person reads a message and acts. Kubernetes notices meanwhile that a node is down. */
 const READING_MS = 60_000;
 
@@ -17,6 +17,8 @@ export interface Told extends Advice {
   host?: string | undefined;
 }
 
+type Task = Move | { is: 'redo'; field: string; wanted: Shape };
+
 export type Outcome =
   | { is: 'healthy' }
   /** No remedy can be followed now. */
@@ -26,24 +28,29 @@ export type Outcome =
 /** A person who knows nothing about keelson. They repeat their own commands until these succeed, ask `status`, and do only what the remedies say. */
 export class Operator {
   readonly #life: Life;
-  /** The commands that have yet to succeed, the next one first. */
-  #pending: (readonly string[])[] = [];
+  /** What they have yet to do, the next thing first. */
+  #pending: Task[] = [];
+  /** The commands that they want for their own sake. */
+  readonly #own = new Set<Task>();
   /** Everything that they were told. */
   readonly told: Told[] = [];
-  onEvent: (event: RunEvent) => void = () => {};
 
   constructor(life: Life) {
     this.#life = life;
   }
 
   wants(args: readonly string[]): void {
-    this.#pending.push(args);
+    const task = run(...args);
+    this.#own.add(task);
+    this.#pending.push(task);
   }
 
   /** Works until the cluster is healthy, or until they do not know how to go on. While the fault `lasts`, they cannot repair machines. */
   async works({ lasts }: { lasts: boolean }): Promise<Outcome> {
     const met = new Set<string>();
     for (let n = 0; n < MOST_COMMANDS; n += 1) {
+      this.#act(lasts);
+      await this.#life.sim.clock.advance(READING_MS);
       const told = await this.#next();
       if (told === 'done') continue;
       const [first] = told;
@@ -55,20 +62,16 @@ export class Operator {
       const meeting = `${first.code} ${first.host} ${this.#state()}`;
       if (met.has(meeting)) return { is: 'in-circles', why: `twice in the same state: ${lineOf(first)}` };
       met.add(meeting);
-      this.#follow(remedy, lasts);
-      await this.#life.sim.clock.advance(READING_MS);
+      this.#follow(remedy);
     }
     return { is: 'in-circles', why: `after ${MOST_COMMANDS} commands: ${this.told.slice(-1).map(lineOf).join()}` };
   }
 
   /** Runs the next command, or `status` if none is left. Returns what is wrong. */
   async #next(): Promise<readonly Told[] | 'done'> {
-    const [args] = this.#pending;
-    if (args === undefined) {
-      await this.#life.sim.clock.advance(READING_MS);
-      return (await complaints(this.#life)).slice(0, 1);
-    }
-    const ended = await keelson(this.#life, args, (event) => this.onEvent(event));
+    const [task] = this.#pending;
+    if (task?.is !== 'run') return (await complaints(this.#life)).slice(0, 1);
+    const ended = await keelson(this.#life, task.args);
     if (ended.is !== 'failed') {
       this.#pending.shift();
       return 'done';
@@ -86,21 +89,38 @@ export class Operator {
     return moves.length > 0 && isPossible && (condition === undefined || isTrue(this.#life, condition));
   }
 
-  #follow({ moves }: Remedy, lasts: boolean): void {
-    const commands = moves.flatMap((move) => (move.is === 'run' ? [move.args] : []));
-    for (const move of moves) {
-      this.#life.sim.note(`the operator follows “${wordsFor(move)}”`);
-      if (move.is !== 'run' && move.is !== 'run-again') byHand(this.#life, move, lasts)?.();
-    }
-    // A command that advice had named, and that has failed, is replaced by the new advice, unless that says to repeat it.
-    const isRepeated = commands.length === 0 || moves.some(({ is }) => is === 'run-again');
-    const kept = this.#pending.filter((args, n) => n > 0 || isRepeated || !this.#advised.has(args));
-    for (const args of commands) this.#advised.add(args);
-    const isNamed = (args: readonly string[]): boolean => commands.some((one) => one.join() === args.join());
-    this.#pending = [...commands, ...kept.filter((args) => !isNamed(args))];
+  /** Puts the remedy's moves first. The operator's own command follows unless they name it; one that advice had named is replaced. */
+  #follow({ moves }: Remedy): void {
+    const life = this.#life;
+    const [failed, ...rest] = this.#pending;
+    const next = moves.flatMap((move): Task[] =>
+      move.is !== 'run-again' ? [move] : failed === undefined ? [] : [failed],
+    );
+    const isNamed = (task: Task): boolean =>
+      task.is === 'run' && next.some((one) => one.is === 'run' && one.args.join() === task.args.join());
+    const stays = failed !== undefined && (this.#own.has(failed) || !next.some(({ is }) => is === 'run'));
+    // An edit that had to be taken back is made again at the end.
+    const { shape: wanted } = life;
+    const again = moves.flatMap((move): Task[] =>
+      move.is === 'revert' ? [{ is: 'redo', field: move.field, wanted }, run('apply')] : [],
+    );
+    for (const task of next) if (failed !== undefined && this.#own.has(failed) && isNamed(failed)) this.#own.add(task);
+    this.#pending = [...next, ...[...(stays ? [failed] : []), ...rest].filter((task) => !isNamed(task)), ...again];
   }
 
-  readonly #advised = new Set<readonly string[]>();
+  /** Makes the moves that come before the next command. */
+  #act(lasts: boolean): void {
+    const life = this.#life;
+    for (let [task] = this.#pending; task !== undefined && task.is !== 'run'; [task] = this.#pending) {
+      this.#pending.shift();
+      if (task.is === 'redo')
+        life.write(reverted({ shape: life.shape, applied: task.wanted }, task.field) ?? life.shape);
+      else if (task.is !== 'run-again') {
+        life.sim.note(`the operator follows “${wordsFor(task)}”`);
+        byHand(life, task, lasts)?.();
+      }
+    }
+  }
 
   /** Returns a digest of cluster.yaml, the vault and the machines, without what changes by itself. */
   #state(): string {

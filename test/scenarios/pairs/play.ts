@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { type HostId, hostId } from '../../../src/model/ids.ts';
 import { rng } from '../../../src/testing/sim/random.ts';
 import { edited, membersOf } from '../life/edits.ts';
@@ -64,11 +65,7 @@ async function meet(pair: Pair, seed: number, life: Life, operator: Operator): P
     strike();
   }
   if (order === 'during') {
-    let left =
-      1 +
-      rng(seed + [...nameOf(pair)].reduce((sum, one) => (sum * 31 + one.charCodeAt(0)) % 1e9, 0)).below(
-        await stepsOf(pair),
-      );
+    let left = 1 + rng(seed + hashOf(nameOf(pair))).below(await stepsOf(pair));
     await keelson(life, command, ({ type }) => {
       if (type !== 'step.started' || --left !== 0) return;
       if (trouble.is === RESTORE) sim.killOperators();
@@ -80,6 +77,10 @@ async function meet(pair: Pair, seed: number, life: Life, operator: Operator): P
   if (order !== 'before' && trouble.is === RESTORE) operator.wants(RESTORING);
   // After a change, the next `apply` meets the fault.
   operator.wants(order === 'after' ? ['apply'] : command);
+}
+
+function hashOf(text: string): number {
+  return createHash('sha256').update(text).digest().readUInt32BE();
 }
 
 function stateOf({ sim }: Life, host: HostId): string {
@@ -173,6 +174,8 @@ async function checkMeanwhile(pair: Pair, life: Life, told: readonly Told[], has
 
 async function checkEnd({ trouble, cluster }: Pair, life: Life): Promise<void> {
   const { sim, shape, restores, mutation } = life;
+  // keelson has said that it cannot clean up a removed machine that is down.
+  for (const { id, up } of sim.machines.values()) if (!up && !sim.lists(id)) sim.destroy(id);
   await checkConverged(sim, shape, { is: 'done' }, mutation);
   for (const what of sim.kube.staleClients()) sim.violate('one-authority', what);
   restores.check();

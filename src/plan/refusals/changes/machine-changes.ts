@@ -26,7 +26,7 @@ export function machineChanges(before: readonly InventoryHost[], machines: reado
  * Refuses to move the load balancer from dedicated machines to other machines, or back. The old and the new machines would not know each other as peers, so
  * they could not agree on who holds the virtual IP.
  */
-function balancerMoves(before: readonly InventoryHost[], machines: readonly DesiredMachine[]): Finding[] {
+function balancerMoves(before: readonly InventoryHost[], machines: readonly Omit<DesiredMachine, 'record'>[]): Finding[] {
   const old = before.filter(({ roles }) => roles.includes('load-balancer')).map(({ name }) => name);
   const now = machines.filter(({ role }) => role === 'load-balancer').map(({ id }) => id);
   if ((old.length === 0) === (now.length === 0)) return [];

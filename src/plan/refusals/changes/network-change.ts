@@ -2,6 +2,7 @@ import { networkMistakes } from '../../../desired/charts.ts';
 import { networkManifests } from '../../../desired/network.ts';
 import { FLANNEL_FILE } from '../../../desired/pod-network.ts';
 import type { View } from '../../../facts/types.ts';
+import { type Advice, adviceOf, advise, revert, run } from '../../../model/advice.ts';
 import { type Finding, finding } from '../../../model/finding.ts';
 import { joinWords, sanitizedLine } from '../../../model/text.ts';
 import { hasOtherRuntime } from '../../../state/adoption/adopted.ts';
@@ -25,10 +26,11 @@ import { unusableIn } from '../../needs.ts';
 import type { PlanRefusal } from '../types.ts';
 
 const CILIUM_FILE = '05-cilium.conflist';
-const FIRST = 'Restore the old network.cni in cluster.yaml, and finish that first. Then replace the pod network.';
+const FIRST = advise`${revert('network.cni')}, and ${run('apply')} to finish that first. Then replace the pod network.`;
 
-function refused({ from, to }: NetworkChange, why: string, action: string): Finding {
-  return finding('change.setting', 'error', `the pod network cannot change from ${from} to ${to}: ${why}`, { action });
+function refused({ from, to }: NetworkChange, why: string, advice: Advice | string): Finding {
+  const details = typeof advice === 'string' ? { action: advice } : adviceOf(advice);
+  return finding('change.setting', 'error', `the pod network cannot change from ${from} to ${to}: ${why}`, details);
 }
 
 /** Refuses a replacement of the pod network that could not come to its end. Once it has begun, the pods have no network, so only what would do harm stops it. */
@@ -43,7 +45,7 @@ export const networkChanges: PlanRefusal = (view) => {
     ];
   const unusable = unusableIn(view).filter(({ input }) => input.startsWith('network-'));
   if (unusable.length > 0) return unusable.map(({ finding: found }) => ({ ...found, severity: 'error' }));
-  const down = [...downMinority(view), ...(begun.length > 0 ? [] : view.desired.away.map(({ id }) => id))];
+  const down = downMinority(view);
   if (down.length > 0)
     return [
       refused(
@@ -52,6 +54,9 @@ export const networkChanges: PlanRefusal = (view) => {
         'Bring each machine back, or remove it from the cluster.',
       ),
     ];
+  const away = begun.length > 0 ? [] : view.desired.away.flatMap(({ why }) => why ?? []);
+  if (away.length > 0)
+    return away.map((why) => refused(change, `every node must change at once, but ${why.message}`, why));
   if (situationOf(view).goal === 'upgrade') return [refused(change, 'an upgrade is pending', FIRST)];
   const busy = begun.length > 0 ? null : otherWork(view);
   if (busy !== null) return [refused(change, busy, FIRST)];
@@ -61,8 +66,8 @@ export const networkChanges: PlanRefusal = (view) => {
 /** Refuses a command other than `apply` while cluster.yaml names another pod network. */
 export const networkPending: PlanRefusal = (view) => {
   const change = networkChange(view);
-  const action = 'Run keelson apply first, or restore the old network.cni in cluster.yaml.';
-  return change === null ? [] : [refused(change, 'only keelson apply replaces it', action)];
+  const advice = advise`${run('apply')} first, or restore the old network.cni in cluster.yaml.`;
+  return change === null ? [] : [refused(change, 'only keelson apply replaces it', advice)];
 };
 
 /** A restore must stay possible in the middle of a replacement. */

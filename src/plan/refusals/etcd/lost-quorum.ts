@@ -1,5 +1,6 @@
 import type { Member } from '../../../desired/types.ts';
 import type { View } from '../../../facts/types.ts';
+import { advise, run } from '../../../model/advice.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { quorumOf } from '../../../model/quorum.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
@@ -30,10 +31,11 @@ export const lostQuorum: PlanRefusal<IntentOf<'apply'>> = (view) => {
   if (away.length === 0) return [];
   const gone = away.filter(({ host }) => !leaving.some((one) => one.host === host && one.replaced));
   const names = away.map((member) => (gone.includes(member) ? member.host : `the machine that was ${member.host}`));
-  const destroyed = gone.length === 0 ? '' : `, with ${gone.map(({ host }) => `--destroyed ${host}`).join(' ')}`;
+  const destroyed = gone.flatMap(({ host }) => ['--destroyed', host]);
+  const restore = run('restore', able.length > 0 ? '--from-member' : 'FILE', ...destroyed);
   const message = `etcd has no quorum without machines that do not answer, and that cluster.yaml does not list: ${names.join(', ')}`;
-  const action = `Bring enough of these machines back with their disks. If they are permanently lost, restore a backup: keelson restore${destroyed}.`;
-  return unlessUnmounted(view, [{ ...refusal('safety.quorum', message, away[0]?.host), action }]);
+  const advice = advise`Bring enough of these machines back with their disks. If they are permanently lost, ${restore}.`;
+  return unlessUnmounted(view, [{ ...refusal('safety.quorum', message, away[0]?.host), ...advice }]);
 };
 
 /** Refuses if the quorum needs leaving members whose machine answers while their etcd does not, as after their certificates have expired. */

@@ -1,5 +1,6 @@
 import { commandOf, keyTitles, signerOf } from '../../../desired/key-rotation.ts';
 import type { View } from '../../../facts/types.ts';
+import { adviceOf } from '../../../model/advice.ts';
 import { hasExpired } from '../../../model/authority.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { joinWords } from '../../../model/text.ts';
@@ -28,7 +29,8 @@ export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, stolen
       ? unusableSuccessors(view, keys, stolen === true)
       : wrongDirection(view, keyRotation, undo === true);
   if (wrong.length > 0) return wrong;
-  const pending = [...otherChangesPending(view, what), ...(keyRotation === undefined ? unprovable(view, keys) : [])];
+  const atStart = [...unprovable(view, keys), ...(stolen === true ? [] : leftBehind(view, keys, what))];
+  const pending = [...otherChangesPending(view, what), ...(keyRotation === undefined ? atStart : [])];
   if (pending.length > 0) return pending;
   // An interrupted rotation may have left the API servers down. So no API server has to be ready to undo the rotation, or to finish its current phase.
   const isRepair = keyRotation !== undefined && (undo === true || keysLacking(view).length > 0);
@@ -45,6 +47,16 @@ export const upgradeInRotation: PlanRefusal = (view) => {
 };
 
 const ETCD = 'Run keelson rotate etcd-ca.';
+
+/** Refuses to begin a rotation that could not finish its first pass. After a theft, that pass is worth running on the other machines. */
+function leftBehind({ desired }: View, keys: readonly string[], what: string): Finding[] {
+  if (keys.every((name) => name === 'front-proxy-ca')) return [];
+  return desired.away.flatMap(({ id, why }) => {
+    if (why === undefined) return [];
+    const message = `keelson does not replace ${what} now, because the new keys must reach every node: ${why.message}`;
+    return [{ ...refusal('rotate.not-ready', message, id), ...adviceOf(why) }];
+  });
+}
 
 /** Refuses to rotate the service account key unless the issuer is an https URL. Only then do API servers publish their keys, which keelson must verify. */
 function unprovable({ desired }: View, keys: readonly string[]): Finding[] {

@@ -7,6 +7,7 @@ import { oldNetworkRemoved } from '../../../../steps/network/old-objects.ts';
 import { networkChangeBegun, networkChangeEnded, networkImages } from '../../../../steps/network/replacement.ts';
 import { podNetwork } from '../../../../steps/objects/pod-network.ts';
 import type { ModeInput } from '../modes.ts';
+import { removeDeadMachines } from '../phases/remove-machines.ts';
 import { installSoftware } from '../tasks/machines.ts';
 
 /** Lists the steps that replace the pod network. All other changes are left to the next plan, so that none of them prolongs the outage. */
@@ -15,8 +16,10 @@ export function replaceCni({ view, after, add }: ModeInput): void {
   if (name === undefined) return;
   const { nodes, away, config } = view.desired;
   const hosts = presentNodes(view).map(({ host }) => host);
+  // A member that was lost during the replacement would keep the other control planes from being cleared.
+  const repaired = removeDeadMachines(view, after, add);
   const images = hosts.map((on) =>
-    add(networkImages, on, installSoftware(view, on, after, add), 'a missing image would prolong the outage'),
+    add(networkImages, on, installSoftware(view, on, repaired, add), 'a missing image would prolong the outage'),
   );
   const begun = add(networkChangeBegun, OPERATOR, images, 'an interrupted run can go on, or turn back');
   const removed = add(oldNetworkRemoved, OPERATOR, [begun], 'its pods would write their files again', { name });
