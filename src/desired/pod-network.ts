@@ -51,7 +51,17 @@ export function podNetworkName({
     network: { cni },
   },
 }: ClusterConfig): string {
-  return cni.kind === 'chart' ? `chart with the release ${cni.namespace}/${cni.name}` : cni.kind;
+  return cni.kind === 'chart' ? chartNetworkName(cni) : cni.kind;
+}
+
+export function chartNetworkName({
+  namespace,
+  name,
+}: {
+  namespace?: string | undefined;
+  name?: string | undefined;
+}): string {
+  return `chart with the release ${namespace}/${name}`;
 }
 
 export interface ReleaseName {

@@ -13,6 +13,7 @@ import { readAddons } from './kube-addons.ts';
 import { AT_A_TIME, askFor, digestsOf, foundIn } from './kube-applied.ts';
 import { changedLimits, changesIn } from './kube-changes.ts';
 import { DNS, dnsFact, readDnsLists } from './kube-dns.ts';
+import { readFormerNetwork } from './kube-former-network.ts';
 import { readHooks } from './kube-hooks.ts';
 import { readInstalled } from './kube-installed.ts';
 import { readLocalhostUsers } from './kube-localhost.ts';
@@ -157,6 +158,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       madeBy('ConfigMap', 'kubelet-config'),
     ];
     const network = foundIn(ofNetwork);
+    const formerNetwork = isComplete ? await readFormerNetwork(desired, network, kube, call) : undefined;
     const changes = new Map([
       ...changesIn(ofNetwork),
       ...changedLimits(desired.rights, rights.rights),
@@ -188,6 +190,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       ...(joining === null ? {} : { joinAuthorities: joining }),
       ...(joinServer === undefined ? {} : { joinServer }),
       ...(formerServer === undefined ? {} : { formerServer }),
+      ...(formerNetwork === undefined ? {} : { formerNetwork }),
       ...(localhostUsers.length === 0 ? {} : { localhostUsers }),
       ...(lastRotation === undefined ? {} : { lastRotation }),
       ...(trust === undefined ? {} : { trust }),

@@ -517,6 +517,8 @@ export interface KubeClusterFact {
   joinServer?: string;
   /** The URL that cluster-info had before; present only while clients move to a new endpoint. */
   formerServer?: string;
+  /** The name of a pod network that keelson has installed, and that cluster.yaml does not name. */
+  formerNetwork?: string;
   /** The objects that make DaemonSets look for the API on localhost. Read only in an adopted cluster; absent when there is none. */
   localhostUsers?: readonly LocalhostUser[];
   /** The start time of the last key rotation that was applied to the cluster's objects; absent if there was none. */

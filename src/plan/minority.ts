@@ -1,11 +1,11 @@
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
 import { joinWords } from '../model/text.ts';
-import { downMinority } from '../state/minority.ts';
+import { downAfterRestore, downMinority } from '../state/minority.ts';
 import { traitsOf } from '../steps/registry.ts';
 import type { Stage } from './stage.ts';
 import type { Intent, PlanResult } from './types.ts';
-import { candidatesWithout } from './workflows/apply/minority.ts';
+import { candidatesWithout, endpointCandidates } from './workflows/apply/minority.ts';
 
 /**
  * Returns the part of an `apply` that can run while a minority of the machines is down. `whole` is the result for all machines. It stands if it has any other
@@ -18,11 +18,14 @@ export function withoutMinority(
   planOf: (stages: readonly Stage[]) => PlanResult,
 ): PlanResult {
   if (whole.ok || intent.kind !== 'apply' || intent.restartFounding === true) return whole;
-  const down = downMinority(view);
+  const minority = downMinority(view);
+  const down = minority.length > 0 ? minority : downAfterRestore(view);
+  if (down.length === 0) return whole;
   const isOfDown = ({ code, host }: Finding): boolean =>
     (code.startsWith('host.') || code === 'safety.not-mounted') && down.some((one) => one === host);
   if (!whole.refusals.every(isOfDown)) return whole;
-  const part = planOf([{ view, candidates: candidatesWithout(view, down) }]);
+  const candidates = minority.length > 0 ? candidatesWithout(view, down) : endpointCandidates(view, down);
+  const part = planOf([{ view, candidates }]);
   if (!part.ok) return { ...whole, refusals: [...whole.refusals, ...part.refusals] };
   const { steps } = part.plan;
   if (steps.every((step) => traitsOf(step).onlyWaits === true)) return whole;

@@ -13,6 +13,12 @@ export interface FlannelConfig {
 }
 
 const NAMESPACE = 'kube-flannel';
+export const FLANNEL_DAEMON_SET = {
+  apiVersion: 'apps/v1',
+  kind: 'DaemonSet',
+  namespace: NAMESPACE,
+  name: 'kube-flannel-ds',
+};
 const LABELS = { tier: 'node', app: 'flannel', 'k8s-app': 'flannel' };
 
 /**
@@ -110,7 +116,7 @@ function daemonSet(config: FlannelConfig): KubeObject {
   return {
     apiVersion: 'apps/v1',
     kind: 'DaemonSet',
-    metadata: { name: 'kube-flannel-ds', namespace: NAMESPACE, labels: LABELS },
+    metadata: { name: FLANNEL_DAEMON_SET.name, namespace: NAMESPACE, labels: LABELS },
     spec: {
       selector: { matchLabels: { app: 'flannel' } },
       template: {

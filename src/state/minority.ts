@@ -7,8 +7,11 @@ import { quorumOf } from '../model/quorum.ts';
 import { lossOf } from './etcd/lost-member.ts';
 import { isUnmounted } from './etcd/missing-mount.ts';
 import { holdsData } from './etcd/new-member.ts';
+import { restoredOn } from './etcd/restored-on.ts';
 import { factIfKnown } from './fact.ts';
-import { endpointChange } from './network/endpoint-change.ts';
+import { endpointChange, isOnMachines } from './network/endpoint-change.ts';
+import { networkChange } from './network/network-change.ts';
+import { objectsMayLag } from './network/outdated-objects.ts';
 import { isUnreachable } from './nodes/leaving-machine.ts';
 import { isInReboot } from './nodes/reboot.ts';
 import { situationOf } from './situation.ts';
@@ -28,9 +31,15 @@ export function downMinority(view: View): readonly HostId[] {
   return mayGoOn ? down.map(({ id }) => id) : [];
 }
 
-/** Whether an upgrade or a rotation is pending. Nodes stay as they are until it ends, because it decides their version and their keys. */
+/** Returns the machines that do not answer while etcd still lacks members after a restore, and the restored objects may have an old endpoint. */
+export function downAfterRestore(view: View): readonly HostId[] {
+  if (restoredOn(view) === undefined || !objectsMayLag(view)) return [];
+  return view.desired.machines.flatMap(({ id }) => (isUnreachable(view, id) ? id : []));
+}
+
+/** Whether an upgrade, a rotation or another pod network is pending. Nodes stay as they are until then, because it decides their version, keys or network. */
 export function isPending(view: View): boolean {
-  return situationOf(view).goal === 'upgrade' || isRotating(view);
+  return situationOf(view).goal === 'upgrade' || isRotating(view) || networkChange(view) !== null;
 }
 
 function isRotating({ desired }: View): boolean {
@@ -52,7 +61,7 @@ function hasPass(view: View, on: HostId): boolean {
   );
 }
 
-/** Whether the cluster keeps its addresses and all machines but workers. */
+/** Whether the cluster keeps its addresses and all machines but workers. A new endpoint is no change any more once it is published. */
 function isUnchanging(view: View): boolean {
   const { cluster, machines, leaving } = view.desired;
   const { goal, layout } = situationOf(view);
@@ -61,7 +70,8 @@ function isUnchanging(view: View): boolean {
     cluster.phase === 'handed-over' &&
     goal !== 'bootstrap' &&
     layout === 'kubeadm' &&
-    (cluster.seed ?? endpointChange(view)) === null &&
+    cluster.seed === null &&
+    (endpointChange(view) !== 'wanted' || isOnMachines(view)) &&
     leaving.every(({ role, replaced }) => role === 'worker' && !replaced) &&
     machines.every(
       ({ id, role, address }) =>

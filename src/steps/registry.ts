@@ -34,6 +34,7 @@ import { etcdRestored, restoreStop } from './etcd/restore.ts';
 import { restoreImage } from './etcd/restore-image.ts';
 import { etcdDataBrought } from './etcd/restored-data.ts';
 import { etcdSurvivor } from './etcd/survivor.ts';
+import { proxyRestarted, proxyServerSet } from './kube-proxy/proxy-moved.ts';
 import { apiServerCertificate } from './kubernetes/control-plane/api-server-certificate.ts';
 import { apiServerResumed } from './kubernetes/control-plane/api-server-resumed.ts';
 import { apiServersBack } from './kubernetes/control-plane/api-servers-back.ts';
@@ -187,6 +188,8 @@ export const stepKinds: readonly Step[] = [
   quorumBack,
   serverMoved,
   networkMoved,
+  proxyServerSet,
+  proxyRestarted,
   kubeadmPatches,
   componentFiles,
   componentFilesRemoved,

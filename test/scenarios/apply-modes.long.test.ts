@@ -16,6 +16,7 @@ import { spoil } from './sim/drift.ts';
 import { runningCluster } from './sim/founded.ts';
 import { having } from './sim/having.ts';
 import { withOtherNetwork } from './sim/other-network.ts';
+import { storeOf } from './sim/tuned.ts';
 import { type ConfigChange, newCluster, type Shape, shapeOf, subjectOf } from './sim/world.ts';
 
 // The goldens hold each step that a mode lists, needed or not, and the steps that it waits for. `vitest -u` records them again.
@@ -89,6 +90,12 @@ const etcdFull: Event = (sim) => {
   sim.etcd.space.liveBytes = 2 * GIB;
   expect(sim.etcd.space.isFull()).toBe(true);
 };
+const endpointRestored: Event = async (sim) => {
+  await sim.clock.advance(30_000);
+  const store = storeOf(sim);
+  for (const map of store.all('ConfigMap'))
+    store.put(JSON.parse(JSON.stringify(map).replaceAll('10.77.0.100', '10.77.0.101')), 'kubectl');
+};
 const workerHeld: Event = (sim) => {
   const shape = at('stacked-1+1', { version: NEW });
   become(sim, shape);
@@ -119,6 +126,7 @@ const goldens: Record<string, Record<string, Case>> = {
     'stacked-3: cp-2 is replaced': upgraded('stacked-3', (sim) => sim.replace(hostId('cp-2'))),
     'stacked-1+1: a downgrade': running(at('stacked-1+1'), subjectOf(at('stacked-1+1', { version: 'v1.36.2' }))),
   },
+  'correct-endpoint': each(KUBERNETES, 'an old endpoint is restored', (text) => edited(text, text, endpointRestored)),
   'replace-cni': each(KUBERNETES, 'from flannel', (text) => running(at(text), withOtherNetwork(at(text)))),
   'converge-new': {
     ...each([...TOPOLOGIES, 'stacked-2+0@hosts:2'], 'new', (text) => fresh(at(text))),

@@ -22,6 +22,7 @@ import { databaseSize, uncompacted } from './database.ts';
 import { room } from './disk-space.ts';
 import { dnsService } from './dns-service.ts';
 import { drift } from './drift.ts';
+import { formerNetwork } from './former-network.ts';
 import { clusterId, founding, mounts, olderKeelson, refusals, replaceable, unopened, vault } from './identity.ts';
 import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
@@ -104,6 +105,7 @@ export const statusChecks = {
   proxies,
   leases,
   objectsLost,
+  formerNetwork,
   dnsService,
   workloads,
   kubernetesSkew,

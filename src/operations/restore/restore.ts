@@ -158,7 +158,9 @@ async function applyRest(
 ): Promise<RunReport | null> {
   try {
     await using target = await reopen();
-    return await apply(sparingWorkers(target), { ...job, skipBackup: false, confirm: async () => true });
+    // The backup may have a pod network that has been replaced since.
+    const agreed = { confirm: async () => true, network: async () => true };
+    return await apply(sparingWorkers(target), { ...job, skipBackup: false, ...agreed });
   } catch (error) {
     if (!(error instanceof KeelsonError)) throw error;
     if (error.code !== 'interrupted') throw withoutReturn(error, state, job);

@@ -3,7 +3,7 @@ import { API_SERVER_PORT, controlPlaneEndpoint, kubeadmClusterOf } from '../../d
 import { API_SERVER_CERTIFICATE } from '../../desired/node-certificates.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { urlHost } from '../../model/ip.ts';
+import { parseIp, urlHost } from '../../model/ip.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { kubeadmNetworking } from '../../render/cluster-configuration.ts';
 import { isLocalhost, usesOwnProxies } from '../adoption/own-proxies.ts';
@@ -22,11 +22,22 @@ export function endpointChange(view: View): 'wanted' | 'published' | null {
   const cluster = liveCluster(view);
   const running = runningEndpoint(view);
   if (cluster === null || running === undefined) return null;
+  if (running === null && view.desired.endpoint === null && namesLostAddress(view, cluster.joinServer)) return 'wanted';
   if (running === null ? view.desired.endpoint === null : running === controlPlaneEndpoint(view.desired.config))
     return cluster.formerServer === undefined ? null : 'published';
   return running === null || wasEverComplete(view) || ownerOf(view, running) !== undefined || isOnMachines(view)
     ? 'wanted'
     : null;
+}
+
+/** Whether cluster-info has an address that the only control plane has left. A restore can bring it back. */
+function namesLostAddress(view: View, joinServer = ''): boolean {
+  const place = placeOf(view, joinServer);
+  const host = parseEndpoint(place ?? '')?.host ?? '';
+  if (place === null || isLocalhost(joinServer) || parseIp(host) === null) return false;
+  // An administrator may have published another address of the machine, such as one behind NAT.
+  if (kubeadmClusterOf(view.desired.config).apiServer.certSANs.includes(host)) return false;
+  return ownerOf(view, place) === undefined && isOnMachines(view);
 }
 
 /** Returns the SANs of a control plane's API server; undefined if its certificate cannot be read. */

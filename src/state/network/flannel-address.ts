@@ -1,6 +1,9 @@
+import { APPLIED } from '../../desired/network.ts';
+import { keyOf } from '../../facts/kube-refs.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { desiredNode, liveNodeNamed } from '../cluster-view.ts';
+import { desiredNode, liveCluster, liveNodeNamed } from '../cluster-view.ts';
+import { networkChange } from './network-change.ts';
 
 /** The command after which flannel on every node has read all Nodes again. */
 export const RESTART_FLANNEL = 'kubectl -n kube-flannel delete pod -l app=flannel';
@@ -19,4 +22,18 @@ export function flannelAddress(view: View, on: HostId): string | undefined {
   const { name, address } = desiredNode(view, on);
   const [key, annotations] = [flannelAnnotation(address), liveNodeNamed(view, name)?.annotations ?? {}];
   return `${key}-overwrite` in annotations ? undefined : annotations[key];
+}
+
+/** Whether the node's flannel announces another address than that of cluster.yaml. */
+export function isFlannelBehind(view: View, on: HostId): boolean {
+  const { address } = desiredNode(view, on);
+  return (flannelAddress(view, on) ?? address) !== address;
+}
+
+/** Whether flannel's DaemonSet, which names the endpoint, differs from cluster.yaml. */
+export function isFlannelOutdated(view: View): boolean {
+  const { podNetwork, network } = view.desired;
+  const wanted = network.find(({ object }) => object.kind === 'DaemonSet')?.object;
+  if (!podNetwork.isFlannel || wanted === undefined || networkChange(view) !== null) return false;
+  return liveCluster(view)?.applied.get(keyOf(wanted)) !== wanted.metadata.annotations?.[APPLIED];
 }

@@ -22,13 +22,16 @@ export interface NetworkChange {
   name: string;
   /** The networks of a replacement that has begun; otherwise empty. */
   begun: readonly string[];
+  /** Set if a restore has brought the old network back. That counts as a replacement that has begun, although the vault has no record of it yet. */
+  isBack?: true;
 }
 
 /** Returns the pending replacement of the pod network; null if there is none. A reverted edit turns an unfinished replacement around. */
 export function networkChange(view: View): NetworkChange | null {
   const recorded = lastApplied(view)?.cni.split(REPLACED_BY) ?? [];
   const to = podNetworkName(view.desired.config);
-  const from = recorded.find((name) => name !== to);
+  const edited = recorded.find((name) => name !== to);
+  const from = edited ?? liveCluster(view)?.formerNetwork;
   if (from === undefined || view.desired.nodes.length === 0) return null;
   // A pod network that the user has installed with helm can be handed over to keelson.
   const isInstalled = view.desired.releases.some(
@@ -36,7 +39,9 @@ export function networkChange(view: View): NetworkChange | null {
   );
   if (from === 'none' && isInstalled) return null;
   const release = releaseIn(from);
-  return { from, to, release, name: release?.name ?? from, begun: recorded.length > 1 ? recorded : [] };
+  const change = { from, to, release, name: release?.name ?? from };
+  if (edited === undefined) return { ...change, begun: [from, to], isBack: true };
+  return { ...change, begun: recorded.length > 1 ? recorded : [] };
 }
 
 /** Returns the nodes that take part in a replacement. Machines join and leave after it. */

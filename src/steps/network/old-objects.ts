@@ -36,7 +36,8 @@ export const oldNetworkRemoved = defineStep<{ name: string }, { name: string }>(
   reads: () => ['vault', 'kube'],
   judge: ({ name }, view) => {
     const change = networkChange(view);
-    if (change === null || !presentNodes(view).some(({ host }) => hasOldNetwork(view, host)))
+    const isThere = liveCluster(view)?.formerNetwork === change?.from;
+    if (change === null || !(isThere || presentNodes(view).some(({ host }) => hasOldNetwork(view, host))))
       return { is: 'satisfied' };
     const effect = `The pod network is down on all nodes until the new one runs, usually for some minutes: its pods, their Services and DNS do not answer. etcd, the API servers and pods on the host network keep running. Confirm with --remove ${name}.`;
     return { is: 'needed', changes: summaries(view, change).map((summary) => ({ summary })), effect };

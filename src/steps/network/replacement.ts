@@ -55,7 +55,8 @@ export const networkChangeBegun = defineStep({
   reads: () => ['vault'],
   judge: (_params, view) => {
     const change = networkChange(view);
-    return verdictFor(change?.begun.length === 0 ? [{ summary: `from ${change.from} to ${change.to}` }] : []);
+    const isRecorded = change === null || (change.begun.length > 0 && change.isBack !== true);
+    return verdictFor(isRecorded ? [] : [{ summary: `from ${change.from} to ${change.to}` }]);
   },
   apply: async (_params, ctx, view) => {
     const change = networkChange(view);

@@ -5,11 +5,11 @@ import type { HostId } from '../../model/ids.ts';
 import { urlHost } from '../../model/ip.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { rememberedByIdentity } from '../../model/memoize.ts';
+import { FLANNEL_DAEMON_SET as FLANNEL } from '../../render/flannel.ts';
 import { flannelAnnotation } from '../../state/network/flannel-address.ts';
 import type { KubeStore } from './kube-store.ts';
 import type { SimMachine } from './machine.ts';
 
-const FLANNEL = { apiVersion: 'apps/v1', kind: 'DaemonSet', namespace: 'kube-flannel', name: 'kube-flannel-ds' };
 /** How long a machine forwards a dead endpoint. */
 const FORWARDS_MS = 3_600_000;
 
@@ -48,7 +48,7 @@ export class NetworkPods {
     if (speaking.size > 0)
       showDns(
         store,
-        speaking.values().some((machine) => this.hasServices(store, machine)),
+        [...speaking.values()].some((machine) => this.hasServices(store, machine)),
       );
   }
 

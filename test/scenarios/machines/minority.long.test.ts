@@ -2,11 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { holdsSteps } from '../../../src/model/finding.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { Subject } from '../../../src/operations/run/run.ts';
+import { readStatus } from '../../../src/operations/status/status.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { age, oldCertificates } from '../sim/ageing.ts';
 import { runningCluster } from '../sim/founded.ts';
-import { applied, having } from '../sim/having.ts';
+import { applied, asked, having } from '../sim/having.ts';
 import { onePass, rotate } from '../sim/rotation.ts';
+import { storeOf } from '../sim/tuned.ts';
 import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
 
 const GIB = 2 ** 30;
@@ -129,6 +131,45 @@ describe('stacked-3+1 without cp-0', () => {
     for (let pass = 0; pass < passes; pass += 1) expect((await onePass(sim, shape, what)).is).toBe('done');
     await expectToRenew(sim, 360);
     expect([(await rotate(sim, shape, what)).is, sim.check()]).toEqual(['done', []]);
+  });
+
+  it('renews its certificates while a new endpoint waits for a worker that is down', async () => {
+    const before = shapeOf('stacked-3+2@services', 'preinstalled');
+    const next: Shape = { ...before, changed: ['the address of the endpoint'] };
+    const sim = await without(before, 'worker-1');
+    expect(await applied(sim, next, subjectOf(next))).toMatch(/^host\.unreachable: worker-1/);
+    sim.powerOff(down);
+    await age(sim, 360);
+    expect(await applied(sim, next, subjectOf(next))).toMatch(/^host\.unreachable/);
+    expect(oldCertificates(sim).filter((line) => !/ on (?:cp-0|worker-1) /.test(line))).toEqual([]);
+    for (const host of [down, hostId('worker-1')]) sim.powerOn(host);
+    await sim.clock.advance(120_000);
+    expect(await applied(sim, next, subjectOf(next))).toBe('done');
+    expect([await applied(sim, next, subjectOf(next)), sim.check()]).toEqual(['nothing-to-do', []]);
+  });
+
+  /** Switches cp-0 off, and deletes a ConfigMap of kubeadm. Returns a function that asks `status` for its advice on that. */
+  async function withoutConfigMap(sim: SimCluster) {
+    sim.powerOff(down);
+    await sim.clock.advance(60_000);
+    storeOf(sim).remove({ apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kubelet-config' });
+    return async () => {
+      const { findings } = await asked(sim, subjectOf(shape), readStatus);
+      return findings.find(({ message }) => message.includes('kubelet-config is missing'))?.action;
+    };
+  }
+
+  it('puts back a deleted ConfigMap while a rotation is paused', async () => {
+    const sim = await runningCluster(shape, 1);
+    expect((await onePass(sim, shape, { keys: ['kubernetes-ca'] })).is).toBe('done');
+    const advice = await withoutConfigMap(sim);
+    expect(await advice()).toBe('Run keelson apply, which puts back what is missing.');
+    expect([await partly(sim, shape), await advice()]).toEqual([['objects-put-back'], undefined]);
+  });
+
+  it('says that a deleted ConfigMap waits during an upgrade', async () => {
+    const advice = await withoutConfigMap(await runningCluster({ ...shape, version: 'v1.35.4' }, 1));
+    expect(await advice()).toMatch(/^The missing objects wait while cp-0 cannot be reached\. Bring cp-0 back/);
   });
 
   it('does not advance a pass that the other machines have yet to get', async () => {

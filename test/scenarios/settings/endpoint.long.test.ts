@@ -6,7 +6,7 @@ import { outlineOf } from '../../../src/testing/sim/outline.ts';
 import { editObject } from '../adoption/owner.ts';
 import { liveAgain } from '../life/play.ts';
 import { apply } from '../sim/apply.ts';
-import { applyFile, type ClusterFile, clusterFile, fileOn, NEW, serversIn } from '../sim/tuned.ts';
+import { applyFile, type ClusterFile, clusterFile, fileOn, NEW, planFile, serversIn, storeOf } from '../sim/tuned.ts';
 import { newCluster, shapeOf } from '../sim/world.ts';
 
 const [FIRST, SECOND, THIRD] = ['10.77.0.100', '10.77.0.101', '10.77.0.102'];
@@ -80,6 +80,20 @@ it('the old address and port stay for a worker that is down, also through a furt
   await sim.clock.advance(60_000);
   await arrives(sim, last);
   expect(ports()).toEqual(['9443']);
+});
+
+it('kube-proxy moves on the nodes that are up while a worker is down, and restarts only once', async () => {
+  const text = 'stacked-1+2@services';
+  const sim = await running(fileWith(text));
+  const servers = () => ['cp-0', 'worker-1'].map((on) => sim.kube.networkPods.proxyServer(storeOf(sim), hostId(on)));
+  const moved = fileWith(text, at(SECOND));
+  sim.powerOff(WORKER);
+  expect(await applyFile(sim, moved)).toMatch(/^host.unreachable: worker-0/);
+  expect(servers()).toEqual([`${SECOND}:8443`, `${SECOND}:8443`]);
+  expect((await planFile(sim, moved)).lines).toEqual([]);
+  sim.powerOn(WORKER);
+  await sim.clock.advance(60_000);
+  await arrives(sim, moved);
 });
 
 it('the old address stays while certSANs or a workload names it', async () => {

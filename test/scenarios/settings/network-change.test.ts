@@ -1,8 +1,10 @@
 import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
+import { DIGEST } from '../../../src/facts/kube-releases.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { apply as applyTo } from '../../../src/operations/apply.ts';
 import type { Subject } from '../../../src/operations/run/run.ts';
+import { FLANNEL_DAEMON_SET } from '../../../src/render/flannel.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { apply, planOf } from '../sim/apply.ts';
 import { runningCluster } from '../sim/founded.ts';
@@ -153,23 +155,37 @@ it('is no part of a rotation', async () => {
   expect(await applied(sim, shape, other, { intent: { kind: 'rotate' } })).toMatch(/only keelson apply replaces it/);
 });
 
-it('uninstalls the release of an old chart, and keeps what may hold data', async () => {
-  const sim = await runningCluster(shape, 1);
-  const { inventory } = sim.vault;
-  if (inventory?.settings === undefined) throw new Error('the vault has no settings');
-  const process = sim.process();
-  const settings = { ...inventory.settings, cni: 'chart with the release kube-system/cilium' };
-  await sim.clock.drive(process.ports.vault.saveInventory({ ...inventory, settings }).finally(process.exit));
-  const objects = [
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'cilium-secrets' } },
-    { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata: { name: 'cilium', namespace: 'kube-system' } },
-  ];
-  const manifest = objects.map((object) => JSON.stringify(object)).join('\n---\n');
-  const labels = { owner: 'helm', name: 'cilium', version: '1', status: 'deployed' };
-  const data = { release: btoa(gzipSync(JSON.stringify({ manifest })).toString('base64')) };
-  const metadata = { name: 'sh.helm.release.v1.cilium.v1', namespace: 'kube-system', labels };
-  byHand(sim, ...objects, { apiVersion: 'v1', kind: 'Secret', metadata, data });
-  expect(await replace(sim, flannel, 'cilium')).toBe('done');
-  expect([...(names(sim, 'DaemonSet') ?? []), ...(names(sim, 'Secret') ?? [])].join()).not.toContain('cilium');
-  expect(names(sim, 'Namespace')).toContain('cilium-secrets');
-});
+it.each(['is replaced', 'has come back with a restore'])(
+  'uninstalls a chart that %s, and keeps what may hold data',
+  async (how) => {
+    const sim = await runningCluster(shape, 1);
+    const { inventory } = sim.vault;
+    if (inventory?.settings === undefined) throw new Error('the vault has no settings');
+    const process = sim.process();
+    const settings = { ...inventory.settings, cni: 'chart with the release kube-system/cilium' };
+    if (how === 'is replaced') await sim.clock.drive(process.ports.vault.saveInventory({ ...inventory, settings }));
+    else sim.kube.stores()[0]?.remove(FLANNEL_DAEMON_SET);
+    process.exit();
+    const annotations = { 'meta.helm.sh/release-name': 'cilium', 'meta.helm.sh/release-namespace': 'kube-system' };
+    const agent = { name: 'cilium', namespace: 'kube-system', labels: { 'k8s-app': 'cilium' }, annotations };
+    const objects = [
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'cilium-secrets' } },
+      { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata: agent },
+    ];
+    const manifest = objects.map((object) => JSON.stringify(object)).join('\n---\n');
+    const labels = {
+      owner: 'helm',
+      name: 'cilium',
+      version: '1',
+      status: 'deployed',
+      [DIGEST]: 'of-the-chart',
+      'keelson.dev/revision': '1',
+    };
+    const data = { release: btoa(gzipSync(JSON.stringify({ manifest })).toString('base64')) };
+    const metadata = { name: 'sh.helm.release.v1.cilium.v1', namespace: 'kube-system', labels };
+    byHand(sim, ...objects, { apiVersion: 'v1', kind: 'Secret', metadata, data });
+    expect(await replace(sim, flannel, 'cilium')).toBe('done');
+    expect([...(names(sim, 'DaemonSet') ?? []), ...(names(sim, 'Secret') ?? [])].join()).not.toContain('cilium');
+    expect(names(sim, 'Namespace')).toContain('cilium-secrets');
+  },
+);

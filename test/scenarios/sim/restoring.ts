@@ -119,6 +119,8 @@ interface RestoreFlags {
   file?: BackupFile | '--from-member' | undefined;
   /** Starts the process for the `apply` that follows the restore. By default that apply is left out. */
   reopen?: (() => SimProcess) | undefined;
+  /** The cluster.yaml, if it is not the shape's. */
+  subject?: Subject;
 }
 
 /** The backups of one simulated cluster, and what becomes of it when they are restored. */
@@ -169,10 +171,9 @@ export class Restores {
     shape: Shape,
     own: Policy,
     destroyed: readonly HostId[] = [],
-    { file, reopen }: RestoreFlags = {},
+    { file, reopen, subject = subjectOf(shape) }: RestoreFlags = {},
   ): Promise<Applied> {
     const sim = this.#sim;
-    const subject = subjectOf(shape);
     const [was, wasEnding] = [this.#is, sim.ending];
     let runsBefore: number | null = null;
     const restoreIntent: OperationDeps['restoreIntent'] = async () => {

@@ -43,8 +43,8 @@ export const endpointChanges: PlanRefusal = (view) => {
         'Keep these machines in cluster.yaml until keelson apply has moved all nodes, and remove them afterwards.',
       ),
     ];
-  // A restore may bring back an old endpoint at any time, also during a rotation.
-  if (change === 'published' || (isOnMachines(view) && situationOf(view).goal !== 'upgrade'))
+  // A restore may bring back an old endpoint at any time, also during a rotation or an upgrade.
+  if (change === 'published' || isOnMachines(view))
     return [...endpointBehindProxy(view), ...ciliumUsesOldEndpoint(view)];
   const other = situationOf(view).goal === 'upgrade' ? 'an upgrade' : (rotation ?? keyRotation) && 'a rotation';
   if (other === undefined)

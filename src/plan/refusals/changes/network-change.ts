@@ -45,6 +45,8 @@ export const networkChanges: PlanRefusal = (view) => {
     ];
   const unusable = unusableIn(view).filter(({ input }) => input.startsWith('network-'));
   if (unusable.length > 0) return unusable.map(({ finding: found }) => ({ ...found, severity: 'error' }));
+  // After a restore, the machines have the CNI file of the wanted network, whose name keelson may not know.
+  if (begun.length > 0) return change.from === 'flannel' ? [] : unknownFiles(view, change);
   const down = downMinority(view);
   if (down.length > 0)
     return [
@@ -54,13 +56,12 @@ export const networkChanges: PlanRefusal = (view) => {
         'Bring each machine back, or remove it from the cluster.',
       ),
     ];
-  const away = begun.length > 0 ? [] : view.desired.away.flatMap(({ why }) => why ?? []);
+  const away = view.desired.away.flatMap(({ why }) => why ?? []);
   if (away.length > 0)
     return away.map((why) => refused(change, `every node must change at once, but ${why.message}`, why));
-  if (situationOf(view).goal === 'upgrade') return [refused(change, 'an upgrade is pending', FIRST)];
-  const busy = begun.length > 0 ? null : otherWork(view);
+  const busy = otherWork(view);
   if (busy !== null) return [refused(change, busy, FIRST)];
-  return [...unknownFiles(view, change), ...(begun.length > 0 ? [] : ofNewNetwork(view, change))];
+  return [...unknownFiles(view, change), ...ofNewNetwork(view, change)];
 };
 
 /** Refuses a command other than `apply` while cluster.yaml names another pod network. */
@@ -77,6 +78,7 @@ export const networkEdited: PlanRefusal = (view, intent) =>
 function otherWork(view: View): string | null {
   const { nodes, leaving, rotation, keyRotation, cluster } = view.desired;
   const { goal, api, etcd, layout } = situationOf(view);
+  if (goal === 'upgrade') return 'an upgrade is pending';
   if (goal !== 'converge' || api !== 'answers' || etcd !== 'usable' || layout !== 'kubeadm' || cluster.seed !== null)
     return 'the cluster needs a repair';
   if (workersBehind(view).size > 0) return 'an upgrade is pending';

@@ -2,6 +2,7 @@ import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { isFull } from '../../../state/etcd/etcd-space.ts';
 import { isPending } from '../../../state/minority.ts';
+import { objectsMayLag } from '../../../state/network/outdated-objects.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { joinedControlPlanes } from '../../../state/software/upgrade.ts';
 import { etcdSpace } from '../../../steps/etcd/etcd-space.ts';
@@ -16,6 +17,7 @@ import { updateNodes } from './phases/configure-nodes.ts';
 import { joinWorkers } from './phases/join-workers.ts';
 import { removeDeadMachines, removeMachines } from './phases/remove-machines.ts';
 import { verifyNodes } from './phases/verify-nodes.ts';
+import { correctObjects } from './tasks/endpoint.ts';
 import { signKubelets } from './tasks/kubelet-serving.ts';
 import { checkObjects, putBackObjects } from './tasks/lost-objects.ts';
 import { claims, prepareNode, repairCertificates } from './tasks/machines.ts';
@@ -38,8 +40,10 @@ export function candidatesWithout(view: View, down: readonly HostId[]): readonly
   const { api } = situationOf(view);
   if (api === 'silent') add(apiServersBack, OPERATOR, renewed, 'the cluster’s objects cannot be read until then');
   if (api !== 'answers') return found;
+  // During an upgrade, kubeadm would print the objects of another version than the cluster's.
+  const back = situationOf(view).goal === 'upgrade' ? renewed : putBackObjects(view, renewed, add);
+  const whole = objectsMayLag(view) ? correctObjects(withoutUnreachable(view, down), back, add) : back;
   if (!isPending(view)) {
-    const whole = putBackObjects(view, renewed, add);
     const signed = signKubelets(withoutUnreachable(view, down), 'first', whole, add);
     const kept = reconcileWorkers(view, [...removeDeadMachines(view, whole, add), ...signed], add);
     signKubelets(withoutUnreachable(view, down), 'last', kept, add);
@@ -47,6 +51,13 @@ export function candidatesWithout(view: View, down: readonly HostId[]): readonly
   }
   add(rightsGiven, OPERATOR, renewed, 'users need their permissions to work with the cluster');
   checkObjects(found, add);
+  return found;
+}
+
+/** Lists the steps that give restored objects the present endpoint. They need no quorum of cluster.yaml's members, because a restored etcd has only one. */
+export function endpointCandidates(view: View, down: readonly HostId[]): readonly Candidate[] {
+  const { found, add } = candidateList();
+  correctObjects(withoutUnreachable(view, down), [], add);
   return found;
 }
 

@@ -2,6 +2,7 @@ import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { awaitingQuota } from '../../../state/etcd/raised-quota.ts';
 import { networkChange } from '../../../state/network/network-change.ts';
+import { hasOutdatedObjects } from '../../../state/network/outdated-objects.ts';
 import { isRelocating } from '../../../state/network/relocation.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { networkChangeEnded } from '../../../steps/network/replacement.ts';
@@ -10,6 +11,7 @@ import { type FollowUpReason, followsWhen, leftBySteps } from '../../follow-up.t
 import { changeAddresses } from './modes/change-addresses.ts';
 import { converge } from './modes/converge.ts';
 import { convertLayout } from './modes/convert-layout.ts';
+import { correctEndpoint } from './modes/correct-endpoint.ts';
 import { raiseEtcdQuota } from './modes/raise-etcd-quota.ts';
 import { isRenewingCas, renewCas } from './modes/renew-cas.ts';
 import { repairEtcdCertificates } from './modes/repair-etcd-certificates.ts';
@@ -67,16 +69,22 @@ const modes: readonly Mode[] = [
     followUps: [followsWhen('etcd runs with the higher quota')],
   },
   {
-    name: 'upgrade',
-    applies: (view) => situationOf(view).goal === 'upgrade',
-    plan: upgradeCluster,
-    followUps: leftBySteps,
+    name: 'correct-endpoint',
+    applies: hasOutdatedObjects,
+    plan: correctEndpoint,
+    followUps: [followsWhen('kube-proxy and the pod network use the endpoint')],
   },
   {
     name: 'replace-cni',
     applies: (view) => situationOf(view).api === 'answers' && networkChange(view) !== null,
     plan: replaceCni,
     followUps: [{ ...followsWhen('the new pod network runs'), after: [networkChangeEnded] }, ...leftBySteps],
+  },
+  {
+    name: 'upgrade',
+    applies: (view) => situationOf(view).goal === 'upgrade',
+    plan: upgradeCluster,
+    followUps: leftBySteps,
   },
 ];
 

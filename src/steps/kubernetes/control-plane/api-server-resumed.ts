@@ -4,7 +4,10 @@ import { verdictFor } from '../../lib/compare.ts';
 import { textParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { defineStep } from '../../lib/types.ts';
+import { awaitApiServer } from './api-server.ts';
 import { makeComponents, manifestFile } from './control-plane-component.ts';
+
+const READY_MS = 90_000;
 
 /** Starts an API server at the end of a restore. `from` is the id of the etcd cluster whose data is replaced. */
 export const apiServerResumed = defineStep<{ from: string }, { from: string }>({
@@ -20,10 +23,11 @@ export const apiServerResumed = defineStep<{ from: string }, { from: string }>({
       view.desired.cluster.etcdClusterId !== from && factOf(view, on, 'files').text.has(paths.apiServerManifest);
     return verdictFor(isBack ? [] : [{ summary: `create ${paths.apiServerManifest} again` }]);
   },
-  // The step does not wait for the API server to become ready. The API server may lack the encryption keys for the restored data, and only `keelson apply`
-  // provides those keys.
+  // The `apply` that follows corrects the restored objects only if an API server answers. But one that stays unready is no error: it may lack the encryption
+  // keys for the restored data, and only `keelson apply` provides those keys.
   apply: async (_params, ctx, view, on) => {
     const { texts } = await makeComponents(ctx, view, on);
     await placeFiles(ctx, view, on, [manifestFile('kube-apiserver', texts['kube-apiserver'])]);
+    await awaitApiServer(ctx, view, { withinMs: READY_MS }, [{ host: on }]);
   },
 });

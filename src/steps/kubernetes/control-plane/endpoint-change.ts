@@ -17,6 +17,7 @@ import {
   isToMove,
   ownerOf,
   placeOf,
+  runningEndpoint,
 } from '../../../state/network/endpoint-change.ts';
 import { retiredPlaces } from '../../../state/network/former-endpoint.ts';
 import { isRelocating } from '../../../state/network/relocation.ts';
@@ -74,7 +75,7 @@ export const endpointPublished = defineStep({
       is: 'needed',
       changes: [
         { summary: `set the server in ConfigMap kube-public/cluster-info to ${endpointUrl(view)}` },
-        { summary: 'set controlPlaneEndpoint in ConfigMap kube-system/kubeadm-config' },
+        ...(hasEndpoint(view) ? [{ summary: 'set controlPlaneEndpoint in ConfigMap kube-system/kubeadm-config' }] : []),
       ],
       ...(retiredPlaces(view).length === 0 && {
         effect:
@@ -89,14 +90,20 @@ export const endpointPublished = defineStep({
     const metadata = { annotations: { [FORMER_SERVER]: former.join(' ') } };
     await mustPatch(ctx, { on: cluster.through, signal: ctx.signal }, CLUSTER_INFO, { metadata });
     const wanted = controlPlaneEndpoint(view.desired.config);
-    await changeConfigMap(ctx, cluster.through, { ...KUBEADM_CONFIG, key: 'ClusterConfiguration' }, (text) => ({
-      text: withFields(text, [{ path: ['controlPlaneEndpoint'], wanted }]),
-    }));
+    if (hasEndpoint(view))
+      await changeConfigMap(ctx, cluster.through, { ...KUBEADM_CONFIG, key: 'ClusterConfiguration' }, (text) => ({
+        text: withFields(text, [{ path: ['controlPlaneEndpoint'], wanted }]),
+      }));
     await changeConfigMap(ctx, cluster.through, { ...CLUSTER_INFO, key: 'kubeconfig' }, (text) => ({
       text: text.replace(SERVER_LINE, `$1${endpointUrl(view)}`),
     }));
   },
 });
+
+/** Whether kubeadm's ConfigMap needs a `controlPlaneEndpoint`. Without one, clients use the address of the only control plane. */
+function hasEndpoint(view: View): boolean {
+  return view.desired.endpoint !== null || runningEndpoint(view) !== null;
+}
 
 /** Points a node's kubelet and admin.conf at the endpoint. The components of a control plane still connect to the API server on their own machine. */
 export const endpointUsed = defineStep<ClientParams, ClientParams>({

@@ -10,7 +10,7 @@ import type { StepContext } from '../../../ports/step-context.ts';
 import { desiredNode, liveCluster } from '../../../state/cluster-view.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { endpointChange, endpointUrl, isToMove } from '../../../state/network/endpoint-change.ts';
-import { flannelAddress } from '../../../state/network/flannel-address.ts';
+import { isFlannelBehind } from '../../../state/network/flannel-address.ts';
 import { flagsWithAddress } from '../../../state/nodes/kubelet-flags.ts';
 import { fileChanges, verdictFor } from '../../lib/compare.ts';
 import { placeFiles } from '../../lib/place-files.ts';
@@ -109,9 +109,4 @@ async function restartProxy(ctx: StepContext, view: View, on: HostId): Promise<v
 function missedEndpoint(view: View, on: HostId): boolean {
   const server = factOf(view, on, 'node')?.kubeconfigServers?.get('kubelet');
   return endpointChange(view) === 'published' && isToMove(view, server, on);
-}
-
-function isFlannelBehind(view: View, on: HostId): boolean {
-  const { address } = desiredNode(view, on);
-  return (flannelAddress(view, on) ?? address) !== address;
 }

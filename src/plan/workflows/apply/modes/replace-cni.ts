@@ -1,5 +1,6 @@
-import { OPERATOR } from '../../../../model/ids.ts';
+import { type HostId, OPERATOR } from '../../../../model/ids.ts';
 import { networkChange, presentNodes } from '../../../../state/network/network-change.ts';
+import { situationOf } from '../../../../state/situation.ts';
 import { nodeNetwork } from '../../../../steps/kubernetes/node/node-network.ts';
 import { nodesReady } from '../../../../steps/kubernetes/node/nodes-ready.ts';
 import { nodeCleared } from '../../../../steps/network/node-cleared.ts';
@@ -8,6 +9,7 @@ import { networkChangeBegun, networkChangeEnded, networkImages } from '../../../
 import { podNetwork } from '../../../../steps/objects/pod-network.ts';
 import type { ModeInput } from '../modes.ts';
 import { removeDeadMachines } from '../phases/remove-machines.ts';
+import { putBackObjects } from '../tasks/lost-objects.ts';
 import { installSoftware } from '../tasks/machines.ts';
 
 /** Lists the steps that replace the pod network. All other changes are left to the next plan, so that none of them prolongs the outage. */
@@ -18,13 +20,14 @@ export function replaceCni({ view, after, add }: ModeInput): void {
   const hosts = presentNodes(view).map(({ host }) => host);
   // A member that was lost during the replacement would keep the other control planes from being cleared.
   const repaired = removeDeadMachines(view, after, add);
-  const images = hosts.map((on) =>
-    add(networkImages, on, installSoftware(view, on, repaired, add), 'a missing image would prolong the outage'),
-  );
+  // A pending upgrade installs the software itself, after this plan.
+  const software = (on: HostId) =>
+    situationOf(view).goal === 'upgrade' ? repaired : installSoftware(view, on, repaired, add);
+  const images = hosts.map((on) => add(networkImages, on, software(on), 'a missing image would prolong the outage'));
   const begun = add(networkChangeBegun, OPERATOR, images, 'an interrupted run can go on, or turn back');
   const removed = add(oldNetworkRemoved, OPERATOR, [begun], 'its pods would write their files again', { name });
   const cleared = hosts.map((on) => add(nodeCleared, on, [removed], 'two networks may need the same UDP port'));
-  const installed = add(podNetwork, OPERATOR, cleared, 'nodes are Ready only with it');
+  const installed = add(podNetwork, OPERATOR, putBackObjects(view, cleared, add), 'nodes are Ready only with it');
   const others = nodes.map(({ host }) => host).filter((on) => !hosts.includes(on));
   const ready = add(nodesReady, OPERATOR, [installed], 'pods start again from here on', {
     within: config.spec.timeouts.nodeReady,

@@ -11,7 +11,7 @@ import { nodeSettings } from '../../../../steps/kubernetes/node/node-settings.ts
 import { podSubnet } from '../../../../steps/kubernetes/node/pod-subnet.ts';
 import { podNetwork } from '../../../../steps/objects/pod-network.ts';
 import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
-import { endEndpointChange } from '../tasks/endpoint.ts';
+import { endEndpointChange, moveProxies } from '../tasks/endpoint.ts';
 import { clearFormerKeys, updateKubeletKeys } from '../tasks/key-rotation.ts';
 import { signKubelets } from '../tasks/kubelet-serving.ts';
 import { workersJoinFirst } from './configure-cluster.ts';
@@ -29,7 +29,9 @@ export function configureNodes(
   const network = workersJoinFirst(context)
     ? [add(podNetwork, OPERATOR, labelled, 'its failure must stop no join')]
     : [];
-  const ended = endEndpointChange(view, [...updated, ...network], add);
+  // `reconcileNodes` moves kube-proxy only when all nodes are up.
+  const moved = view.desired.away.length > 0 ? moveProxies(view, updated, add) : updated;
+  const ended = endEndpointChange(view, [...moved, ...network], add);
   return clearFormerKeys(view, [...labelled, ...controlPlanes.endpointReady, ...ended], add);
 }
 
@@ -83,7 +85,7 @@ function reconcileNodes(view: View, after: StepKeys, add: AddStep): StepKeys {
     if (workersBehind(view).has(host)) continue;
     previous = [add(nodeKubeletConfig, host, previous, 'spec.kubelet also applies to nodes that have already joined')];
   }
-  // kube-proxy is not updated while a worker is unreachable, because the DaemonSet's rolling update would stall on that worker's pod.
+  // kube-proxy's settings do not change while a worker is unreachable, because the DaemonSet's rolling update would stall on that worker's pod.
   if (desired.away.length > 0) return previous;
   return [
     add(kubeProxyConfig, OPERATOR, previous, 'spec.kubeProxy also applies to a kube-proxy that is already running'),

@@ -1,3 +1,4 @@
+import { KUBELET } from '../../../../desired/units.ts';
 import type { View } from '../../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
 import {
@@ -8,9 +9,12 @@ import {
   usesOwnProxies,
 } from '../../../../state/adoption/own-proxies.ts';
 import { liveCluster } from '../../../../state/cluster-view.ts';
-import { endpointChange } from '../../../../state/network/endpoint-change.ts';
+import { factIfKnown, isUp } from '../../../../state/fact.ts';
+import { endpointChange, isToMove } from '../../../../state/network/endpoint-change.ts';
 import { balancerShrinks, keptNames, retiredPlaces } from '../../../../state/network/former-endpoint.ts';
+import { networkChange } from '../../../../state/network/network-change.ts';
 import { hasToJoinAgain } from '../../../../state/software/upgrade.ts';
+import { proxyRestarted, proxyServerSet } from '../../../../steps/kube-proxy/proxy-moved.ts';
 import { apiServerCertificate } from '../../../../steps/kubernetes/control-plane/api-server-certificate.ts';
 import {
   endpointChangeEnded,
@@ -24,6 +28,7 @@ import { ownProxyRemoved } from '../../../../steps/kubernetes/node/own-proxy-rem
 import { kubeVip } from '../../../../steps/load-balancer/kube-vip.ts';
 import { loadBalancer } from '../../../../steps/load-balancer/load-balancer.ts';
 import { loadBalancerPods } from '../../../../steps/load-balancer/load-balancer-pods.ts';
+import { podNetwork } from '../../../../steps/objects/pod-network.ts';
 import type { AddStep, StepKeys } from '../../../candidate.ts';
 import type { PlanContext } from '../phases/prepare-hosts.ts';
 import { earlyKubeVipHosts, updateKubeVip, verifyEndpoint } from './load-balancer.ts';
@@ -43,6 +48,32 @@ export function changeEndpoint(context: PlanContext, first: HostId, after: StepK
   for (const on of nodes)
     last = add(endpointUsed, on, [last, ...ready(on)], 'the node must not depend on the old address');
   return [last];
+}
+
+/**
+ * Lists the steps that give the cluster's objects the endpoint that the machines already use. They need only one API server, and wait for no pod of kube-proxy
+ * or flannel. Returns the keys of the last steps.
+ */
+export function correctObjects(view: View, after: StepKeys, add: AddStep): StepKeys {
+  const published = add(endpointPublished, OPERATOR, after, 'the machines already use it');
+  // A kubelet that is down, or has the old endpoint itself, cannot give its kube-proxy the new ConfigMap. The ordinary steps repair such a node.
+  const working = joinedNodes(view).filter(
+    (on) =>
+      isUp(factIfKnown(view.facts, on, 'units')?.get(KUBELET)) &&
+      !isToMove(view, factIfKnown(view.facts, on, 'node')?.kubeconfigServers?.get('kubelet'), on),
+  );
+  const moved = moveProxies(view, [published], add, working);
+  return networkChange(view) === null ? [add(podNetwork, OPERATOR, moved, 'it may name the old endpoint')] : moved;
+}
+
+/** Lists the steps that give kube-proxy a new endpoint on the nodes that are up. Returns the keys of the last steps. */
+export function moveProxies(view: View, after: StepKeys, add: AddStep, hosts = joinedNodes(view)): StepKeys {
+  if (endpointChange(view) === null) return after;
+  const written = add(proxyServerSet, OPERATOR, after, 'kube-proxy must not depend on the old address');
+  return [
+    written,
+    ...hosts.map((on) => add(proxyRestarted, on, [written], 'it reads the endpoint only when it starts')),
+  ];
 }
 
 /**
