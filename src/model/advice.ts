@@ -7,6 +7,7 @@ export type Move =
   | { is: 'remove-host'; host: HostId; called: string }
   | { is: 'put-host-back'; host: HostId }
   | { is: 'set'; field: string; value: string }
+  | { is: 'add-member' }
   | { is: 'revert'; field: string }
   | { is: 'kubectl'; args: readonly string[] }
   | { is: 'bring-back'; host: HostId; called: string }
@@ -43,6 +44,7 @@ export const runAgain: Move = { is: 'run-again' };
 export const removeHost = (host: HostId, called: string = host): Move => ({ is: 'remove-host', host, called });
 export const putHostBack = (host: HostId): Move => ({ is: 'put-host-back', host });
 export const setField = (field: string, value: string): Move => ({ is: 'set', field, value });
+export const addMember: Move = { is: 'add-member' };
 export const revert = (field: string): Move => ({ is: 'revert', field });
 export const kubectl = (...args: readonly string[]): Move => ({ is: 'kubectl', args });
 export const replaceMachine = (host: HostId): Move => ({ is: 'replace-machine', host });
@@ -69,6 +71,8 @@ export function wordsFor(part: Move | Condition): string {
       return `put ${part.host} back into cluster.yaml`;
     case 'set':
       return `set ${part.field} to ${part.value}`;
+    case 'add-member':
+      return 'add a machine for a third member to cluster.yaml';
     case 'revert':
       return `restore the old ${part.field} in cluster.yaml`;
     case 'kubectl':
@@ -119,7 +123,7 @@ export function advise(
       open = null;
     } else {
       const words = wordsFor(part);
-      action += /(?:^|\.)\s*$/.test(action) ? words.charAt(0).toUpperCase() + words.slice(1) : words;
+      action += /(?:^|\.)\s*$/.test(action) ? capitalised(words) : words;
       if (open === null || isCondition(part)) {
         open = [];
         remedies.push(isCondition(part) ? { if: part, moves: open } : { moves: open });
@@ -141,4 +145,20 @@ export function remediesOf({ action, [REMEDIES]: remedies = [] }: Advice): reado
 export function adviceOf(from: Advice): Advice {
   const remedies = remediesOf(from);
   return remedies.length === 0 ? { action: from.action } : { action: from.action, [REMEDIES]: remedies };
+}
+
+/** Returns the advice with `move` in the place of a repetition of the command, for a command that must not be repeated. */
+export function insteadOfAgain(advice: Advice, move: Move): Required<Advice> {
+  const [again, words] = [wordsFor(runAgain), wordsFor(move)];
+  return {
+    action: advice.action.replaceAll(again, words).replaceAll(capitalised(again), capitalised(words)),
+    [REMEDIES]: remediesOf(advice).map((one) => ({
+      ...one,
+      moves: one.moves.map((own) => (own.is === 'run-again' ? move : own)),
+    })),
+  };
+}
+
+function capitalised(words: string): string {
+  return words.charAt(0).toUpperCase() + words.slice(1);
 }

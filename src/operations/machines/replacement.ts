@@ -14,7 +14,7 @@ export async function replaceable(options: OpenOptions, names: readonly string[]
   const { vault } = await opened(options);
   const inventory = await inventoryOf(vault);
   const known = names.filter((name) => inventory?.hosts.some((host) => host.name === name));
-  if (inventory !== undefined && known.length > 0) mayGo(inventory, known);
+  if (known.length > 0) await mayGo(vault, known);
   return known;
 }
 
@@ -52,8 +52,7 @@ export async function recordReplacements(options: OpenOptions, names: readonly s
 
 /** Does the work of `recordReplacements` in an open vault. Rejects if a machine cannot be replaced. */
 export async function recordReplaced(vault: Vault, names: readonly string[]): Promise<void> {
-  const inventory = await inventoryOf(vault);
-  if (inventory !== undefined) mayGo(inventory, names);
+  await mayGo(vault, names);
   await record(vault, names, true);
 }
 
@@ -95,8 +94,14 @@ async function inventoryOf(vault: Vault): Promise<Inventory | undefined> {
 
 const AFTER_TOTAL_LOSS = advise`If all control planes are permanently lost, ${run('hosts', 'trust', '--replace-all')}, and then ${run('restore', 'FILE')}.`;
 
-function mayGo(inventory: Inventory, names: readonly string[]): void {
-  const stay = inventory.hosts.filter(({ name, replaced }) => replaced !== true && !names.includes(name));
+async function mayGo(vault: Vault, names: readonly string[]): Promise<void> {
+  const state = await vault.read();
+  if (state.is !== 'open' || state.inventory === undefined) return;
+  // A machine whose join was interrupted may have the data already.
+  const { inventory, joining = [] } = state;
+  const stay = [...inventory.hosts, ...joining].filter(
+    ({ name, replaced }) => replaced !== true && !names.includes(name),
+  );
   const last = inventory.hosts.find(({ name, roles }) => names.includes(name) && roles.includes('control-plane'));
   if (last !== undefined && !stay.some(({ roles }) => roles.includes('control-plane')))
     throw new KeelsonError(

@@ -1,4 +1,5 @@
 import { paths } from '../../desired/paths.ts';
+import { type Advice, advise, insteadOfAgain, type Move, removeHost, run as runKeelson } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import { hostId } from '../../model/ids.ts';
@@ -163,26 +164,30 @@ async function applyRest(
     return await apply(sparingWorkers(target), { ...job, skipBackup: false, ...agreed });
   } catch (error) {
     if (!(error instanceof KeelsonError)) throw error;
-    if (error.code !== 'interrupted') throw withoutReturn(error, state, job);
-    const action = `${state} To continue, run ${job.commandLine('apply')}.`;
-    throw new KeelsonError(error.code, error.message, { ...error.details, action });
+    throw afterRestore(error, state, job);
   }
 }
 
-/** The usual advice for an unreachable machine is to bring it back, but a destroyed one must never return with its disk. */
-function withoutReturn(error: KeelsonError, state: string, { destroyed, commandLine }: Job): KeelsonError {
+/** Corrects the advice of the `apply` that follows a restore. The restore must not be repeated, and a destroyed machine must never return with its disk. */
+function afterRestore(error: KeelsonError, state: string, { destroyed, commandLine }: Job): KeelsonError {
+  const command = (...words: readonly string[]): Move =>
+    runKeelson(...commandLine(words.join(' ')).split(' ').slice(1));
   const isDestroyed = ({ code, host }: Finding): boolean =>
     code === 'host.unreachable' && destroyed.some((name) => name === host);
   const { findings = [] } = error.details;
   const names = findings.filter(isDestroyed).flatMap(({ host }) => host ?? []);
-  if (names.length === 0) return error;
-  const apply = commandLine(['apply', ...names.map((name) => `--remove ${name}`)].join(' '));
-  const action = `${state} Remove ${joinWords(names)} from cluster.yaml, and run ${apply}. Kubernetes needs about a minute to notice the loss. To let an empty machine take the same name, run ${commandLine('hosts trust --replace NAME')} instead, and then apply.`;
-  const advised = findings.map((one) => (isDestroyed(one) ? { ...one, action } : one));
+  const [first] = names;
+  const adviceFor = (advice: Advice, isGone: boolean): Advice => {
+    if (error.code === 'interrupted') return advise`${state} To continue, ${command('apply')}.`;
+    if (!isGone || first === undefined) return advise`${state} ${insteadOfAgain(advice, command('apply'))}`;
+    const removal = command('apply', ...names.map((name) => `--remove ${name}`));
+    return advise`${state} ${removeHost(first, joinWords(names))}, and ${removal}. Kubernetes needs about a minute to notice the loss. To let an empty machine take the same name, run ${commandLine('hosts trust --replace NAME')} instead, and then apply.`;
+  };
+  const advised = findings.map((one) => ({ ...one, ...adviceFor(one, isDestroyed(one)) }));
   return new KeelsonError(error.code, error.message, {
     ...error.details,
-    action: advised[0]?.action ?? action,
-    findings: advised,
+    ...adviceFor(error.advice, findings[0] !== undefined && isDestroyed(findings[0])),
+    ...(findings.length === 0 ? {} : { findings: advised }),
   });
 }
 

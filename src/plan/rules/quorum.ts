@@ -1,4 +1,5 @@
 import type { View } from '../../facts/types.ts';
+import { addMember, advise, runAgain } from '../../model/advice.ts';
 import { refusal } from '../../model/finding.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { isCutOff } from '../../state/etcd/cut-off-member.ts';
@@ -45,11 +46,10 @@ export const quorum: SafetyRule = (step, view) => {
   const found = refusal('safety.quorum', message, step.on);
   // Waiting does not help if etcd has only two members. So the advice is to add a third member.
   const isOfTwo = healthy && stay === 1 && voters(view).length === 2;
-  return [isOfTwo ? { ...found, action: OF_TWO } : found];
+  return [isOfTwo ? { ...found, ...OF_TWO } : found];
 };
 
-const OF_TWO =
-  'etcd has two members, and needs both. Add a machine for a third member to cluster.yaml, and run the same command again: it joins first.';
+const OF_TWO = advise`etcd has two members, and needs both. ${addMember}, and ${runAgain}: it joins first.`;
 
 function mayVote(view: View): number {
   return voters(view).filter((m) => !cannotVote(view, m.host)).length;

@@ -142,7 +142,8 @@ export const nodeHandlers = {
     if (world.away(m, address) || world.kube.isDead(address)) return ok('timed-out\n');
     // Nobody has the virtual IP of a new network before the machines have been set up for it.
     const isNew = m.oldAddresses.length > 0 && !m.files.get('/etc/kubernetes/admin.conf')?.content.includes(address);
-    if (isNew && world.kube.reach(m, endpoint) === null) return ok('timed-out\n');
+    if (isNew && !world.virtualIpsOf(m).includes(address) && world.kube.reach(m, endpoint) === null)
+      return ok('timed-out\n');
     return ok(world.kube.reach(m, endpoint) === null ? 'refused\n' : 'answers\n');
   },
   'resolve-name': (_m, { argv: [, , name = ''] }, world) => ok(`${world.kube.dnsRecords.get(name) ?? name} STREAM\n`),

@@ -83,10 +83,10 @@ export class Operator {
   }
 
   #applies({ if: condition, moves }: Remedy, lasts: boolean): boolean {
-    const isPossible = moves.every(
+    if (moves.length === 0 || (condition !== undefined && !isTrue(this.#life, condition))) return false;
+    return moves.every(
       (move) => move.is === 'run' || move.is === 'run-again' || byHand(this.#life, move, lasts) !== null,
     );
-    return moves.length > 0 && isPossible && (condition === undefined || isTrue(this.#life, condition));
   }
 
   /** Puts the remedy's moves first. The operator's own command follows unless they name it; one that advice had named is replaced. */

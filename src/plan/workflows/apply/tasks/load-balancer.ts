@@ -6,7 +6,7 @@ import { isInUse } from '../../../../state/cluster-complete.ts';
 import { replacements } from '../../../../state/control-plane/lost-control-plane.ts';
 import { appliedLast, isKnown } from '../../../../state/last-applied.ts';
 import { endpointChange } from '../../../../state/network/endpoint-change.ts';
-import { moveOf } from '../../../../state/network/relocation.ts';
+import { isRelocating, moveOf } from '../../../../state/network/relocation.ts';
 import { isUnreachable } from '../../../../state/nodes/leaving-machine.ts';
 import { situationOf } from '../../../../state/situation.ts';
 import { joinedControlPlanes } from '../../../../state/software/upgrade.ts';
@@ -88,8 +88,8 @@ export function reconcileBalancer(
   const begin = (on: HostId): StepKeys => {
     const claimed = isKnown(view, on) ? after : [...after, claimOf(on)];
     if (desired.software.source !== 'packages' || !hasKubelet(desired, on)) return installed(on, claimed);
-    // A machine that replaces a lost one has got all its packages by then.
-    if (replacements(view).includes(on)) return claimed;
+    // In an upgrade, a machine that replaces a lost one has got all its packages by then.
+    if (!isRelocating(view) && replacements(view).includes(on)) return claimed;
     return [add(packages, on, claimed, 'spec.software.source is packages', { for: 'load-balancer' })];
   };
   return configureBalancers(view, begin, add, 'requests must move to other API servers before one stops');
