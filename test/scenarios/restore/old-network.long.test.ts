@@ -1,14 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { networkOf } from '../../../src/desired/network.ts';
 import { noFiles } from '../../../src/desired/operator-files.ts';
+import { CLUSTER_INFO } from '../../../src/facts/kube-trust.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import { operatorOf } from '../keys/operator.ts';
 import { describeApplied } from '../sim/apply.ts';
-import { become } from '../sim/changing.ts';
+import { applyUntil, become } from '../sim/changing.ts';
 import { applied, asked, byHand } from '../sim/having.ts';
 import { withOtherNetwork } from '../sim/other-network.ts';
 import { serversIn, storeOf } from '../sim/tuned.ts';
+import { present } from '../sim/versions.ts';
 import { type ConfigChange, configOf, policy, type Shape, shapeOf } from '../sim/world.ts';
 
 // A restore brings back the network settings that the cluster had at the time of the backup.
@@ -50,6 +52,14 @@ it.each<[string, ConfigChange[], ConfigChange[], string]>([
   expect([await own.apply(shape), sim.violations]).toEqual(['nothing-to-do', []]);
 });
 
+it('a correction that is killed after kubeadm’s ConfigMaps have the endpoint goes on', async () => {
+  const { sim, shape, backup, withoutDns, ...own } = await changedSinceBackup('stacked-1+1@services', [ALL]);
+  expect((await sim.clock.drive(backup.run(sim.process(), shape, policy), 3_600_000)).is).toBe('done');
+  const isPublished = () => JSON.stringify(present(sim)?.find(CLUSTER_INFO)?.data ?? '').includes('10.77.1.100');
+  expect([await applyUntil(sim, shape, isPublished), withoutDns()]).toEqual([true, ['cp-0', 'worker-0']]);
+  expect([await own.apply(shape), withoutDns(), await own.apply(shape)]).toEqual(['done', [], 'nothing-to-do']);
+});
+
 it('DNS works after a restore that brings back a dead endpoint, while a control plane is down', async () => {
   const { sim, shape, backup, withoutDns, ...own } = await changedSinceBackup('stacked-3+1@services', [ENDPOINT]);
   sim.destroy(hostId('cp-1'));
@@ -61,14 +71,15 @@ it('DNS works after a restore that brings back a dead endpoint, while a control 
   expect([await own.apply(fewer), await own.apply(fewer)]).toEqual(['done', 'nothing-to-do']);
 });
 
-it('the endpoint is corrected in a cluster that has been upgraded since the backup, too', async () => {
+it('the endpoint is corrected before a pending upgrade', async () => {
   const own = await operatorOf('stacked-1+1@services', { source: 'packages', version: 'v1.36.2' });
   const backup = await own.backUp();
-  const upgraded = { ...own.shape, version: 'v1.36.3' };
-  const shape: Shape = { ...upgraded, changed: [ENDPOINT] };
-  expect([await own.apply(upgraded), await own.apply(shape)]).toEqual(['done', 'done']);
-  expect([await own.restore(backup, shape), await own.apply(shape)]).toEqual(['done', 'nothing-to-do']);
-  expect([...serversIn(own.sim)]).toEqual(['10.77.0.101:8443']);
+  const moved: Shape = { ...own.shape, changed: [ENDPOINT] };
+  const shape = { ...moved, version: 'v1.36.3' };
+  expect(await own.apply(moved)).toBe('done');
+  expect([await own.restore(backup, shape), [...serversIn(own.sim)]]).toEqual(['done', ['10.77.0.101:8443']]);
+  // A restore upgrades no worker.
+  expect([await own.apply(shape), await own.apply(shape)]).toEqual(['done', 'nothing-to-do']);
 });
 
 describe('a backup from before the replacement of flannel', () => {

@@ -7,6 +7,7 @@ import { etcdStop } from '../../../../state/etcd/etcd-change.ts';
 import { memberHealth } from '../../../../state/etcd/member-health.ts';
 import { isToJoin } from '../../../../state/etcd/new-member.ts';
 import { careOrder, leaderOf } from '../../../../state/etcd/quorum.ts';
+import { restoredOn } from '../../../../state/etcd/restored-on.ts';
 import { isKnown } from '../../../../state/last-applied.ts';
 import { isInMaintenance } from '../../../../state/nodes/cordoned.ts';
 import { situationOf } from '../../../../state/situation.ts';
@@ -20,6 +21,7 @@ import {
   type VersionChange,
 } from '../../../../state/software/upgrade.ts';
 import { workersBehind } from '../../../../state/software/workers-behind.ts';
+import { apiServersBack } from '../../../../steps/kubernetes/control-plane/api-servers-back.ts';
 import { controlPlaneComponent } from '../../../../steps/kubernetes/control-plane/control-plane-component.ts';
 import { controlPlaneUpgraded } from '../../../../steps/upgrade/control-plane-upgraded.ts';
 import { etcdPatched } from '../../../../steps/upgrade/etcd-patch.ts';
@@ -108,6 +110,11 @@ export function upgradeCluster({ view, held, add }: ModeInput): void {
     if (one === hops[0]) last = repairs.renew(last);
     last = turns.filter((on) => !isBroken(view, on)).reduce(exchange, last);
     if (waits) return;
+    // kubeadm's new CoreDNS needs the pod network, and only an API server can show whether the restored one has an old endpoint.
+    if (restoredOn(view) !== undefined && situationOf(view).api === 'silent') {
+      add(apiServersBack, OPERATOR, last, 'the cluster’s objects cannot be read until then');
+      return;
+    }
     last = upgradeSettings(servers, one, last, add);
     if (one !== hop) last = [add(versionRecorded, OPERATOR, last, 'an interrupted upgrade resumes from there', one)];
   }
