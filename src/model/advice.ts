@@ -22,6 +22,7 @@ export type Move =
 export type Condition =
   | { is: 'permanently-lost'; host: HostId }
   | { is: 'reinstalled'; host: HostId }
+  | { is: 'has-left'; host: HostId }
   | { is: 'disk-lost'; host: HostId };
 
 /** One way out: these moves in order, provided that the condition holds. */
@@ -57,6 +58,7 @@ export const runOn = (host: HostId, command: string): Move => ({ is: 'shell', ho
 
 export const ifLost = (host: HostId): Condition => ({ is: 'permanently-lost', host });
 export const ifReinstalled = (host: HostId): Condition => ({ is: 'reinstalled', host });
+export const ifLeft = (host: HostId): Condition => ({ is: 'has-left', host });
 export const ifDiskLost = (host: HostId): Condition => ({ is: 'disk-lost', host });
 
 export function wordsFor(part: Move | Condition): string {
@@ -95,13 +97,15 @@ export function wordsFor(part: Move | Condition): string {
       return `if ${part.host} is permanently lost`;
     case 'reinstalled':
       return `if ${part.host} was reinstalled or replaced`;
+    case 'has-left':
+      return `if ${part.host} has left the cluster`;
     case 'disk-lost':
       return `if the disk of ${part.host} is lost`;
   }
 }
 
 function isCondition(part: Move | Condition): part is Condition {
-  return part.is === 'permanently-lost' || part.is === 'reinstalled' || part.is === 'disk-lost';
+  return ['permanently-lost', 'reinstalled', 'has-left', 'disk-lost'].includes(part.is);
 }
 
 /**

@@ -126,12 +126,12 @@ export const refusals: StatusCheck = (input) => {
   });
 };
 
-/** Finds disks of etcd and of workers' kubelets that are not mounted. The cluster does not depend on a machine that has yet to join. */
+/** Finds disks of etcd and of kubelets that are not mounted. The cluster does not depend on a machine that has yet to join. */
 export const mounts: StatusCheck = ({ view, plan }) => [
   ...view.desired.members.flatMap(({ host }) =>
     notMounted(view, host).map((found) => (isToJoin(view, host) ? { ...found, severity: 'warning' as const } : found)),
   ),
-  ...view.desired.nodes.flatMap(({ host, role }) => (role === 'worker' ? kubeletNotMounted(view, host) : [])),
+  ...view.desired.nodes.flatMap(({ host }) => kubeletNotMounted(view, host)),
   // The plan also names a member that cluster.yaml no longer lists, if the others need its data.
   ...(plan.ok ? [] : plan.refusals.filter(({ code }) => code === 'safety.not-mounted')),
 ];

@@ -3,10 +3,11 @@ import { componentKubeconfigs, staticPodComponents } from '../../desired/compone
 import { KUBELET } from '../../desired/units.ts';
 import { type Cause, isOwnFault } from '../../diagnosis/component-cause.ts';
 import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
-import { adviceOf } from '../../model/advice.ts';
+import { type Advice, adviceOf, advise, ifLeft, kubectl } from '../../model/advice.ts';
+import { errorCodes } from '../../model/codes.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
-import type { HostId } from '../../model/ids.ts';
+import { type HostId, hostId } from '../../model/ids.ts';
 import { minorOf } from '../../model/version.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
@@ -182,6 +183,12 @@ export const nodeNetworks = ofCluster(({ view, plan }) => {
 const STRANGE_CONTROL_PLANE =
   'Find out who has added the node. keelson does not take over control planes that were joined by hand: drain the node, run kubeadm reset on its machine, and run kubectl delete node. Then add the machine to cluster.yaml and run keelson apply.';
 
+function strangeNode(name: HostId, role: string | null, ready: boolean | null): Advice {
+  const usual = role === 'control-plane' ? STRANGE_CONTROL_PLANE : errorCodes['status.node-unknown'].action;
+  if (ready === true) return { action: usual };
+  return advise`A restore brings back the Nodes of its backup. ${ifLeft(name)}, ${kubectl('delete', 'node', name)}. Otherwise: ${usual}`;
+}
+
 export const nodes = ofCluster((input, kubernetes) => {
   const { view, plan } = input;
   if (!kubernetes.asked) return [];
@@ -198,7 +205,7 @@ export const nodes = ofCluster((input, kubernetes) => {
           'status.node-unknown',
           'warning',
           `the cluster has a node ${sanitizedLine(name)} that cluster.yaml does not list`,
-          role === 'control-plane' ? { action: STRANGE_CONTROL_PLANE } : {},
+          strangeNode(hostId(sanitizedLine(name)), role, ready),
         ),
       ];
     }

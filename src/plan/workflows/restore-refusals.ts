@@ -3,6 +3,7 @@ import { returnsToOwnKeys } from '../../state/keys/backup-keys.ts';
 import { switchedOff } from '../../state/keys/encryption.ts';
 import { backupRefusals, retiredKeys } from '../refusals/backup.ts';
 import { networkChanges, networkEdited } from '../refusals/changes/network-change.ts';
+import { moveBeforeRestore } from '../refusals/changes/relocation.ts';
 import { allMoved } from '../refusals/etcd/all-moved.ts';
 import { unsafeBootstrap } from '../refusals/etcd/bootstrap.ts';
 import { initialMembers } from '../refusals/etcd/initial-members.ts';
@@ -73,6 +74,7 @@ export const restoreRefusals: readonly RestoreRefusal[] = [
   restore,
   foreignControlPlanes,
   ...ofApply,
+  moveBeforeRestore,
   networkEdited,
   formerOwnership,
   missedVoters,

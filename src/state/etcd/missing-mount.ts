@@ -36,9 +36,9 @@ export function notMounted(view: View, host: HostId): readonly Finding[] {
   });
 }
 
-/** Names the missing mounts of a worker whose kubelet has no files without them. A join would put new ones on the disk below. */
+/** Names the missing mounts of a node without a member, whose kubelet has no files without them. A join would put new ones on the disk below. */
 export function kubeletNotMounted(view: View, host: HostId): readonly Finding[] {
-  if (factIfKnown(view.facts, host, 'node')?.kubeletConfigured !== false) return [];
+  if (view.desired.hosts.has(host) || factIfKnown(view.facts, host, 'node')?.kubeletConfigured !== false) return [];
   return missingOn(view, host)
     .filter(({ atBoot }) => atBoot)
     .map((missing) =>

@@ -1,5 +1,6 @@
 import { PROXY_CONFIG } from '../../facts/kube.ts';
 import { SERVER_LINE } from '../../facts/kube-trust.ts';
+import type { View } from '../../facts/types.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import { restartNetworkPods } from '../../ports/commands/relocation/relocation.ts';
 import { desiredNode, liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
@@ -49,8 +50,10 @@ export const proxyRestarted = defineStep({
   reads: () => ['kube'],
   judge: (_params, view, on) => {
     const [proxy, node] = [liveCluster(view)?.kubeProxy, liveNodeNamed(view, desiredNode(view, on).name)];
+    const { seed } = view.desired.cluster;
+    if (seed !== null && liveCluster(view) === null) return verdictFor([{ summary: 'restart kube-proxy' }]);
     if (!proxy || node === undefined) return { is: 'satisfied' };
-    const hasRead = [proxy.runs, node.annotations[PROXY_CONFIG]].includes(proxy.changed);
+    const hasRead = [...(seed === null ? [proxy.runs] : []), node.annotations[PROXY_CONFIG]].includes(markOf(view));
     return verdictFor(
       hasRead && !isToMove(view, proxy.server)
         ? []
@@ -65,7 +68,13 @@ export const proxyRestarted = defineStep({
     if (cluster === null) return retryWhenApiReady(ctx, view);
     await runOrThrow(ctx, restartNetworkPods(cluster.kubeProxy?.server ?? '', ['kube-proxy']));
     const ref = { apiVersion: 'v1', kind: 'Node', name: desiredNode(view, on).name };
-    const metadata = { annotations: { [PROXY_CONFIG]: cluster.kubeProxy?.changed } };
+    const metadata = { annotations: { [PROXY_CONFIG]: markOf(view) } };
     await mustPatch(ctx, { on: cluster.through, signal: ctx.signal }, ref, { metadata });
   },
 });
+
+/** Returns the digest of the ConfigMap that kube-proxy must have read. In a rebuild, kubeadm replaces the ConfigMap of the backup, and leaves no digest. */
+function markOf(view: View): string | undefined {
+  const { seed, token } = view.desired.cluster;
+  return seed === null ? liveCluster(view)?.kubeProxy?.changed : digestOf([token, endpointUrl(view)]);
+}

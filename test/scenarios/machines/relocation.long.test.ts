@@ -188,6 +188,7 @@ describe('a move to another network', () => {
       const { sim, shape } = await moved(text, ALL, ...others);
       sim.powerOff(hostId('worker-0'));
       expect(await applied(sim, shape)).toBe('host.unreachable: worker-0 does not answer');
+      expect(sim.kube.server(hostId('cp-0')).is).toBe('ready');
       sim.powerOn(hostId('worker-0'));
       await sim.clock.advance(30_000);
       expect(await applied(sim, shape)).toBe('done');

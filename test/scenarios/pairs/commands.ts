@@ -83,12 +83,12 @@ export async function keelson(life: Life, args: readonly string[], event: Given[
   return sim.clock.drive(command({ life, process, words, event }).catch(failed).finally(process.exit), HOURS);
 }
 
-/** Runs `keelson status`, and returns the findings that keep the cluster from being healthy, the headline first. */
+/** Runs `keelson status`, and returns its errors and warnings, the headline first. The cluster is healthy without errors. */
 export async function complaints({ sim, shape, mutation }: Life): Promise<readonly Finding[]> {
   const { ports, exit } = fresh(sim, sim.desk, mutation);
   const status = readStatus({ subject: subjectOf(shape), ports }, never).finally(exit);
   const { healthy, findings } = await sim.clock.drive(status, HOURS);
   const errors = findings.filter(({ severity }) => severity === 'error');
   if (!healthy && errors.length === 0) sim.violate('status-tells', 'the cluster is not healthy, and no error says why');
-  return errors;
+  return findings.filter(({ severity }) => severity !== 'info');
 }

@@ -12,6 +12,7 @@ export type ByHand = Exclude<Move, { is: 'run' | 'run-again' }>;
 /** Answers what the advice leaves to the user. */
 export function isTrue({ sim }: Life, { is, host }: Condition): boolean {
   if (is === 'permanently-lost') return sim.destroyed.has(host);
+  if (is === 'has-left') return !sim.lists(host);
   // No fault takes a disk away while its machine stays.
   return is === 'reinstalled' && sim.machines.get(host)?.hasOtherHostKey === true;
 }

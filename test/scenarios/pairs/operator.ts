@@ -15,6 +15,7 @@ export interface Told extends Advice {
   code: string;
   message: string;
   host?: string | undefined;
+  severity?: string;
 }
 
 type Task = Move | { is: 'redo'; field: string; wanted: Shape };
@@ -58,7 +59,7 @@ export class Operator {
       this.told.push(first);
       this.#life.sim.note(`told: ${first.code}: ${first.message}. ${first.action}`);
       const remedy = told.flatMap(remediesOf).find((one) => this.#applies(one, lasts));
-      if (remedy === undefined) return { is: 'stuck', told };
+      if (remedy === undefined) return first.severity === 'warning' ? { is: 'healthy' } : { is: 'stuck', told };
       const meeting = `${first.code} ${first.host} ${this.#state()}`;
       if (met.has(meeting)) return { is: 'in-circles', why: `twice in the same state: ${lineOf(first)}` };
       met.add(meeting);
@@ -79,7 +80,9 @@ export class Operator {
     const { code, message, advice, details } = ended.error;
     const { host, findings = [] } = details;
     // keelson prints several findings in place of the error.
-    return findings.length > 1 ? findings : [{ code, message, host, ...advice }];
+    return findings.length > 1
+      ? findings.map((one) => ({ ...one, severity: 'error' }))
+      : [{ code, message, host, ...advice }];
   }
 
   #applies({ if: condition, moves }: Remedy, lasts: boolean): boolean {

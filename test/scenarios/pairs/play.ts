@@ -16,6 +16,9 @@ const RESTORING = ['restore', 'FILE'];
 /** A client writes this key after the backup. */
 const LATE_KEY = 'after the backup';
 
+/** `status` reports an unfinished upgrade and an unfinished replacement of the pod network with these codes. */
+const HALF_DONE = ['status.kubernetes-skew', 'node.network'];
+
 export interface Played {
   violations: readonly string[];
   trace: readonly string[];
@@ -168,7 +171,11 @@ async function checkMeanwhile(pair: Pair, life: Life, told: readonly Told[], has
         `${host} blocks others (${left.slice(0, 3).join('; ')}): ${told.map(lineOf).join(' | ')}`,
       );
   } else if (membersOf(shape).length < 3) return;
-  const [other] = (await complaints(life)).filter((one) => one.host !== host && one.cause?.host !== host);
+  const [other] = (await complaints(life)).filter(
+    (one) => one.severity === 'error' && one.host !== host && one.cause?.host !== host,
+  );
+  // A change that the fault has interrupted stays half done until the machine is back.
+  if (pair.order === 'during' && !host.startsWith('worker') && HALF_DONE.includes(other?.code ?? '')) return;
   if (other !== undefined) sim.violate('no-dead-end', `${host} keeps the cluster ill: ${lineOf(other)}`);
 }
 

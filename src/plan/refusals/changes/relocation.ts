@@ -1,4 +1,5 @@
 import type { View } from '../../../facts/types.ts';
+import { advise, run, runAgain } from '../../../model/advice.ts';
 import type { ErrorCode } from '../../../model/codes.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { quorumOf } from '../../../model/quorum.ts';
@@ -14,7 +15,8 @@ import {
   movesIn,
 } from '../../../state/network/relocation.ts';
 import { isSameAddress } from '../../../state/network/virtual-ip.ts';
-import type { Intent } from '../../types.ts';
+import type { Intent, IntentOf } from '../../types.ts';
+import { lostData } from '../etcd/lost-data.ts';
 import type { PlanRefusal } from '../types.ts';
 import { ciliumUsesOldEndpoint, endpointBehindProxy, takenAddress } from './endpoint-change.ts';
 
@@ -41,6 +43,13 @@ export const relocationPending: PlanRefusal = (view) =>
   movesIn(view)
     .filter(({ hasBegun }) => hasBegun || isOnlyVaultBehind(view))
     .map(({ host, address }) => refusal('change.address', `the move of ${host} to ${address} is not complete`, host));
+
+/** Refuses a restore in the middle of a move that `apply` can still finish. After a restore, the machines would keep a mix of old and new addresses. */
+export const moveBeforeRestore: PlanRefusal<IntentOf<'restore'>> = (view, intent) => {
+  if (intent.destroyed.length > 0 || lostData(view, { kind: 'apply' }).length > 0) return [];
+  const advice = advise`${run('apply')}, which completes the move. Then ${runAgain}.`;
+  return relocationPending(view, intent).map((found) => ({ ...found, ...advice }));
+};
 
 function unusable(view: View): readonly Finding[] {
   return movesIn(view).flatMap(({ host, address, from }) => {

@@ -1,11 +1,14 @@
 import type { View } from '../../../facts/types.ts';
 import type { Finding } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { hiddenAtBoot, notMounted } from '../../../state/etcd/missing-mount.ts';
+import { hiddenAtBoot, kubeletNotMounted, notMounted } from '../../../state/etcd/missing-mount.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /** Refuses while the disk of a member is not mounted. The member would get its data on the disk below, and the next boot would hide that data. */
-export const missingMounts: PlanRefusal = (view) => view.desired.members.flatMap(({ host }) => notMounted(view, host));
+export const missingMounts: PlanRefusal = (view) => [
+  ...view.desired.members.flatMap(({ host }) => notMounted(view, host)),
+  ...[...view.desired.controlPlanes.keys()].flatMap((host) => kubeletNotMounted(view, host)),
+];
 
 /** Refuses a restore while any disk of etcd is not mounted. It may have newer data than the backup, and would come back with the old cluster. */
 export const mountsBeforeRestore: PlanRefusal = (view) => [

@@ -7,11 +7,12 @@ import { setServer } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import { restartNetworkPods } from '../../../ports/commands/relocation/relocation.ts';
 import { listAll } from '../../../ports/kube-list.ts';
 import type { StepContext } from '../../../ports/step-context.ts';
+import { isLocalhost } from '../../../state/adoption/own-proxies.ts';
 import { desiredNode, liveCluster } from '../../../state/cluster-view.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
-import { endpointChange, endpointUrl, isToMove } from '../../../state/network/endpoint-change.ts';
+import { endpointChange, endpointUrl, isToMove, placeOf } from '../../../state/network/endpoint-change.ts';
 import { isFlannelBehind } from '../../../state/network/flannel-address.ts';
-import { flagsWithAddress } from '../../../state/nodes/kubelet-flags.ts';
+import { flagsWithAddress, hasMoved } from '../../../state/nodes/kubelet-flags.ts';
 import { fileChanges, verdictFor } from '../../lib/compare.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
@@ -43,6 +44,8 @@ export const nodeAddress = defineStep({
       ...(isFlannelBehind(view, on) ? [{ summary: 'restart the node’s flannel pod' }] : []),
     ];
     if (changes.length === 0) return { is: 'satisfied' };
+    if (!hasMoved(view, on) && !isFlannelBehind(view, on) && view.desired.cluster.seed !== null)
+      return { is: 'needed', changes, title: `let the node ${on} use the new endpoint` };
     if (hasProxy(view)) changes.push({ summary: 'restart the node’s kube-proxy' });
     if (view.desired.podNetwork.isFlannel) return verdictFor([...flannelPeerChanges(view, on), ...changes]);
     const effect = 'If your pod network does not follow the Node’s address, restart its pod on this node afterwards.';
@@ -105,8 +108,13 @@ async function restartProxy(ctx: StepContext, view: View, on: HostId): Promise<v
   await runOrThrow(ctx, restartNetworkPods(server ?? '', ['kube-proxy']));
 }
 
-/** Whether the node was down while the others got a new endpoint. The old one may be dead, and flannel starts only if the node reaches the API. */
+/**
+ * Whether the node was down while the others got a new endpoint, or has survived a cluster that is rebuilt with one. The old one may be dead, and flannel starts
+ * only if the node reaches the API.
+ */
 function missedEndpoint(view: View, on: HostId): boolean {
   const server = factOf(view, on, 'node')?.kubeconfigServers?.get('kubelet');
+  if (view.desired.cluster.seed !== null && !view.desired.controlPlanes.has(on))
+    return server !== undefined && !isLocalhost(server) && placeOf(view, server) !== placeOf(view, endpointUrl(view));
   return endpointChange(view) === 'published' && isToMove(view, server, on);
 }

@@ -4,6 +4,7 @@ import { liveNodeNamed } from '../../../../state/cluster-view.ts';
 import { possibleServers } from '../../../../state/keys/encrypting-servers.ts';
 import { isKnown } from '../../../../state/last-applied.ts';
 import { endpointChange } from '../../../../state/network/endpoint-change.ts';
+import { proxyRestarted } from '../../../../steps/kube-proxy/proxy-moved.ts';
 import { kubeadmConfigExisting } from '../../../../steps/kubernetes/kubeadm/kubeadm-config-existing.ts';
 import { kubeadmConfigSettings } from '../../../../steps/kubernetes/kubeadm/kubeadm-config-settings.ts';
 import { kubeletConfig } from '../../../../steps/kubernetes/kubelet/kubelet-config.ts';
@@ -32,7 +33,11 @@ export function configureCluster(context: PlanContext, after: StepKeys): StepKey
   const network = workersJoinFirst(context)
     ? before
     : [add(podNetwork, OPERATOR, before, 'nodes are Ready only with it')];
-  return [...network, ...(replacesAll || changed !== null ? [] : verifyEndpoint(view, first, safe, add))];
+  return [
+    ...network,
+    ...restartRestoredProxy(context, begin),
+    ...(replacesAll || changed !== null ? [] : verifyEndpoint(view, first, safe, add)),
+  ];
 }
 
 /** Updates kubeadm's ConfigMaps before anything is generated from them: kubeadm reads them when a machine joins or is upgraded. */
@@ -62,4 +67,12 @@ function replaceRestoredSettings(view: View, after: StepKeys, add: AddStep): Ste
   const { cluster, controlPlanes } = view.desired;
   if (cluster.seed === null || controlPlanes.size < 2 || possibleServers(view).length === 0) return [];
   return [add(kubeadmConfigSettings, OPERATOR, after, 'new control planes need these settings to join')];
+}
+
+/** In a rebuild, the first node starts the backup's kube-proxy before kubeadm has written the endpoint into its ConfigMap. */
+function restartRestoredProxy({ view, add, first }: PlanContext, after: StepKeys): StepKeys {
+  const { cluster, config } = view.desired;
+  if (cluster.seed === null || config.spec.network.withoutKubeProxy === true || endpointChange(view) !== null)
+    return [];
+  return [add(proxyRestarted, first, after, 'it may have read the endpoint of the backup')];
 }

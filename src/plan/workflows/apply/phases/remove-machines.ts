@@ -2,6 +2,7 @@ import { isNodeRole } from '../../../../desired/nodes.ts';
 import type { Leaving } from '../../../../desired/types.ts';
 import type { View } from '../../../../facts/types.ts';
 import { OPERATOR } from '../../../../model/ids.ts';
+import { lacksControlPlanes } from '../../../../state/control-plane/control-plane.ts';
 import { removedFirst } from '../../../../state/etcd/leaving-members.ts';
 import { isUnreachable } from '../../../../state/nodes/leaving-machine.ts';
 import { situationOf } from '../../../../state/situation.ts';
@@ -19,7 +20,9 @@ import type { PlanContext } from './prepare-hosts.ts';
 /** Lists the removals from a Kubernetes cluster. They wait until the load balancer has dropped the machines, and pods have the keys of a rotation. */
 export function removeNodes(context: PlanContext, verified: StepKeys, after: StepKeys): StepKeys {
   const { view, add } = context;
-  const dropped = balancerLosesMachine(view) ? removeFromBalancer(context, verified) : [];
+  // `initControlPlane` leaves the load balancer alone while the old control planes are being replaced.
+  const isLeft = context.replacesAll && !lacksControlPlanes(view);
+  const dropped = balancerLosesMachine(view) || isLeft ? removeFromBalancer(context, verified) : [];
   return removeMachines(view, [...publishKeys(view, verified, add), ...dropped, ...after], add);
 }
 

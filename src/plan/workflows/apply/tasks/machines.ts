@@ -174,9 +174,12 @@ export function prepareNode(view: View, on: HostId, begin: StepKeys, claim: Step
   const isHalfUpgraded = isUnfinished(view, on) && hasOldKubelet(view, on);
   const named = [own, ...pinNodeName(view, on, own, add)];
   const started = isHalfUpgraded ? named : [add(nodeKubelet, on, named, 'kubeadm configures and starts it')];
-  const kubelet = hasMoved(view, on)
-    ? [add(nodeAddress, on, started, 'its address has changed in cluster.yaml')]
-    : started;
+  // In a rebuild, `joinWorkers` lists this step, because the node's flannel needs the new control plane.
+  const isLater = view.desired.cluster.seed !== null && !view.desired.controlPlanes.has(on);
+  const kubelet =
+    hasMoved(view, on) && !isLater
+      ? [add(nodeAddress, on, started, 'its address has changed in cluster.yaml')]
+      : started;
   const why = 'kubeadm reads them each time that it runs';
   const patched = concernPatches(view, on) ? [add(kubeadmPatches, on, kubelet, why)] : kubelet;
   return { software, ready: writeComponentFiles(view, on, patched, add) };
