@@ -62,7 +62,8 @@ demo: install ## four bare machines become a highly available Kubernetes cluster
 demo-down: install ## removes the demo, whichever it is, and every trace of it
 	@$(node) tools/demo.ts down
 
-soak: install ## plays SEEDS= simulated lives of clusters (default 10000)
+soak: install ## plays all pairs of a change and a fault, and SEEDS= simulated lives of clusters (default 10000)
+	@$(node) tools/soak.ts --pairs
 	@$(node) tools/soak.ts --seeds $(or $(SEEDS),10000)
 
 soak-lab: install ## kills keelson at every step, each on fresh machines; with TOPOLOGY= as above of a whole cluster

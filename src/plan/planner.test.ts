@@ -146,6 +146,11 @@ async function thousandWorkers(): Promise<View> {
   const nodes = new Map([...cluster.nodes, ...ids.map((id) => [String(id), node] as const)]);
   if (vault.value.is !== 'open' || vault.value.inventory === undefined) throw new Error('there is no inventory');
   const { inventory } = vault.value;
+  const { record } = like;
+  const recordOf = (host: string) =>
+    record.is === 'known' && record.value.is === 'record'
+      ? { ...record, value: { ...record.value, record: { ...record.value.record, host } } }
+      : record;
   const recorded = inventory.hosts.flatMap((host) =>
     host.name === 'worker-0' ? ids.map((name) => ({ ...host, name })) : host,
   );
@@ -154,7 +159,7 @@ async function thousandWorkers(): Promise<View> {
     facts: {
       ...old.facts,
       vault: { ...vault, value: { ...vault.value, inventory: { ...inventory, hosts: recorded } } },
-      hosts: new Map([...hosts, ...ids.map((id) => [id, like] as const)]),
+      hosts: new Map([...hosts, ...ids.map((id) => [id, { ...like, record: recordOf(id) }] as const)]),
       kube: { ...kube, value: { ...kube.value, cluster: { ...cluster, nodes } } },
     },
   };

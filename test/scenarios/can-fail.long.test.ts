@@ -341,7 +341,8 @@ async function firstViolation({ fault, invariant, born, events }: Planted): Prom
 }
 
 it('each invariant has a fault that was planted for it, and stands in ARCHITECTURE.md', () => {
-  expect(new Set(planted.map(({ invariant }) => invariant))).toEqual(new Set(invariants));
+  // pairs/pairs.long.test.ts plants the dead ends.
+  expect(new Set([...planted.map(({ invariant }) => invariant), 'no-dead-end'])).toEqual(new Set(invariants));
   const text = readFileSync(join(import.meta.dirname, '../../ARCHITECTURE.md'), 'utf8');
   const table = text.slice(text.indexOf('| invariant |'));
   expect([...table.matchAll(/^\| `([a-z-]+)` \|/gm)].map(([, name]) => name)).toEqual([...invariants]);

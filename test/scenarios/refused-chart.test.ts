@@ -6,6 +6,7 @@ import { podNetworkName } from '../../src/desired/pod-network.ts';
 import { Secret } from '../../src/model/secret.ts';
 import { apply } from '../../src/operations/apply.ts';
 import { makePlan, type Subject } from '../../src/operations/run/run.ts';
+import { FLANNEL_DAEMON_SET } from '../../src/render/flannel.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { runningCluster } from './sim/founded.ts';
 import { byHand, having } from './sim/having.ts';
@@ -59,6 +60,7 @@ it('a refused chart of the pod network stops no join, if its release runs', asyn
   const network = { ...subjectOf(after).config.spec.network, cni: { kind: 'chart', ...entry } };
   const cni = podNetworkName(having(after, { network }).config);
   sim.vault.inventory = { ...inventory, settings: { ...inventory.settings, cni } };
+  sim.kube.stores()[0]?.remove(FLANNEL_DAEMON_SET);
   const planned = async () => {
     const { process, subject } = refusing(sim, having(after, { network }));
     const signal = new AbortController().signal;

@@ -104,7 +104,7 @@ describe('a machine that takes the place of another one', () => {
     await applied(roles);
     await expect(replaceable(options, names)).rejects.toMatchObject({
       code,
-      action: expect.stringContaining('--replace-all, and then keelson restore'),
+      action: expect.stringContaining('--replace-all, and then run keelson restore'),
       message: expect.stringContaining(message),
     });
     expect(await marked()).toEqual([]);

@@ -40,11 +40,13 @@ it('offers to give a machine up where the cluster can be rid of it', () => {
     unreachableHosts(leavingView({ leaving: [], ...scene }), { kind: 'apply' }).map(({ action }) => action);
   const actions = (...silent: string[]) => actionsIn({ silent });
   expect(actions('cp-1')).toEqual([
-    expect.stringMatching(/remove it from cluster\.yaml\. If another .*keelson hosts trust --replace cp-1\.$/),
+    expect.stringMatching(
+      /remove it from cluster\.yaml, and run keelson apply\. If cp-1 was reinstalled .*keelson hosts trust --replace cp-1\.$/,
+    ),
   ]);
   // The vault does not know that cp-1 was there, and could not let another machine take its place.
   expect(actionsIn({ silent: ['cp-1'], unrecorded: ['cp-1'] })).toEqual([
-    expect.stringMatching(/remove it from cluster\.yaml, and run the same command again\.$/),
+    expect.stringMatching(/remove it from cluster\.yaml, and run keelson apply\.$/),
   ]);
   // Without two of three members there is no quorum: only their return helps.
   expect(actions('cp-1', 'cp-2').join()).not.toContain('--replace');

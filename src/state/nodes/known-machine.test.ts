@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { planOf } from '../../../test/scenarios/sim/apply.ts';
+import { applyOnce } from '../../../test/scenarios/sim/changing.ts';
 import { runningCluster } from '../../../test/scenarios/sim/founded.ts';
 import { shapeOf } from '../../../test/scenarios/sim/world.ts';
 import { hostId } from '../../model/ids.ts';
@@ -28,7 +29,9 @@ it('a machine that was ours, and has joined another cluster since, is not writte
   const sim = await runningCluster(shape, 1);
   const other = sim.machines.get(hostId('cp-0'))?.files.get(`${PKI}/etcd/ca.crt`)?.content ?? '';
   sim.machines.get(hostId('worker-0'))?.alter(`${PKI}/ca.crt`, { content: other });
-  expect(await refusals(sim)).toContain(
+  const before = [...(sim.machines.get(hostId('worker-0'))?.files ?? [])];
+  expect(await applyOnce(sim, shape)).toBe(
     `safety.foreign-control-plane: worker-0 has joined another cluster: its ${PKI}/ca.crt is not from this cluster`,
   );
+  expect([...(sim.machines.get(hostId('worker-0'))?.files ?? [])]).toEqual(before);
 });

@@ -98,7 +98,7 @@ describe('keelson inspect', () => {
     await expect(out).toMatchFileSnapshot('__golden__/simulated.txt');
     // The list has no dry run of kubeadm, and no call that goes through etcd's log. `create` is the dry run of a pod.
     expect([...used].sort().join(' ')).toMatchInlineSnapshot(
-      `"certificates-in create deprecatedUses disk-space get images inspect-files kubeletHealth list list-directories machine members node-fitness node-state pod-reach public-keys read-files read-texts readyz runtime servedCertificate status survey traits units version versions"`,
+      `"certificates-in create deprecatedUses disk-space get images inspect-files kubeletHealth list list-directories machine members missing-mounts node-fitness node-state pod-reach public-keys read-files read-texts readyz runtime servedCertificate status survey traits units version versions"`,
     );
     expect(JSON.stringify(await inspected(sim))).not.toContain('s3cr3t');
   });

@@ -7,7 +7,7 @@ import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
 import type { LifeEvent } from './events.ts';
-import { liveAgain } from './play.ts';
+import { liveAsTold } from './play.ts';
 import {
   aMinute,
   applies,
@@ -557,14 +557,14 @@ const found: readonly Found[] = [
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {
-  const { violations, events: played } = await liveAgain({ seed: 1, shape, isNew }, events);
+  const { violations, events: played } = await liveAsTold({ seed: 1, shape, isNew }, events);
   expect([violations, played]).toEqual([[], events]);
 });
 
 it('the owner of an adopted pod network can follow the advice to give it the new endpoint', async () => {
   const shape: Shape = { ...of('stacked-3+1'), changed: ['the pod network'] };
   const events = [edits({ changes: 'the address of the endpoint' }), applies];
-  const { trace, violations } = await liveAgain({ seed: 1, shape, isAdopted: true }, events);
+  const { trace, violations } = await liveAsTold({ seed: 1, shape, isAdopted: true }, events);
   expect(trace.join('\n')).toContain('still named in DaemonSet kube-flannel/kube-flannel-ds');
   expect(violations).toEqual([]);
 });
@@ -586,13 +586,13 @@ it('one apply renews expired certificates, although only the leaving control pla
 });
 
 it('a join names the kubelet when that is why the new member gets no vote', async () => {
-  const { trace } = await liveAgain({ seed: 1, shape: of('stacked-3+1') }, joinWithWrongSetting);
+  const { trace } = await liveAsTold({ seed: 1, shape: of('stacked-3+1') }, joinWithWrongSetting);
   expect(trace.join('\n')).toContain('kubelet.ends: the kubelet on cp-3 does not stay up: imageGCHighThresholdPercent');
 });
 
 it('without a vault, nobody applies a cluster.yaml that lists only other machines', async () => {
   const events = [applies, colleague('desk-2'), edits({ replaces: ['etcd-0'] })];
-  const lived = await liveAgain({ seed: 1, shape: of('1'), isNew: true }, [...events, applies]);
+  const lived = await liveAsTold({ seed: 1, shape: of('1'), isNew: true }, [...events, applies]);
   expect([lived.violations, lived.events]).toEqual([[], events]);
 });
 

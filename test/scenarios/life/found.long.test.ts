@@ -8,7 +8,7 @@ import { runningCluster } from '../sim/founded.ts';
 import { Restores } from '../sim/restoring.ts';
 import { policy, shapeOf } from '../sim/world.ts';
 import { edited } from './edits.ts';
-import { liveAgain } from './play.ts';
+import { liveAsTold } from './play.ts';
 import { applies, days, destroy, type Found, reset, rotates, strikes, wipe } from './told.ts';
 
 // The shortest lives that have broken a promise once.
@@ -338,7 +338,7 @@ it('a restore with --destroyed advises to remove these machines, not to bring th
 });
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {
-  const { violations, events: played } = await liveAgain({ seed: 1, shape, isNew }, events);
+  const { violations, events: played } = await liveAsTold({ seed: 1, shape, isNew }, events);
   expect([violations, played]).toEqual([[], events]);
 });
 

@@ -1,6 +1,7 @@
 import type { Mutation } from '../sim/commands.ts';
 import { fateOf } from './draw.ts';
-import { fits, happens, type LifeEvent } from './events.ts';
+import { type Scripted, withEffect } from './effects.ts';
+import { fits, happens, type LifeEvent, lineOf } from './events.ts';
 import { heal } from './heal.ts';
 import { keepingData } from './kept-data.ts';
 import { type Born, Life } from './life.ts';
@@ -25,6 +26,17 @@ export function liveSeed(seed: number, mutation: Mutation = {}): Promise<Lived> 
   });
 }
 
+/** Plays the events of a test. The life fails if one of them makes no sense, or changes nothing. */
+export function liveAsTold(born: Born, events: readonly Scripted[]): Promise<Lived> {
+  const left = [...events];
+  const next = (life: Life): Scripted | null => {
+    const event = left.shift() ?? null;
+    if (event !== null && !fits(life, event)) throw new Error(`“${lineOf(event)}” makes no sense now`);
+    return event;
+  };
+  return live(born, {}, next, withEffect);
+}
+
 /** Plays these events, as far as they make sense. */
 export function liveAgain(born: Born, events: readonly LifeEvent[], mutation: Mutation = {}): Promise<Lived> {
   const left = [...events];
@@ -34,7 +46,12 @@ export function liveAgain(born: Born, events: readonly LifeEvent[], mutation: Mu
   });
 }
 
-async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEvent | null): Promise<Lived> {
+async function live(
+  born: Born,
+  mutation: Mutation,
+  next: (life: Life) => LifeEvent | null,
+  watched: typeof withEffect = (_life, _event, happening) => happening(),
+): Promise<Lived> {
   const life = await Life.begin(born, mutation).catch((error: unknown) => String(error));
   if (typeof life === 'string')
     return { ...born, events: [], violations: [`comes-to-its-end: ${life}`], trace: [], days: 0 };
@@ -42,11 +59,14 @@ async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEv
   const began = sim.clock.monotonicMs();
   try {
     await happens(life, { is: 'back-up' });
-    for (let event = next(life); event !== null && !life.isOver; event = next(life)) {
+    while (!life.isOver) {
+      const event = next(life);
+      if (event === null) break;
       events.push(event);
       const before = { ...sim.vault };
       life.watch.seeCommand();
-      await (mayRemoveData(event) ? happens(life, event) : keepingData(sim, () => happens(life, event)));
+      const happening = () => watched(life, event, () => happens(life, event));
+      await (mayRemoveData(event) ? happening() : keepingData(sim, happening));
       // Only the extras of an apply come after it.
       if (sim.vault.inventory !== before.inventory && (event.is === 'apply' || event.is === 'renew'))
         life.applies({ isDone: false });

@@ -2,6 +2,7 @@ import { clusterKeyNames } from '../../../src/ports/vault.ts';
 import type { Fault } from '../sim/fault.ts';
 import type { Shape } from '../sim/world.ts';
 import type { Edit } from './edits.ts';
+import type { Scripted } from './effects.ts';
 import type { LifeEvent } from './events.ts';
 
 // The words in which tests tell a life.
@@ -24,10 +25,13 @@ export const rotates = {
   intent: { kind: 'rotate', keys: clusterKeyNames, stolen: true },
 } satisfies LifeEvent;
 
+/** keelson refuses this command, or finds nothing to do. */
+export const inVain = (event: LifeEvent): Scripted => ({ ...event, changesNothing: true });
+
 /** The shortest life that has broken a promise once. */
 export interface Found {
   what: string;
   shape: Shape;
   isNew?: boolean;
-  events: readonly LifeEvent[];
+  events: readonly Scripted[];
 }

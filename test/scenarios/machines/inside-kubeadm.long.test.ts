@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { kubeadmPlaces } from '../../../src/testing/sim/kubeadm-places.ts';
-import { liveAgain } from '../life/play.ts';
+import { liveAsTold } from '../life/play.ts';
 import { inKubeadm } from '../sim/fault.ts';
 import { shapeOf } from '../sim/world.ts';
 
@@ -30,7 +30,7 @@ describe.each(runs)('$title', ({ host, places, shape }) => {
     .flatMap((place) => inKubeadm.map((then) => [place, then] as const));
 
   it.each(cases)('is finished when at “%s” it comes to: %s', async (place, then) => {
-    const { violations, trace } = await liveAgain({ seed: 7, shape: shapeOf(shape, 'preinstalled'), isNew: true }, [
+    const { violations, trace } = await liveAsTold({ seed: 7, shape: shapeOf(shape, 'preinstalled'), isNew: true }, [
       { is: 'fault', fault: { is: 'in-kubeadm', host, place, what: then, backMs: 8_000 } },
       { is: 'apply', cuts: [], events: [] },
     ]);

@@ -3,6 +3,7 @@ import { hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
 import { apply, planOf } from '../sim/apply.ts';
+import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
 
@@ -49,9 +50,9 @@ it('a worker whose node has another name is not, and the refusal says how it can
   if (store === undefined || node === undefined) throw new Error('there is no node');
   store.remove({ apiVersion: 'v1', kind: 'Node', name: 'worker-1' });
   store.put({ ...node, metadata: { ...node.metadata, name: 'ip-10-77-0-31' } }, 'kubelet');
-  expect(await refusals(sim, shape)).toEqual([
+  expect(await applyOnce(sim, shape)).toBe(
     'safety.foreign-control-plane: somebody has joined worker-1 to this cluster by hand, as a worker and as the node ip-10-77-0-31',
-  ]);
+  );
 });
 
 it('a control plane is not', async () => {

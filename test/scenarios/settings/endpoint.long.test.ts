@@ -4,7 +4,7 @@ import { hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { outlineOf } from '../../../src/testing/sim/outline.ts';
 import { editObject } from '../adoption/owner.ts';
-import { liveAgain } from '../life/play.ts';
+import { liveAsTold } from '../life/play.ts';
 import { apply } from '../sim/apply.ts';
 import { applyFile, type ClusterFile, clusterFile, fileOn, NEW, planFile, serversIn, storeOf } from '../sim/tuned.ts';
 import { newCluster, shapeOf } from '../sim/world.ts';
@@ -153,7 +153,7 @@ it('a killed change is continued, or taken back', async () => {
 
 it('a backup from before the change is restored, in the middle of a rotation', async () => {
   const calm = { cuts: [], events: [] };
-  const { events, violations } = await liveAgain({ seed: 1, shape: shapeOf(SMALL, 'preinstalled') }, [
+  const { events, violations } = await liveAsTold({ seed: 1, shape: shapeOf(SMALL, 'preinstalled') }, [
     { is: 'edit', edit: { changes: 'the address of the endpoint' } },
     { is: 'apply', ...calm },
     { is: 'run', intent: { kind: 'rotate', keys: ['kubernetes-ca'] }, ...calm },

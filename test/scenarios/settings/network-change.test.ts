@@ -113,7 +113,7 @@ it('goes on without a worker that is lost meanwhile, and ends when it is back', 
 const worker = (sim: SimCluster) => sim.machines.get(WORKER);
 
 it.each<[string, (sim: SimCluster) => unknown, RegExp, Subject?]>([
-  ['a worker is down', (sim) => sim.powerOff(WORKER), /^change\.setting: .*cannot reach worker-0/],
+  ['a worker is down', (sim) => sim.powerOff(WORKER), /^change\.setting: .*but worker-0 does not answer/],
   [
     'a worker leaves',
     () => {},

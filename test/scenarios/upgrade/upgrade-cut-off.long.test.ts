@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { liveAgain } from '../life/play.ts';
+import { liveAsTold } from '../life/play.ts';
 import type { Fault } from '../sim/fault.ts';
 import type { ApplyAct } from '../sim/under-fire.ts';
 import { shapeOf } from '../sim/world.ts';
@@ -16,7 +16,7 @@ async function violationsOf(numbers: readonly number[], act: (number: number) =>
   const found: string[] = [];
   for (const seed of numbers) {
     const upgrade = { is: 'edit', edit: { version: 'v1.36.3' } } as const;
-    const { violations } = await liveAgain({ seed, shape: FROM }, [upgrade, act(seed)]);
+    const { violations } = await liveAsTold({ seed, shape: FROM }, [upgrade, act(seed)]);
     found.push(...violations.map((violation) => `${seed}: ${violation}`));
   }
   return found;

@@ -6,7 +6,7 @@ import { makePlan } from '../../../src/operations/run/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
 import { applyWith, holding, machineOf } from '../busy/behind.ts';
-import { liveAgain } from '../life/play.ts';
+import { liveAsTold } from '../life/play.ts';
 import { describeApplied, planOf } from '../sim/apply.ts';
 import { applyOnce, applyUntil, become } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
@@ -179,7 +179,7 @@ it('the unknown etcd of an unknown Kubernetes is refused before anything stops',
 
 describe.each(['stacked-3+1', 'external-3+1+1'])('the same command finishes the upgrade of %s', (text) => {
   const violationsOf = async (seed: number, act: ApplyAct) =>
-    (await liveAgain({ seed, shape: at(text, 'v1.36.3') }, [{ is: 'edit', edit: { version: 'v1.37.3' } }, act]))
+    (await liveAsTold({ seed, shape: at(text, 'v1.36.3') }, [{ is: 'edit', edit: { version: 'v1.37.3' } }, act]))
       .violations;
 
   it.each([200, 263, 326, 389, 452, 515, 578])('after it was cut off at call %i', async (call) => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { liveAgain } from '../life/play.ts';
+import { liveAsTold } from '../life/play.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
 
 // Cuts an upgrade over three minor versions off at calls from its whole length. The same command has to finish it.
@@ -15,7 +15,7 @@ it.each([
     const found: string[] = [];
     for (let at = first; at < 2_600; at += 610) {
       const cuts = [{ at, form: at % 20 === 0 ? 'reply-lost' : 'still-running' }] as const;
-      const { violations } = await liveAgain({ seed: at, shape: from }, [
+      const { violations } = await liveAsTold({ seed: at, shape: from }, [
         { is: 'edit', edit: { becomes: shape } },
         { is: 'apply', cuts, events: [] },
       ]);
