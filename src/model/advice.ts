@@ -32,12 +32,15 @@ export interface Remedy {
 }
 
 /** The key is a symbol, so that a spread keeps the remedies, and JSON and digests leave them out. */
-export const REMEDIES = Symbol('remedies');
+const REMEDIES = Symbol('remedies');
 
-/** The next action for the user. Findings, errors and unknown facts all have this shape. */
+/** The next action for the user. Findings and errors have this shape. It may carry remedies, which {@link remediesOf} returns. */
 export interface Advice {
   action: string;
-  [REMEDIES]?: readonly Remedy[];
+}
+
+function withRemedies(action: string, remedies: readonly Remedy[]): Advice {
+  return { action, ...(remedies.length === 0 ? {} : { [REMEDIES]: remedies }) };
 }
 
 export const run = (...args: readonly string[]): Move => ({ is: 'run', args });
@@ -115,7 +118,7 @@ function isCondition(part: Move | Condition): part is Condition {
 export function advise(
   literals: TemplateStringsArray,
   ...parts: readonly (Move | Condition | Advice | string)[]
-): Required<Advice> {
+): Advice {
   let action = literals[0] ?? '';
   const remedies: Remedy[] = [];
   let open: Move[] | null = null;
@@ -136,31 +139,28 @@ export function advise(
     }
     action += literals[n + 1] ?? '';
   }
-  return { action, [REMEDIES]: remedies };
+  return withRemedies(action, remedies);
 }
 
 /** Returns the remedies that the text names. Code that replaces the text of a finding thus drops the remedies of the old text. */
-export function remediesOf({ action, [REMEDIES]: remedies = [] }: Advice): readonly Remedy[] {
+export function remediesOf(advice: Advice & { [REMEDIES]?: readonly Remedy[] }): readonly Remedy[] {
+  const { action, [REMEDIES]: remedies = [] } = advice;
   const isNamed = (part: Move | Condition): boolean => action.includes(wordsFor(part).slice(1));
   return remedies.filter((one) => (one.if === undefined || isNamed(one.if)) && one.moves.every(isNamed));
 }
 
 /** Returns only the advice of a finding, an error or a fact, to hand it on. */
 export function adviceOf(from: Advice): Advice {
-  const remedies = remediesOf(from);
-  return remedies.length === 0 ? { action: from.action } : { action: from.action, [REMEDIES]: remedies };
+  return withRemedies(from.action, remediesOf(from));
 }
 
 /** Returns the advice with `move` in the place of a repetition of the command, for a command that must not be repeated. */
-export function insteadOfAgain(advice: Advice, move: Move): Required<Advice> {
+export function insteadOfAgain(advice: Advice, move: Move): Advice {
   const [again, words] = [wordsFor(runAgain), wordsFor(move)];
-  return {
-    action: advice.action.replaceAll(again, words).replaceAll(capitalised(again), capitalised(words)),
-    [REMEDIES]: remediesOf(advice).map((one) => ({
-      ...one,
-      moves: one.moves.map((own) => (own.is === 'run-again' ? move : own)),
-    })),
-  };
+  return withRemedies(
+    advice.action.replaceAll(again, words).replaceAll(capitalised(again), capitalised(words)),
+    remediesOf(advice).map((one) => ({ ...one, moves: one.moves.map((own) => (own.is === 'run-again' ? move : own)) })),
+  );
 }
 
 function capitalised(words: string): string {

@@ -1,4 +1,4 @@
-import { type Advice, adviceOf, type REMEDIES, type Remedy } from './advice.ts';
+import { type Advice, adviceOf } from './advice.ts';
 import { type ErrorCode, errorCodes } from './codes.ts';
 import type { Finding } from './finding.ts';
 import type { HostId } from './ids.ts';
@@ -12,7 +12,6 @@ export interface ErrorDetails {
   step?: string;
   /** The next action for the user, when the general advice in `errorCodes` is not precise enough. */
   action?: string;
-  [REMEDIES]?: readonly Remedy[];
   /** Output that explains the failure: limited in length, without secrets. `-v` shows it, and the journal stores it. */
   output?: string;
   findings?: readonly Finding[];

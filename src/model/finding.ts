@@ -1,4 +1,4 @@
-import { type Advice, adviceOf, type REMEDIES, type Remedy } from './advice.ts';
+import { type Advice, adviceOf } from './advice.ts';
 import { type ErrorCode, errorCodes } from './codes.ts';
 import type { HostId } from './ids.ts';
 import { withoutSecrets } from './redact.ts';
@@ -24,7 +24,7 @@ export function finding(
   code: ErrorCode,
   severity: Severity,
   message: string,
-  { host, action, ...rest }: { host?: HostId; action?: string | undefined; [REMEDIES]?: readonly Remedy[] } = {},
+  { host, action, ...rest }: { host?: HostId; action?: string | undefined } = {},
 ): Finding {
   const advice = adviceOf(action === undefined ? errorCodes[code] : { ...rest, action });
   return { code, severity, ...(host === undefined ? {} : { host }), message: withoutSecrets(message), ...advice };

@@ -9,15 +9,12 @@ const COMMANDS: readonly LifeEvent['is'][] = ['apply', 'restore', 'run', 'renew'
 
 /** Lets an event of a test happen, and throws unless it has the effect that the test expects. Otherwise the test could pass without having tried anything. */
 export async function withEffect(life: Life, event: Scripted, happens: () => Promise<void>): Promise<void> {
+  // These faults only lie in wait for a later command.
+  if (event.is === 'fault' && ['in-kubeadm', 'command-fails'].includes(event.fault.is)) return happens();
   const before = traceOf(life, event);
   await happens();
   const hasChanged = traceOf(life, event) !== before;
-  if (hasChanged === (event.changesNothing === true) && process.env.IDLE)
-    (await import('node:fs')).appendFileSync(
-      process.env.IDLE,
-      `${JSON.stringify([(await import('vitest')).expect.getState().currentTestName, life.events.length - 1, lineOf(event), life.sim.trace.at(-1)?.slice(0, 150)])}\n`,
-    );
-  else if (hasChanged === (event.changesNothing === true))
+  if (hasChanged === (event.changesNothing === true))
     throw new Error(`“${lineOf(event)}” has changed ${hasChanged ? 'something' : 'nothing'}: ${life.sim.trace.at(-1)}`);
 }
 

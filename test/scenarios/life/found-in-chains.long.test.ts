@@ -7,7 +7,7 @@ import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
 import type { LifeEvent } from './events.ts';
-import { liveAsTold } from './play.ts';
+import { liveAgain, liveAsTold } from './play.ts';
 import {
   aMinute,
   applies,
@@ -17,6 +17,8 @@ import {
   edits,
   type Found,
   givenAway,
+  inVain,
+  memberFails,
   reset,
   restores,
   rotates,
@@ -54,7 +56,7 @@ const found: readonly Found[] = [
       restores,
       strikes({ is: 'power-off', host: 'etcd-0', backMs: 92_000 }),
       colleague('desk'),
-      restores,
+      inVain(restores),
     ],
   },
   {
@@ -94,12 +96,12 @@ const found: readonly Found[] = [
     what: 'the first apply fails, and a year passes',
     shape: of('stacked-3+1'),
     isNew: true,
-    events: [{ is: 'own-clock', aheadMs: -7_200_000 }, applies, days(366)],
+    events: [memberFails('cp-1'), applies, days(366)],
   },
   {
     what: 'the join of a control plane fails, and a year passes',
     shape: of('stacked-1+1'),
-    events: [edits({ adds: 'cp' }), { is: 'full-disk', host: 'cp-1' }, applies, days(366)],
+    events: [edits({ adds: 'cp' }), memberFails('cp-1'), applies, days(366)],
   },
   {
     what: 'containerd needs another configuration while etcd has two members',
@@ -134,7 +136,14 @@ const found: readonly Found[] = [
   {
     what: 'the load balancer’s only machine is replaced while a restore makes the cluster anew',
     shape: of('stacked-1+1@hosts:1'),
-    events: [reset('cp-0'), restores, destroy('lb-0'), edits({ adds: 'lb' }), edits({ removes: 'lb-0' }), applies],
+    events: [
+      reset('cp-0'),
+      restores,
+      destroy('lb-0'),
+      edits({ adds: 'lb' }),
+      edits({ removes: 'lb-0' }),
+      inVain(applies),
+    ],
   },
   {
     what: 'the load balancer moves to the control planes before the first apply has ended',
@@ -196,7 +205,7 @@ const found: readonly Found[] = [
     what: 'the load balancer gets machines of its own before the first apply has ended',
     shape: of('stacked-3+1@services'),
     isNew: true,
-    events: [{ is: 'full-disk', host: 'cp-1' }, applies, edits({ balancer: 'hosts' })],
+    events: [memberFails('cp-1'), applies, edits({ balancer: 'hosts' })],
   },
   {
     what: 'only new machines are listed, and one of them is lost when a restore looks at them',
@@ -204,7 +213,7 @@ const found: readonly Found[] = [
     events: [
       edits({ replaces: ['cp-0', 'cp-1', 'cp-2'] }),
       strikes({ is: 'power-off', host: 'cp-5', backMs: 600_000 }),
-      restores,
+      inVain(restores),
     ],
   },
   {
@@ -226,14 +235,17 @@ const found: readonly Found[] = [
   {
     what: 'a restore cannot read the services of its first machine',
     shape: of('3'),
-    events: [strikes({ is: 'command-fails', host: 'etcd-0', builder: 'units', fault: 'no-fork', times: 2 }), restores],
+    events: [
+      strikes({ is: 'command-fails', host: 'etcd-0', builder: 'units', fault: 'no-fork', times: 2 }),
+      inVain(restores),
+    ],
   },
   {
     what: 'a control plane keeps the record from before a restore, and then the restored data is lost',
     shape: of('stacked-3+1'),
     events: [
       reset('cp-0'),
-      { is: 'from-member' },
+      restores,
       reset('cp-1'),
       strikes({ is: 'drift', host: 'cp-2', drift: 'remove host record' }),
     ],
@@ -260,10 +272,10 @@ const found: readonly Found[] = [
       rotates,
       rotates,
       { is: 'vault-file', file: 'keyRotation', becomes: 'stale' },
-      applies,
+      inVain(applies),
       rotates,
       { is: 'vault-file', file: 'keyRotation', becomes: 'missing' },
-      applies,
+      inVain(applies),
     ],
   },
   {
@@ -287,6 +299,9 @@ const found: readonly Found[] = [
     isNew: true,
     events: [
       { is: 'own-clock', aheadMs: -30 * 86_400_000 },
+      ...['etcd-0', 'etcd-1', 'etcd-2', 'cp-0', 'worker-0'].map(
+        (host): LifeEvent => ({ is: 'clock', host, aheadMs: -30 * 86_400_000 }),
+      ),
       applies,
       strikes({ is: 'kubectl', verb: 'delete node', host: 'cp-0' }),
     ],
@@ -301,7 +316,7 @@ const found: readonly Found[] = [
       colleague('desk-2'),
       wipe('cp-0'),
       aMinute,
-      restores,
+      inVain(restores),
     ],
   },
   {
@@ -384,7 +399,7 @@ const found: readonly Found[] = [
     events: [
       edits({ replaces: ['cp-0'] }),
       { ...applies, cuts: [{ at: 192, form: 'reply-lost' }] },
-      { ...restores, file: 'latest', whole: true },
+      inVain({ ...restores, file: 'latest', whole: true }),
     ],
   },
   {
@@ -441,7 +456,7 @@ const found: readonly Found[] = [
       { ...applies, cuts: [{ at: 180, form: 'reply-lost' }] },
       restores,
       colleague('desk-2'),
-      restores,
+      inVain(restores),
     ],
   },
   {
@@ -520,7 +535,7 @@ const found: readonly Found[] = [
         cuts: [{ at: 81, form: 'host-gone' }],
       },
       colleague('desk-2'),
-      { ...restores, file: 'latest', whole: true },
+      inVain({ ...restores, file: 'latest', whole: true }),
     ],
   },
   {
@@ -592,7 +607,7 @@ it('a join names the kubelet when that is why the new member gets no vote', asyn
 
 it('without a vault, nobody applies a cluster.yaml that lists only other machines', async () => {
   const events = [applies, colleague('desk-2'), edits({ replaces: ['etcd-0'] })];
-  const lived = await liveAsTold({ seed: 1, shape: of('1'), isNew: true }, [...events, applies]);
+  const lived = await liveAgain({ seed: 1, shape: of('1'), isNew: true }, [...events, applies]);
   expect([lived.violations, lived.events]).toEqual([[], events]);
 });
 

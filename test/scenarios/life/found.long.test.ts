@@ -9,7 +9,19 @@ import { Restores } from '../sim/restoring.ts';
 import { policy, shapeOf } from '../sim/world.ts';
 import { edited } from './edits.ts';
 import { liveAsTold } from './play.ts';
-import { applies, days, destroy, type Found, reset, rotates, strikes, wipe } from './told.ts';
+import {
+  applies,
+  days,
+  destroy,
+  type Found,
+  inVain,
+  memberFails,
+  reset,
+  restores,
+  rotates,
+  strikes,
+  wipe,
+} from './told.ts';
 
 // The shortest lives that have broken a promise once.
 
@@ -65,7 +77,7 @@ const found: readonly Found[] = [
     shape: shapeOf('stacked-1+1', 'preinstalled'),
     events: [
       { is: 'edit', edit: { changes: 'the port of the API server' } },
-      { is: 'restore', cuts: [], events: [] },
+      inVain(restores),
       { is: 'edit', edit: { adds: 'cp' } },
     ],
   },
@@ -181,7 +193,7 @@ const found: readonly Found[] = [
       { is: 'edit', edit: { adds: 'etcd' } },
       applies,
       { is: 'colleague', at: 'desk-3', takes: 'nothing' },
-      { is: 'restore', cuts: [], events: [] },
+      inVain(restores),
     ],
   },
   {
@@ -222,7 +234,7 @@ const found: readonly Found[] = [
     what: 'two of three first members have started, and leave cluster.yaml before the third one has',
     shape: shapeOf('stacked-3+1@services', 'packages'),
     isNew: true,
-    events: [{ is: 'full-disk', host: 'cp-0' }, applies, destroy('cp-1'), destroy('cp-2')],
+    events: [memberFails('cp-0'), applies, destroy('cp-1'), destroy('cp-2')],
   },
   {
     what: 'a control plane that renews its certificates by itself joins again in the second plan after a restore',

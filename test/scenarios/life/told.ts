@@ -10,6 +10,9 @@ import type { LifeEvent } from './events.ts';
 export const strikes = (fault: Fault): LifeEvent => ({ is: 'fault', fault });
 export const wipe = (host: string): LifeEvent => strikes({ is: 'wipe', host });
 export const destroy = (host: string): LifeEvent => strikes({ is: 'destroy', host });
+/** The machine's member of etcd does not start. */
+export const memberFails = (host: string): LifeEvent =>
+  strikes({ is: 'command-fails', host, builder: 'found-member', fault: 'no-fork', times: 100 });
 export const givenAway = (host: string): LifeEvent => ({ is: 'given-away', host });
 export const days = (count: number): LifeEvent => ({ is: 'age', days: count });
 export const aMinute: LifeEvent = { is: 'wait', ms: 60_000 };

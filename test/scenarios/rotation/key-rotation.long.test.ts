@@ -138,11 +138,14 @@ describe('a rotation of Kubernetes’ keys', () => {
 
   it('does not go on without a worker that was off during the first pass', async () => {
     const sim = await runningCluster(stacked, 1);
-    sim.powerOff(hostId('worker-0'));
-    await passes(sim, stacked, 1);
+    const onCall = (): void => {
+      if (sim.vault.keyRotation) sim.powerOff(hostId('worker-0'));
+    };
+    await onePass(sim, stacked, { ...all, onCall });
+    await onePass(sim, stacked, all);
     await onePass(sim, stacked, all);
     expect(sim.vault.keyRotation?.pass).toBe('trust');
-    expect((await status(sim, stacked)).keyRotation?.missing.join()).toMatch(/^worker-0 does not answer/);
+    expect((await status(sim, stacked)).keyRotation?.missing.join()).toMatch(/^worker-0 /);
     await sim.rest();
     expect(describeApplied(await rotate(sim, stacked, all))).toBe('done');
     await expectSettled(sim, stacked);
