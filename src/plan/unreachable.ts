@@ -50,7 +50,8 @@ const troubledWorkers = rememberedByIdentity((view: View): ReadonlyMap<HostId, F
         [...ownershipOf(view, node.host), ...foreignNode(view, node), ...kubeletNotMounted(view, node.host)][0],
     );
   const running = leaving.filter(({ role }) => role === 'worker').flatMap((one) => stillRunning(view, one));
-  return new Map([...running, ...listed].flatMap((found) => (found?.host === undefined ? [] : [[found.host, found]])));
+  // The old machine of a replaced worker may still run, whatever is wrong with the new one. That reason must prevail, because it protects the old Node.
+  return new Map([...listed, ...running].flatMap((found) => (found?.host === undefined ? [] : [[found.host, found]])));
 });
 
 /**

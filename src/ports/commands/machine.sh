@@ -21,7 +21,9 @@ echo "architecture=${system##* }"
 user=$(id -u) || cannot_tell id
 echo "uid=$user"
 # For root, a directory is unwritable only if its file system is mounted read-only.
-for directory in /var/lib/keelson /var/lib /etc/kubernetes /var/lib/kubelet; do
+state=/var/lib/keelson
+[ -d $state ] || state=/var/lib
+for directory in $state /etc/kubernetes /var/lib/kubelet; do
   [ "$user" != 0 ] || [ ! -d "$directory" ] || [ -w "$directory" ] || echo "readOnly=$directory"
 done
 [ ! -e /etc/os-release ] ||

@@ -36,22 +36,22 @@ export const otherClusterCase: Case = {
     cluster.editConfig(({ spec }) => spec.hosts.push(host('cp-9', 'worker')));
     await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
     await asOther(0, 'hosts', 'trust', '--yes');
+    const expectRefused = async (ending: Promise<{ stderr: string }>, machine: string, owner: string) => {
+      const { stderr } = await ending;
+      expect(stderr).toContain('safety.foreign-host');
+      expect(stderr).toContain(`${machine} belongs to cluster ${owner}`);
+    };
     await expectUnchanged(cluster.machines(), async () => {
-      const refused = [
-        await cluster.keelsonEnds(5, ['apply', '--yes']),
-        await cluster.keelsonEnds(5, ['reset', '--confirm', 'lab']),
-        await asOther(5, 'apply', '--yes'),
-        await asOther(5, 'reset', '--confirm', 'other'),
-      ];
-      for (const ran of refused) expect(ran.stderr).toContain('safety.foreign-host');
-      expect(refused.map(({ stderr }) => /(\S+) belongs to cluster (\S+)/.exec(stderr)?.slice(1))).toEqual([
-        ['cp-9', 'other'],
-        ['cp-9', 'other'],
-        ['cp-0', 'lab'],
-        ['cp-0', 'lab'],
-      ]);
+      await expectRefused(cluster.keelsonEnds(5, ['reset', '--confirm', 'lab']), 'cp-9', 'other');
+      await expectRefused(asOther(5, 'reset', '--confirm', 'other'), 'cp-0', 'lab');
     });
+    // `apply` leaves a foreign worker out, and works on its own machines.
+    await expectUnchanged([cluster.machine('cp-9')], () =>
+      expectRefused(cluster.keelsonEnds(5, ['apply', '--yes']), 'cp-9', 'other'),
+    );
+    await expectUnchanged([cluster.machine('cp-0')], () => expectRefused(asOther(5, 'apply', '--yes'), 'cp-0', 'lab'));
     cluster.editConfig((file) => file.spec.hosts.pop());
+    await cluster.keelsonEnds(0, ['apply', '--yes']);
     await cluster.machine('cp-9').powerOff();
   },
 };

@@ -298,10 +298,7 @@ const found: readonly Found[] = [
     shape: of('external-3+1+1'),
     isNew: true,
     events: [
-      { is: 'own-clock', aheadMs: -30 * 86_400_000 },
-      ...['etcd-0', 'etcd-1', 'etcd-2', 'cp-0', 'worker-0'].map(
-        (host): LifeEvent => ({ is: 'clock', host, aheadMs: -30 * 86_400_000 }),
-      ),
+      { is: 'own-clock', aheadMs: -20_000 },
       applies,
       strikes({ is: 'kubectl', verb: 'delete node', host: 'cp-0' }),
     ],

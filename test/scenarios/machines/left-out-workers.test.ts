@@ -53,6 +53,14 @@ it('a leaving worker that still runs, and cannot be cleaned up, blocks no join',
   expect([nodesOf(sim), recorded(sim)]).toEqual(Array(2).fill(['cp-0', 'worker-1']));
 });
 
+it('the Node of a replaced worker stays while it is Ready, even if the new machine does not answer', async () => {
+  const own = await operatorOf('stacked-1+1');
+  own.sim.replace(WORKER);
+  own.sim.powerOff(WORKER);
+  expect(await own.apply()).toMatch(/^leave\.not-dead: the machine that was worker-0 may still run/);
+  expect(nodesOf(own.sim)).toContain('worker-0');
+});
+
 describe('a worker that leaves while a control plane is down', () => {
   const without = shapeOf('stacked-3+1-worker-0', 'preinstalled');
 

@@ -65,7 +65,8 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
   apply: async (_params, ctx, view, on) => {
     await removeJoinRemains(ctx, view, on);
     // kubeadm has finished on this machine, and another join would disturb the running control plane.
-    if (joined(view, on)) return;
+    // In a rebuild, an earlier restore may have removed its manifests.
+    if (joined(view, on)) return view.desired.cluster.seed === null ? undefined : placeMissingManifests(ctx, view, on);
     const cluster = liveCluster(view);
     if (cluster === null) return retryWhenApiReady(ctx, view);
     if (unmarked(view, on)) {
