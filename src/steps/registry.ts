@@ -112,6 +112,7 @@ import { rebootBegun, rebootEnded } from './reboot/reboot-recorded.ts';
 import { etcdKeysRemoved, releaseRecorded } from './release/cluster-released.ts';
 import { machineReleased } from './release/machine-released.ts';
 import { networkMoved, serverMoved } from './relocation/cluster-moved.ts';
+import { flannelAnnounced } from './relocation/flannel-announced.ts';
 import { machineMoved } from './relocation/machine-moved.ts';
 import { movesRecorded } from './relocation/moves-recorded.ts';
 import { oldPeers, quorumBack } from './relocation/old-peers.ts';
@@ -190,6 +191,7 @@ export const stepKinds: readonly Step[] = [
   networkMoved,
   proxyServerSet,
   proxyRestarted,
+  flannelAnnounced,
   kubeadmPatches,
   componentFiles,
   componentFilesRemoved,

@@ -29,6 +29,7 @@ import { kubeVip } from '../../../../steps/load-balancer/kube-vip.ts';
 import { loadBalancer } from '../../../../steps/load-balancer/load-balancer.ts';
 import { loadBalancerPods } from '../../../../steps/load-balancer/load-balancer-pods.ts';
 import { podNetwork } from '../../../../steps/objects/pod-network.ts';
+import { flannelAnnounced } from '../../../../steps/relocation/flannel-announced.ts';
 import type { AddStep, StepKeys } from '../../../candidate.ts';
 import type { PlanContext } from '../phases/prepare-hosts.ts';
 import { earlyKubeVipHosts, updateKubeVip, verifyEndpoint } from './load-balancer.ts';
@@ -63,7 +64,9 @@ export function correctObjects(view: View, after: StepKeys, add: AddStep): StepK
       !isToMove(view, factIfKnown(view.facts, on, 'node')?.kubeconfigServers?.get('kubelet'), on),
   );
   const moved = moveProxies(view, [published], add, working);
-  return networkChange(view) === null ? [add(podNetwork, OPERATOR, moved, 'it may name the old endpoint')] : moved;
+  if (networkChange(view) !== null) return moved;
+  const announced = working.map((on) => add(flannelAnnounced, on, [published], 'new flannel pods route to it'));
+  return [add(podNetwork, OPERATOR, [...moved, ...announced], 'it may name the old endpoint')];
 }
 
 /** Lists the steps that give kube-proxy a new endpoint on the nodes that are up. Returns the keys of the last steps. */
