@@ -1,5 +1,6 @@
 import { OPERATOR } from '../model/ids.ts';
 import { etcdMemberReplace } from '../steps/etcd/etcd-member-join.ts';
+import { endpointLeft } from '../steps/kubernetes/control-plane/endpoint-left.ts';
 import { traitsOf } from '../steps/registry.ts';
 import { isOfUpgrade } from './follow-up.ts';
 import type { PlannedStep, PlanResult } from './types.ts';
@@ -20,6 +21,8 @@ export function driftIn(result: PlanResult, kubeAsked: boolean, withoutUpgrade =
     (step) =>
       // A member that has lost its data is reported by a separate finding.
       step.kind !== etcdMemberReplace.kind &&
+      // This step only looks, and changes nothing.
+      step.kind !== endpointLeft.kind &&
       // A step with no changes of its own is planned only to handle the side effects of earlier steps, so it does not count as drift from cluster.yaml.
       step.changes.length > 0 &&
       !(withoutUpgrade && isOfUpgrade(step)) &&

@@ -24,7 +24,7 @@ const LEFT_OUT: Readonly<Record<string, readonly Name[]>> = {
     'leftLock',
     'notMade',
   ],
-  needPlan: ['mounts', 'refusals', 'drift', 'unread'],
+  needPlan: ['mounts', 'lateNodes', 'refusals', 'drift', 'unread'],
   compareWithClusterFile: [
     'membership',
     'membersToJoin',

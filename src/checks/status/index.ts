@@ -28,7 +28,7 @@ import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
 import { login } from './login.ts';
 import { objectsLost } from './lost-objects.ts';
-import { clocks, moves, nodeSystems } from './machines.ts';
+import { clocks, lateNodes, moves, nodeSystems } from './machines.ts';
 import { manifestCopies } from './manifest-copies.ts';
 import { learners, membersDown, membership, membersToJoin, quorum, versionSkew } from './members.ts';
 import { metrics } from './metrics.ts';
@@ -86,6 +86,7 @@ export const statusChecks = {
   room,
   clocks,
   moves,
+  lateNodes,
   nodeSystems,
   newPods,
   versionSkew,

@@ -1,6 +1,8 @@
 import { podSysctls } from '../../desired/node-system.ts';
+import { advise, run } from '../../model/advice.ts';
 import { finding } from '../../model/finding.ts';
 import { parseIp } from '../../model/ip.ts';
+import { liveNodeNamed } from '../../state/cluster-view.ts';
 import { movesIn } from '../../state/network/relocation.ts';
 import type { Symptom } from '../causes.ts';
 import { joinWords, span } from '../text.ts';
@@ -43,6 +45,17 @@ export const moves: StatusCheck = ({ view, plan }) =>
       part: 'machine',
     };
   });
+
+/** Finds nodes that have missed a change of addresses, and so do not reach the API. */
+export const lateNodes: StatusCheck = ({ view, plan }) => {
+  const steps = plan.ok ? plan.plan.steps.filter(({ kind }) => kind === 'node-address') : [];
+  return view.desired.nodes.flatMap(({ host, name }): Symptom[] => {
+    if (liveNodeNamed(view, name)?.silent !== true || !steps.some(({ on }) => on === host)) return [];
+    const message = `the kubelet on ${host} still uses an old address of its machine or of the API`;
+    const advice = advise`${run('apply')}, which gives it the new addresses.`;
+    return [{ ...finding('change.address', 'error', message, { host, ...advice }), part: 'kubelet' }];
+  });
+};
 
 /** Finds nodes that have lost their address, or a kernel setting that pods need. */
 export const nodeSystems = ofCluster(({ view, plan }) =>
