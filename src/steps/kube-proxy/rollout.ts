@@ -1,9 +1,12 @@
 import { type PodTrouble, podTroubles } from '../../diagnosis/pod-trouble.ts';
 import type { View } from '../../facts/types.ts';
+import { advise, ifLeft, kubectl, run } from '../../model/advice.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
+import { hostId } from '../../model/ids.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { desiredNode } from '../../state/cluster-view.ts';
+import { unmanagedNodes } from '../../state/network/former-endpoint.ts';
 import { anyServer } from '../drain/any-server.ts';
 import { unreachedServices } from '../kubernetes/node/node-network.ts';
 import { rolloutOf } from '../lib/rollout.ts';
@@ -206,8 +209,18 @@ async function morePodsStay(site: RolloutContext, rollout: Rollout, before: numb
     }
     return `${up} of ${all} pods are ready`;
   });
-  if (late !== null) throw down(`the new kube-proxy does not come up: ${late}`, LOOK_AT_PODS);
+  if (late !== null) throw await stalled(site, `the new kube-proxy does not come up: ${late}`);
   return running;
+}
+
+/** A restore brings back the Nodes of machines that have left since. A rollout stops at their pods, however often it is tried. */
+async function stalled({ view, api }: RolloutContext, message: string): Promise<KeelsonError> {
+  const unready = await readUnready(api);
+  const name = unmanagedNodes(view).find((one) => unready.includes(one));
+  if (name === undefined) return down(message, LOOK_AT_PODS);
+  return new KeelsonError('kube.component-down', `${message}; node ${name} is not Ready, and not in cluster.yaml`, {
+    ...advise`${ifLeft(hostId(name))}, ${kubectl('delete', 'node', name)}, and ${run('apply')}. Otherwise bring that node back first.`,
+  });
 }
 
 const LOOK_AT_PODS =
