@@ -3,6 +3,7 @@ import type { HostRecord } from '../../model/host-record.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
+import { isUnmounted } from '../../state/etcd/missing-mount.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { isBetween } from '../../state/etcd/set-aside-data.ts';
 import { factIfKnown } from '../../state/fact.ts';
@@ -54,6 +55,7 @@ export function lostData(view: View, host: HostId): string | null {
   if (!isBootstrapped(view.desired.cluster.phase) && recordedClusterId(view, host) === null) return null;
   if (isBetween(view, host)) return 'a restore that is not finished has moved its data away';
   const { dataDir } = view.desired.config.spec.etcd;
+  if (isUnmounted(view, host)) return `the disk for ${dataDir} is not mounted`;
   if (data.is === 'foreign') return `its data is gone: ${dataDir} contains something that is not from etcd`;
   if (data.is === 'remains') return `its data is gone: ${dataDir} contains no write-ahead log`;
   return `its data is gone: ${dataDir} is ${data.is === 'empty' ? 'empty' : 'not there'}`;
