@@ -108,7 +108,7 @@ const KUBELET_ADVICE: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /CRI |runtime\.v1|\.sock/,
-    'Repair the container runtime: journalctl -u containerd shows why it does not serve the kubelet.',
+    'After a boot the kubelet may start before containerd: then run keelson status again in a minute. Otherwise repair the container runtime: journalctl -u containerd shows why it does not serve the kubelet.',
   ],
   [/^/, 'Correct what the kubelet’s error names, such as a field of spec.kubelet, then run keelson apply.'],
 ];
