@@ -6,11 +6,12 @@ import { chooseFreeSubnet, gatewayOf, localSubnets } from './subnets.ts';
 
 /**
  * Cuts the power of all machines, and boots them in another network with their disks. The last number of each address stays. This computer stays in the old
- * network too, so that packets to old addresses never leave the lab's bridge.
+ * network too, so that packets to old addresses never leave the lab's bridge. A machine that was off before stays off, and has its new address at its next boot.
  */
 export async function moveToAnotherNetwork(lab: Lab): Promise<void> {
   const state = movable(lab);
   const subnet = chooseFreeSubnet([state.subnet, ...localSubnets()]);
+  const off = lab.machines().flatMap((machine) => (machine.condition() === 'off' ? [machine.name] : []));
   await Promise.all(lab.machines().map((machine) => machine.powerOff()));
   await run(['ip', 'addr', 'add', `${gatewayOf(subnet)}/24`, 'dev', lab.bridge]);
   const moved = (text: string): string => text.replaceAll(`${state.subnet.prefix}.`, `${subnet.prefix}.`);
@@ -18,7 +19,7 @@ export async function moveToAnotherNetwork(lab: Lab): Promise<void> {
   await Promise.all(
     lab.machines().map(async (machine) => {
       await machine.writeFile('/etc/resolv.conf', `nameserver ${gatewayOf(subnet)}\n`);
-      await machine.boot();
+      if (!off.includes(machine.name)) await machine.boot();
     }),
   );
 }

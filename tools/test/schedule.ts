@@ -24,6 +24,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/journeys/tutorials.release.e2e.test.ts': 20,
   'test/journeys/installation.release.e2e.test.ts': 10,
   'test/journeys/relocation.release.e2e.test.ts': 12,
+  'test/journeys/dead-ends.release.e2e.test.ts': 17,
   'test/journeys/kubespray.release.e2e.test.ts': 35,
   'test/journeys/adoption.e2e.test.ts': 15,
   'test/e2e/adopt-shapes.release.e2e.test.ts': 30,

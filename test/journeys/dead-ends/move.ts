@@ -1,0 +1,33 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { expect } from 'vitest';
+import { moveToAnotherNetwork } from '../../../lab/relocation.ts';
+import { survivesOutage } from '../../e2e/in-use/index.ts';
+import type { Case } from '../journey.ts';
+import { APPLY, endsWith, hasMark, mark, statusAdvises } from './advice.ts';
+
+/** The backup from before the move. */
+export const BACKUP = 'before-move.backup';
+
+export const moveCases: readonly Case[] = [
+  {
+    name: 'all machines move to another network while a worker is off, and it follows later',
+    needed: true,
+    run: (cluster) =>
+      survivesOutage(cluster, async () => {
+        const prefix = () => cluster.lab.gateway.replace(/\d+$/, '');
+        const old = prefix();
+        await cluster.keelsonEnds(0, ['backup', 'create', '--out', BACKUP]);
+        await mark(cluster, 'after-backup');
+        await cluster.machine('worker-0').powerOff();
+        await moveToAnotherNetwork(cluster.lab);
+        writeFileSync(cluster.configFile, readFileSync(cluster.configFile, 'utf8').replaceAll(old, prefix()));
+
+        await statusAdvises(cluster, 'change.address', 'Run keelson apply');
+        await endsWith(cluster, APPLY, 'host.unreachable', 'worker-0');
+        expect(await hasMark(cluster, 'after-backup')).toBe(true);
+
+        await cluster.machine('worker-0').boot();
+        await cluster.keelsonEnds(0, APPLY);
+      }),
+  },
+];
