@@ -6,7 +6,6 @@ export type Move =
   | { is: 'run-again' }
   | { is: 'remove-host'; host: HostId; called: string }
   | { is: 'put-host-back'; host: HostId }
-  | { is: 'set'; field: string; value: string }
   | { is: 'add-member' }
   | { is: 'revert'; field: string }
   | { is: 'kubectl'; args: readonly string[] }
@@ -47,7 +46,6 @@ export const run = (...args: readonly string[]): Move => ({ is: 'run', args });
 export const runAgain: Move = { is: 'run-again' };
 export const removeHost = (host: HostId, called: string = host): Move => ({ is: 'remove-host', host, called });
 export const putHostBack = (host: HostId): Move => ({ is: 'put-host-back', host });
-export const setField = (field: string, value: string): Move => ({ is: 'set', field, value });
 export const addMember: Move = { is: 'add-member' };
 export const revert = (field: string): Move => ({ is: 'revert', field });
 export const kubectl = (...args: readonly string[]): Move => ({ is: 'kubectl', args });
@@ -74,8 +72,6 @@ export function wordsFor(part: Move | Condition): string {
       return `remove ${part.called} from cluster.yaml`;
     case 'put-host-back':
       return `put ${part.host} back into cluster.yaml`;
-    case 'set':
-      return `set ${part.field} to ${part.value}`;
     case 'add-member':
       return 'add a machine for a third member to cluster.yaml';
     case 'revert':

@@ -7,7 +7,7 @@ import { gatherPreflight } from '../facts/preflight/gather.ts';
 import type { Fact, View } from '../facts/types.ts';
 import { type Finding, finding, holdsSteps } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
-import { plannedView } from '../plan/unreachable.ts';
+import { plannedView } from '../plan/left-out-workers.ts';
 import type { ImageTrial } from '../ports/commands/software/image-trial.ts';
 import type { PackageTrial } from '../ports/commands/software/package-trial.ts';
 import { proxyVariables } from '../render/proxy.ts';

@@ -1,10 +1,10 @@
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
+import { leavesOut, leftOutWorkers } from './left-out-workers.ts';
 import { holds } from './refusals/holds.ts';
 import { beingAdopted } from './refusals/ownership/adoption.ts';
 import { vault } from './refusals/vault/vault.ts';
 import type { Intent } from './types.ts';
-import { leavesOut, leftOutWorkers } from './unreachable.ts';
 import { workflowOf } from './workflows/index.ts';
 
 /**

@@ -6,9 +6,9 @@ import { joinWords } from '../model/text.ts';
 import { situationOf } from '../state/situation.ts';
 import type { StepVerdict } from '../steps/lib/types.ts';
 import type { Candidate } from './candidate.ts';
+import { leavesOut } from './left-out-workers.ts';
 import { type Need, needs, unusableIn } from './needs.ts';
 import type { Intent, PlannedStep } from './types.ts';
-import { leavesOut } from './unreachable.ts';
 
 /** Something that a plan has to do without, and the steps that need it. */
 export interface Lack {

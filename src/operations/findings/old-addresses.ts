@@ -2,7 +2,7 @@ import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import type { Ports } from '../../engine/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { plannedView } from '../../plan/unreachable.ts';
+import { plannedView } from '../../plan/left-out-workers.ts';
 import { runRead } from '../../ports/answer.ts';
 import { probeOldAddress } from '../../ports/commands/relocation/relocation.ts';
 import { movesIn, needsOldAddresses } from '../../state/network/relocation.ts';

@@ -107,7 +107,11 @@ export function simKubeApi(own: InProcess, borrowed?: { ca: string }): KubeApi {
     preview: (call, object) =>
       verb(`preview ${object.kind}`, call, (store) => store.copy().apply(object, { force: true })),
     mergePatch: (call, ref, patch) =>
-      verb(`patch ${ref.kind} ${ref.name}`, call, (store) => store.mergePatch(ref, patch)),
+      verb(`patch ${ref.kind} ${ref.name}`, call, (store) => {
+        // A client that has changed kube-proxy reads the progress of its rollout at once.
+        if (ref.kind === 'DaemonSet' && ref.name === 'kube-proxy') sim.kube.settleSoon();
+        return store.mergePatch(ref, patch);
+      }),
     create: (call, object, { dryRun = false } = {}) =>
       dryRun
         ? verb(`try ${object.kind}`, call, (store) => store.copy().create(object))

@@ -277,6 +277,11 @@ export class SimKube {
     for (const id of this.#replaced.keys()) if (this.#server(id).is !== 'down') this.#replaced.delete(id);
   }
 
+  /** Exempts the next update from the throttle. */
+  settleSoon(): void {
+    this.#settledAt = Number.NEGATIVE_INFINITY;
+  }
+
   /**
    * Records that a run stops the machine's API server to replace it. It is a violation if a previously replaced API server is not back yet, unless its machine
    * has lost power.

@@ -93,6 +93,12 @@ export class NetworkPods {
       if (known?.bootId !== bootId || (rolls && known.template !== template))
         proxies.set(id, { template, bootId, server });
     }
+    // Only a rollout that withholds a new endpoint shows in the DaemonSet's status.
+    const waiting = [...speaking.values()].filter(({ id }) => {
+      const proxy = proxies.get(id);
+      return proxy?.template !== template && proxy?.server !== server;
+    });
+    showStall(store, daemonSet, { all: nodes.length, up: speaking.size, waiting: waiting.length });
   }
 
   #crashes(machine: SimMachine, endpoint: string | null): boolean {
@@ -143,6 +149,21 @@ function announce(store: KubeStore, node: KubeObject, address: string): void {
       { ...node, metadata: { ...metadata, annotations: { ...metadata.annotations, [key]: address } } },
       'flanneld',
     );
+}
+
+function showStall(store: KubeStore, daemonSet: KubeObject, pods: { all: number; up: number; waiting: number }): void {
+  const { status, ...plain } = daemonSet;
+  const isShown = Object(status).simStalled === true;
+  if (isShown === pods.waiting > 0) return;
+  const stalled = {
+    simStalled: true,
+    observedGeneration: daemonSet.metadata.generation ?? 1,
+    desiredNumberScheduled: pods.all,
+    updatedNumberScheduled: pods.up - pods.waiting,
+    numberReady: pods.up,
+    numberAvailable: pods.up,
+  };
+  store.put(isShown ? plain : { ...plain, status: stalled }, 'controller');
 }
 
 /** CoreDNS gets ready only when it reaches the API's Service. The field `simBefore` keeps its status meanwhile. */

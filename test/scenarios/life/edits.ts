@@ -114,7 +114,9 @@ function withHost(shape: Shape, host: string): Shape | null {
   const { nodes, withoutMembers = [] } = shape;
   const others = (names: readonly string[]) => names.filter((name) => name !== host);
   if (withoutMembers.includes(host)) return { ...shape, withoutMembers: others(withoutMembers) };
-  return nodes?.without?.includes(host) ? counted({ ...shape, nodes: { ...nodes, without: others(nodes.without) } }) : null;
+  return nodes?.without?.includes(host)
+    ? counted({ ...shape, nodes: { ...nodes, without: others(nodes.without) } })
+    : null;
 }
 
 function withAnother(shape: Shape | null, host: string): Shape | null {

@@ -93,6 +93,17 @@ const found: readonly Found[] = [
     events: [reset('cp-0'), edits({ replaces: ['cp-0'] })],
   },
   {
+    what: 'a backup from before a move is restored while a control plane is down',
+    shape: of('stacked-3+1@hosts:2'),
+    events: [
+      edits({ changes: 'the network of all machines' }),
+      aMinute,
+      applies,
+      strikes({ is: 'power-off', host: 'cp-2', backMs: 86_400_000 }),
+      { ...restores, file: 'latest', whole: true },
+    ],
+  },
+  {
     what: 'the first apply fails, and a year passes',
     shape: of('stacked-3+1'),
     isNew: true,

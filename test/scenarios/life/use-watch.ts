@@ -117,7 +117,10 @@ export function checkUpkeep(sim: SimCluster, shape: Shape, ended: Applied): void
   if (!hasCome || shape.version === undefined || sim.vault.inventory?.kubernetesVersion !== shape.version) return;
   const behind = listed(shape, 'worker').filter(isBehind);
   const isWell = allListed(shape).every(
-    (host) => sim.answers(hostId(host)) && sim.machines.get(hostId(host))?.clockSkewMs === 0,
+    (host) =>
+      sim.answers(hostId(host)) &&
+      !sim.destroyed.has(hostId(host)) &&
+      sim.machines.get(hostId(host))?.clockSkewMs === 0,
   );
   if (behind.length === 0 || !isWell || sim.deskAheadMs !== 0) return;
   // A node whose kubelet has stopped is repaired after the upgrade of the others, because the repair may fail (`postponedWorkers`).

@@ -24,8 +24,6 @@ export function isTrue({ sim }: Life, { is, host }: Condition): boolean {
 export function byHand(life: Life, move: ByHand, lasts: boolean): (() => void) | null {
   const { sim, shape } = life;
   const writing = (other: typeof shape | null) => (other === null ? null : () => life.write(other));
-  if (move.is === 'set' && move.field === 'spec.kubernetesVersion')
-    return writing(edited(shape, { version: move.value }));
   if (move.is === 'add-member')
     return writing(edited(shape, { adds: shape.nodes?.topology === 'stacked' ? 'cp' : 'etcd' }));
   if (move.is === 'revert') return writing(reverted(life, move.field));

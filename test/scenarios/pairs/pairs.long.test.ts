@@ -26,6 +26,8 @@ const found = [
   'stacked: cp-1 is permanently lost before a control plane is removed',
   'stacked: cp-1 is reinstalled after a control plane is removed',
   'stacked: cp-1 is reinstalled while a control plane moves',
+  'stacked: cp-0 is reinstalled while a control plane moves',
+  'stacked: worker-1 is down while the endpoint changes',
   'external: cp-0 has an unmounted disk before a control plane moves',
   'single: cp-0 has an unmounted disk after the endpoint changes',
   'single: cp-0 is permanently lost before the endpoint changes',

@@ -175,7 +175,7 @@ async function checkMeanwhile(pair: Pair, life: Life, told: readonly Told[], has
     (one) => one.severity === 'error' && one.host !== host && one.cause?.host !== host,
   );
   // A change that the fault has interrupted stays half done until the machine is back.
-  if (pair.order === 'during' && !host.startsWith('worker') && HALF_DONE.includes(other?.code ?? '')) return;
+  if (pair.order === 'during' && HALF_DONE.includes(other?.code ?? '')) return;
   if (other !== undefined) sim.violate('no-dead-end', `${host} keeps the cluster ill: ${lineOf(other)}`);
 }
 

@@ -2,7 +2,7 @@ import { configDigest } from '../../../src/config/digest.ts';
 import { readKubeManifests } from '../../../src/config/fields/kube-manifests.ts';
 import type { KubeObject } from '../../../src/model/kube-object.ts';
 import type { Subject } from '../../../src/operations/run/run.ts';
-import { type Shape, subjectOf, OTHER_NETWORK } from './world.ts';
+import { OTHER_NETWORK, type Shape, subjectOf } from './world.ts';
 
 /** Returns the shape's cluster with a pod network from these manifests. */
 export function withOtherNetwork(shape: Shape, text = OTHER_NETWORK): Subject {

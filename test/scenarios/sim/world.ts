@@ -1,5 +1,5 @@
-import { readKubeManifests } from '../../../src/config/fields/kube-manifests.ts';
 import { configDigest } from '../../../src/config/digest.ts';
+import { readKubeManifests } from '../../../src/config/fields/kube-manifests.ts';
 import { ClusterConfig } from '../../../src/config/schema.ts';
 import { isOfRuntime } from '../../../src/desired/bundle.ts';
 import { etcdCa } from '../../../src/desired/certificates.ts';

@@ -65,7 +65,7 @@ export function nextLines(report: StatusReport, columns: number): readonly strin
 function remarkOf(report: StatusReport): string {
   const { held, voters, healthy, tolerates } = report.etcd.quorum;
   if (isDown(report)) return report.kubernetes === undefined ? '' : 'Pods that run keep running.';
-  if (held !== true || healthy === voters) return '';
+  if (held !== true || healthy === voters || healthy === 0) return '';
   const next = tolerates === 0 ? 'one more failure stops it' : `it tolerates ${pluralize(tolerates, 'more failure')}`;
   return `etcd works with ${healthy} of ${pluralize(voters, 'member')}; ${next}.`;
 }

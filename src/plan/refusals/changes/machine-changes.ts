@@ -3,7 +3,10 @@ import { type Finding, refusal } from '../../../model/finding.ts';
 import type { InventoryHost } from '../../../ports/vault.ts';
 
 /** Refuses changes of machines that an apply cannot make. Adding and removing machines is allowed. */
-export function machineChanges(before: readonly InventoryHost[], machines: readonly Omit<DesiredMachine, 'record'>[]): Finding[] {
+export function machineChanges(
+  before: readonly InventoryHost[],
+  machines: readonly Omit<DesiredMachine, 'record'>[],
+): Finding[] {
   const known = new Map(before.map((host) => [host.name, host]));
   const found = balancerMoves(before, machines);
   for (const { id, role, address } of machines) {
@@ -26,7 +29,10 @@ export function machineChanges(before: readonly InventoryHost[], machines: reado
  * Refuses to move the load balancer from dedicated machines to other machines, or back. The old and the new machines would not know each other as peers, so
  * they could not agree on who holds the virtual IP.
  */
-function balancerMoves(before: readonly InventoryHost[], machines: readonly Omit<DesiredMachine, 'record'>[]): Finding[] {
+function balancerMoves(
+  before: readonly InventoryHost[],
+  machines: readonly Omit<DesiredMachine, 'record'>[],
+): Finding[] {
   const old = before.filter(({ roles }) => roles.includes('load-balancer')).map(({ name }) => name);
   const now = machines.filter(({ role }) => role === 'load-balancer').map(({ id }) => id);
   if ((old.length === 0) === (now.length === 0)) return [];

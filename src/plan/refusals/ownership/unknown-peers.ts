@@ -1,4 +1,5 @@
 import { paths } from '../../../desired/paths.ts';
+import { appliedInventory } from '../../../facts/inventory.ts';
 import { refusal } from '../../../model/finding.ts';
 import { keepalivedPeers } from '../../../render/keepalived.ts';
 import { factIfKnown } from '../../../state/fact.ts';
@@ -16,6 +17,9 @@ export const unknownPeers: PlanRefusal = (view) => {
   if (loadBalancer?.kind !== 'haproxy-keepalived') return [];
   const known = new Set([...machines, ...leaving].map(({ address }) => address));
   for (const old of movesIn(view).flatMap(({ from }) => from)) known.add(old);
+  // A machine may be lost in the middle of its move.
+  for (const { name, movedFrom = [] } of appliedInventory(view)?.hosts ?? [])
+    if (leaving.some(({ host }) => host === name)) for (const old of movedFrom) known.add(old);
   const found = loadBalancer.hosts.flatMap(({ host }) => {
     const text = factIfKnown(facts, host, 'files')?.text.get(paths.keepalivedConfig);
     return keepalivedPeers(text ?? '')

@@ -12,7 +12,7 @@ import { joinTokensRemoved } from '../../../steps/kubernetes/node/join-tokens-re
 import { rightsGiven } from '../../../steps/objects/rights-given.ts';
 import { workersForgotten } from '../../../steps/vault/workers-forgotten.ts';
 import { type AddStep, type Candidate, candidateList, type StepKeys } from '../../candidate.ts';
-import { withoutUnreachable } from '../../unreachable.ts';
+import { withoutUnreachable } from '../../left-out-workers.ts';
 import { updateNodes } from './phases/configure-nodes.ts';
 import { joinWorkers } from './phases/join-workers.ts';
 import { removeDeadMachines, removeMachines } from './phases/remove-machines.ts';

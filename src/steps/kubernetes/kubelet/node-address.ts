@@ -41,7 +41,7 @@ export const nodeAddress = defineStep({
   judge: (_params, view, on) => {
     const changes = [
       ...kubeletChanges(view, on),
-      ...(isFlannelBehind(view, on) ? [{ summary: 'restart the node’s flannel pod' }] : []),
+      ...(needsNewFlannel(view, on) ? [{ summary: 'restart the node’s flannel pod' }] : []),
     ];
     if (changes.length === 0) return { is: 'satisfied' };
     if (!hasMoved(view, on) && !isFlannelBehind(view, on) && view.desired.cluster.seed !== null)
@@ -59,7 +59,7 @@ export const nodeAddress = defineStep({
     if (missedEndpoint(view, on)) await runOrThrow(ctx, setServer(endpointUrl(view), [paths.kubeletKubeconfig]));
     if (kubeletChanges(view, on).length > 0) await restartKubelet(ctx, view, on, runningConfig(view, on), written);
     if (hasProxy(view)) await restartProxy(ctx, view, on);
-    if (!isFlannelBehind(view, on)) return;
+    if (!needsNewFlannel(view, on)) return;
     const cluster = liveCluster(view);
     if (cluster === null) return retryWhenApiReady(ctx, view);
     const call = { on: cluster.through, signal: ctx.signal };
@@ -76,6 +76,13 @@ export const nodeAddress = defineStep({
     }
   },
 });
+
+/** A control plane's kubelet may use its own API server. While that is down, as after a restore, the kubelet cannot start a new pod. */
+function needsNewFlannel(view: View, on: HostId): boolean {
+  const { kube } = view.facts;
+  const server = kube.is === 'known' ? kube.value.servers.get(on) : undefined;
+  return isFlannelBehind(view, on) && (server === undefined || (server.is === 'ok' && server.ready));
+}
 
 function kubeletChanges(view: View, on: HostId): readonly Change[] {
   const files = factOf(view, on, 'files');
