@@ -283,11 +283,17 @@ async function restore(life: Life): Promise<boolean> {
   if (codeOf(ended) === 'lock.held') return unlock(life);
   if (codeOf(ended) === 'load-balancer.unknown-peer') return withoutDeadPeers(life);
   const { action = '', host } = ended.is === 'failed' ? ended.error.toJSON() : {};
-  if (codeOf(ended) === 'safety.vault-old' && (await followsAdvice(life, action, host))) return true;
+  const hasOwnAdvice = codeOf(ended) === 'safety.vault-old' || codeOf(ended) === 'kubeadm.expired';
+  if (hasOwnAdvice && (await followsAdvice(life, action, host))) return true;
   if (action.startsWith('Put v1.36.3 back')) return newerVersion(life);
   // No former cluster.yaml lists a machine whose join was interrupted, so the operator takes the other way that the message names.
   if (host !== undefined && action.includes('switch them off instead') && !allListed(life.applied).includes(host)) {
     sim.destroy(hostId(host));
+    return true;
+  }
+  const named = /^Put (.*) back into cluster\.yaml, then/.exec(action)?.[1]?.split(', ') ?? [];
+  if (named.length > 0) {
+    life.write(named.reduce((file, putsBack) => edited(file, { putsBack }) ?? file, shape));
     return true;
   }
   // The message says to list the machines again, or to restore the old value.
