@@ -95,17 +95,21 @@ export function confusedPorts(live: KubeObject, before: Fields, after: KubeObjec
 export type PortsByOwner = Readonly<Record<string, readonly Fields[]>>;
 
 export function portsByOwner(object: KubeObject): PortsByOwner {
-  return Object.fromEntries(portListsIn(object, object.kind).map(({ owner, ports }) => [owner.name ?? '', ports]));
+  return Object.fromEntries(portListsIn(object, object.kind).map(({ owner, ports }) => [nameOf(owner), ports]));
 }
 
 /** Returns a Service or a workload with the ports of another version of it. */
 export function withPorts(object: KubeObject, others: PortsByOwner): KubeObject {
   const copy = structuredClone(object);
   for (const { owner } of portListsIn(copy, copy.kind)) {
-    const ports = others[String(owner.name ?? '')] ?? [];
+    const ports = others[nameOf(owner)] ?? [];
     if (ports.length > 0) Object.assign(owner, { ports });
   }
   return copy;
+}
+
+function nameOf({ name }: Fields): string {
+  return typeof name === 'string' ? name : '';
 }
 
 function protocolOf({ protocol }: Fields): unknown {
