@@ -231,21 +231,24 @@ describe('a healthy cluster', () => {
   });
 
   it('leaves no complaint in a member’s log when it looks at certificates', async () => {
+    // On a busy computer, a call may have timed out in its handshake while the members started.
+    const earlier = (await Promise.all(members.map(rejections))).flat();
+    const since = async (m: TestMember) => (await rejections(m)).filter((line) => !earlier.includes(line));
     for (const m of members) {
       value(await admin.servedCertificate(m.client, never));
       value(await admin.servedPeerCertificate(m.peer, never));
     }
     // The refused connections below are logged last, so all earlier ones are in the log by then.
-    const before = (await Promise.all(members.map(rejections))).flat();
+    const before = (await Promise.all(members.map(since))).flat();
     const without = adminWith({ ca: await readFile(ca.caFile, 'utf8'), cert: '', key: new Secret('') });
     for (const m of members) {
       expect(reason(await without.status(m.client, never))).toBe('tls');
       await until(
-        () => rejections(m),
+        () => since(m),
         (lines) => lines.length > 0,
       );
     }
-    const after = (await Promise.all(members.map(rejections))).flat();
+    const after = (await Promise.all(members.map(since))).flat();
     expect([before, after.length]).toEqual([[], members.length]);
   });
 });
