@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { KEELSON_VERSION } from '../model/keelson-version.ts';
 import { reveal } from '../model/reveal.ts';
 import { Secret } from '../model/secret.ts';
 import { parseCertificate } from '../model/x509.ts';
@@ -118,6 +119,7 @@ describe('a vault', () => {
     expect(await made.read()).toEqual({
       is: 'open',
       identity,
+      changedBy: KEELSON_VERSION,
       caCertificate: ca.certificate,
       hasCaKey: true,
       clusterKeys: new Map(),
@@ -179,6 +181,7 @@ describe('a vault', () => {
     const names = readdirSync(folder);
     expect(names.sort()).toEqual([
       'README.txt',
+      'changed-by.txt',
       'cluster.age',
       'etcd-ca.crt',
       'etcd-ca.key.age',
@@ -619,7 +622,13 @@ describe('retire', () => {
     mkdirSync(file('runs'));
     const target = await made.retire();
     expect(target).toBe(file(`retired-${identity.clusterUid}`));
-    expect(readdirSync(target).sort()).toEqual(['cluster.age', 'etcd-ca.crt', 'etcd-ca.key.age', 'inventory.json']);
+    expect(readdirSync(target).sort()).toEqual([
+      'changed-by.txt',
+      'cluster.age',
+      'etcd-ca.crt',
+      'etcd-ca.key.age',
+      'inventory.json',
+    ]);
     expect(await made.read()).toEqual({ is: 'absent' });
     expect(existsSync(file('runs'))).toBe(true);
     await made.create({ ...identity, clusterUid: OTHER_UID });
@@ -634,7 +643,7 @@ describe('retire', () => {
       await realFileSystem.rename(from, to);
       if (String(to).startsWith(target)) throw new Error('killed');
     };
-    for (let left = 4; left > 0; left -= 1) {
+    for (let left = 5; left > 0; left -= 1) {
       expect(await vault().read()).toMatchObject(marked);
       await expect(vault({ fs: { ...realFileSystem, rename } }).retire()).rejects.toThrow();
     }
