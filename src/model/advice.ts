@@ -1,6 +1,6 @@
 import type { HostId } from './ids.ts';
 
-/** One thing that a user does: a keelson command, an edit of cluster.yaml, or an action on a machine. `called` stands for the machine in the text. */
+/** A move is one thing that a user does: a keelson command, an edit of cluster.yaml, or an action on a machine. `called` stands for the machine in the text. */
 export type Move =
   | { is: 'run'; args: readonly string[] }
   | { is: 'run-again' }
@@ -17,14 +17,14 @@ export type Move =
   | { is: 'install-keelson'; version: string }
   | { is: 'shell'; host: HostId; command: string };
 
-/** What keelson cannot see, but a user can find out. */
+/** A condition is something that keelson cannot see, but a user can find out. */
 export type Condition =
   | { is: 'permanently-lost'; host: HostId }
   | { is: 'reinstalled'; host: HostId }
   | { is: 'has-left'; host: HostId }
   | { is: 'disk-lost'; host: HostId };
 
-/** One way out: these moves in order, provided that the condition holds. */
+/** A remedy is one way out: these moves in order, provided that the condition holds. */
 export interface Remedy {
   readonly if?: Condition;
   readonly moves: readonly Move[];

@@ -22,7 +22,7 @@ import { defineStep } from '../lib/types.ts';
 import { installPackages, markPackages, refreshLists } from './apt.ts';
 import { installWithDnf } from './dnf.ts';
 
-/** What a step may install apart from all other packages. */
+/** A step may install the packages of these parts alone. */
 const PARTS = { backups: 'backups', 'load-balancer': 'the load balancer' } as const;
 
 interface Params {

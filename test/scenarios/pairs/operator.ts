@@ -29,7 +29,7 @@ export type Outcome =
 /** A person who knows nothing about keelson. They repeat their own commands until these succeed, ask `status`, and do only what the remedies say. */
 export class Operator {
   readonly #life: Life;
-  /** What they have yet to do, the next thing first. */
+  /** The list holds what they have yet to do, the next thing first. */
   #pending: Task[] = [];
   /** The commands that they want for their own sake. */
   readonly #own = new Set<Task>();

@@ -10,7 +10,7 @@ import { nameOf, type Pair, pairs } from './tables.ts';
 // `node tools/soak.ts --pairs` plays all of them.
 const SAMPLE = { seed: 1, size: 20 };
 
-/** One pair for each dead end that keelson has had. */
+/** The list has one pair for each dead end that keelson has had. */
 const found = [
   'stacked: worker-1 is down before all machines move',
   'stacked: worker-1 has a read-only disk before a worker joins',

@@ -22,7 +22,7 @@ const HALF_DONE = ['status.kubernetes-skew', 'node.network'];
 export interface Played {
   violations: readonly string[];
   trace: readonly string[];
-  /** What the operator was told, in order. */
+  /** The list holds what the operator was told, in order. */
   told: readonly Told[];
 }
 

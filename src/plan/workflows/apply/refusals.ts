@@ -39,7 +39,7 @@ import { oldVault } from '../../refusals/vault/old-vault.ts';
 import { unusableEtcdCa } from '../../refusals/vault/unusable-etcd-ca.ts';
 import type { IntentOf } from '../../types.ts';
 
-/** The refusals of `apply`. `unreached` comes first, because only the first finding about an unreachable machine is shown. */
+/** The refusals of `apply`. `unreachableHosts` comes first, because only the first finding about an unreachable machine is shown. */
 export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   unreachableHosts,
   readOnlyHosts,
