@@ -53,7 +53,8 @@ export const restoreStop = defineStep<StopParams, StopParams>({
       changes.push({ summary: `move what is in ${dataDir} to ${dataDir}/${BEFORE_RESTORE}${from}` });
     for (const path of unusedBefore(view, on, restore))
       changes.push({ summary: `remove ${path}, which an earlier restore copied there and never used` });
-    return verdictFor(changes);
+    // An API server without etcd fails its liveness probe. A kubelet that is restarting it still starts the new one after the manifest has gone.
+    return runsApiServer(view, on) ? { is: 'needed', changes, needsApply: true } : verdictFor(changes);
   },
   apply: async ({ from, restore }, ctx, view, on) => {
     const { dataDir } = view.desired.config.spec.etcd;

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { paths } from '../../../src/desired/paths.ts';
 import { remediesOf } from '../../../src/model/advice.ts';
 import type { Finding } from '../../../src/model/finding.ts';
 import { type HostId, hostId } from '../../../src/model/ids.ts';
@@ -209,4 +210,19 @@ it('a single old disk that is back after a restore is replaced as the advice say
   machine(sim, first).move('/var/lib/etcd/member', '/root/member.old');
   expect(describeApplied(await applied(sim, shape))).toBe('done');
   await expectWell(sim, shape, 'after the restore');
+});
+
+it('a restore ends an API server again that the kubelet has restarted meanwhile', async () => {
+  const shape = shaped('stacked-3+1');
+  await using own = await backups();
+  const sim = await runningCluster(shape, 1);
+  const file = await backUp(sim, shape, own);
+  write(sim, 'after the backup');
+  const second = machine(sim, hostId('cp-1'));
+  const remove = second.remove.bind(second);
+  let ends = 0;
+  second.remove = (path) => (path === paths.apiServerManifest && ++ends === 1 ? undefined : remove(path));
+  expect(describeApplied(await restored(sim, shape, own, { file }))).toBe('done');
+  expect(ends).toBe(2);
+  await expectWell(sim, shape, 'after the backup', false);
 });
