@@ -6,6 +6,7 @@ import { recordedClusterId, recordOf, traces } from '../../checks/status/data.ts
 import { withDrift } from '../../checks/status/drift.ts';
 import { statusFindings, withLoad } from '../../checks/status/index.ts';
 import { observeKubernetes } from '../../checks/status/kubernetes.ts';
+import { observeEndpoint } from '../../checks/status/load-balancer.ts';
 import { isLeaderless, withoutQuorum } from '../../checks/status/members.ts';
 import { observe } from '../../checks/status/observe.ts';
 import type { HeldLock, ObservedCluster, StatusInput } from '../../checks/status/types.ts';
@@ -57,12 +58,16 @@ const PAUSE_MS = 5_000;
 export async function readStatus(opened: Opened, signal: AbortSignal): Promise<StatusReport> {
   const { subject, ports } = opened;
   let made = await planForStatus(subject, ports, signal);
-  // Reads the facts again if a machine seems too overloaded to answer, because it usually answers normally some seconds later.
-  for (let n = 0; n < ASK_AGAIN && isSilentForLoad(made.view); n++) {
+  for (let n = 0; n < ASK_AGAIN && mayPass(made.view); n++) {
     await ports.clock.sleep(PAUSE_MS, signal);
     made = await planForStatus(subject, ports, signal);
   }
   return statusOf(made, opened, signal, await storedPlanFindings(ports.runStore));
+}
+
+/** Whether the facts may be different some seconds later: a machine seems too overloaded to answer, or the virtual IP may have moved while they were read. */
+function mayPass(view: View): boolean {
+  return isSilentForLoad(view) || (observeEndpoint(view)?.holders.length ?? 0) > 1;
 }
 
 /** Plans an apply, which shows the differences from cluster.yaml. If the planner throws, the facts are still worth a report. */

@@ -54,17 +54,20 @@ function missingEtcd(times: number): (ports: Ports) => Ports {
 }
 
 /** Lets the endpoint lead cp-1 this many times to an API server that is not ready. */
-function misled(times: number): (ports: Ports) => Ports {
+const misled = (times: number) => answering('probe-endpoint', 'not-ready\n', times);
+
+/** Lets cp-1 give this answer to a command so many times. */
+function answering(command: string, stdout: string, times: number): (ports: Ports) => Ports {
   let left = times;
   return (ports) => {
     const machine = ports.machines.get(hostId('cp-1'));
     if (machine === undefined) throw new Error('no cp-1');
     const runAll: ReadHost['runAll'] = async (commands, signal) => {
       const results = await machine.read.runAll(commands, signal);
-      const asked = commands.findIndex(({ builder }) => builder === 'probe-endpoint');
+      const asked = commands.findIndex(({ builder }) => builder === command);
       if (asked < 0 || left === 0) return results;
       left -= 1;
-      return results.with(asked, { exitCode: 0, stdout: 'not-ready\n', stderr: '' });
+      return results.with(asked, { exitCode: 0, stdout, stderr: '' });
     };
     const machines = new Map(ports.machines).set(machine.read.id, { ...machine, read: { ...machine.read, runAll } });
     return { ...ports, machines };
@@ -79,6 +82,15 @@ describe('status', () => {
       expect(await statusOf(await runningCluster(of, 1), undefined, of)).toMatchObject({ healthy: true, findings: [] });
     },
   );
+
+  it.each([
+    [1, []],
+    [1000, ['status.virtual-ip']],
+  ])('reports the virtual IP on two machines only if it stays there: %i readings', async (times, codes) => {
+    const of = shapeOf('stacked-3+1@services', 'preinstalled');
+    const holds = answering('load-balancer-state', 'address=eth0|10.77.0.11/24\naddress=eth0|10.77.0.100/32\n', times);
+    expect((await statusOf(await runningCluster(of, 1), holds, of)).codes).toEqual(codes);
+  });
 
   it('asks once more when an election came between', async () => {
     const report = await statusOf(await runningCluster(shape, 1), losingItsLeader(3));
