@@ -34,7 +34,8 @@ export async function saveBefore(
   try {
     return { file: (await createBackup(context, { ...request, out, force: false }, signal)).file, isWayBack };
   } catch (error) {
-    if (error instanceof KeelsonError && error.code === 'backup.member') return null;
+    // Data that has returned is in use, and its advice promises to save it.
+    if (error instanceof KeelsonError && error.code === 'backup.member' && returnedData(view) === null) return null;
     throw error;
   }
 }
