@@ -76,7 +76,7 @@ export const changeCodes = {
   'leave.not-dead': {
     exit: 5,
     when: 'A machine was removed from cluster.yaml, and keelson cannot log in to it to clean it up. keelson does not treat the machine as dead, because it still seems to be running.',
-    ...advise`Make SSH to the machine work again, so that keelson can remove its files. If the machine has just lost power, ${runAgain} in a minute: Kubernetes has noticed by then.`,
+    ...advise`Make SSH to the machine work again, so that keelson can remove its files. If that is impossible, switch the machine off. If it has just lost power, ${runAgain} in a minute: Kubernetes has noticed by then.`,
   },
   'leave.still-member': {
     exit: 5,

@@ -1,10 +1,12 @@
 import { join } from 'node:path';
 import type { Ports } from '../../engine/types.ts';
 import type { View } from '../../facts/types.ts';
+import { advise, putHostBack, run, runAgain } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { MemberStatus } from '../../ports/etcd-admin.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
+import { holdsData } from '../../state/etcd/new-member.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { survivorEndpoint } from '../../steps/etcd/survivor.ts';
 import { backupIdentity } from '../../vault/backup.ts';
@@ -33,19 +35,26 @@ export function refuseQuorum(view: View): void {
   );
 }
 
-/** Returns the member with the most recent Raft log. It queries the temporary etcd processes that run on copies of the members' data. */
+/** Returns the member with the most recent Raft log. It asks the temporary etcd processes on the copies of the members' data. Rejects if none answers. */
 export async function latestMember(
   ports: Pick<Ports, 'etcd'>,
   view: View,
   signal: AbortSignal,
-): Promise<{ host: HostId; status: MemberStatus } | undefined> {
+): Promise<{ host: HostId; status: MemberStatus }> {
   const asked = view.desired.members.filter(({ host }) => !isUnreachable(view, host));
   const found = await Promise.all(
     asked.map(async ({ host }) => ({ host, status: await ports.etcd.status(survivorEndpoint(host), signal) })),
   );
-  return found
+  const [best] = found
     .flatMap(({ host, status }) => (status.is === 'ok' ? [{ host, status: status.value }] : []))
-    .toSorted((a, b) => laterLog(a.status, b.status))[0];
+    .toSorted((a, b) => laterLog(a.status, b.status));
+  if (best !== undefined) return best;
+  const unlisted = view.desired.leaving.find(({ host }) => !isUnreachable(view, host) && holdsData(view, host));
+  const advice =
+    unlisted === undefined
+      ? advise`Only a backup can bring the data back: ${run('restore', 'FILE')}.`
+      : advise`${putHostBack(unlisted.host)}, then ${runAgain}: that machine still has data.`;
+  throw new KeelsonError('backup.member', 'no machine in cluster.yaml has readable etcd data', advice);
 }
 
 /**
@@ -71,7 +80,6 @@ export async function backupFromMember(
       },
     );
   const best = await latestMember(ports, view, signal);
-  if (best === undefined) throw new KeelsonError('backup.member', 'no machine has readable etcd data');
   const endpoint = survivorEndpoint(best.host);
   const read = await ports.etcd.get(endpoint, 'keelson/cluster', signal, { linearizable: false });
   const snapshot = await ports.etcd.snapshot(endpoint, signal);

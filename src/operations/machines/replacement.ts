@@ -103,7 +103,8 @@ async function mayGo(vault: Vault, names: readonly string[]): Promise<void> {
     ({ name, replaced }) => replaced !== true && !names.includes(name),
   );
   const last = inventory.hosts.find(({ name, roles }) => names.includes(name) && roles.includes('control-plane'));
-  if (last !== undefined && !stay.some(({ roles }) => roles.includes('control-plane')))
+  // An external etcd keeps the cluster's data, and `apply` creates a control plane for it.
+  if (last !== undefined && !stay.some(({ roles }) => roles.includes('control-plane') || roles.includes('etcd')))
     throw new KeelsonError(
       'leave.last-control-plane',
       `--replace ${last.name}: it is the last control plane, so its replacement would have no cluster to join`,

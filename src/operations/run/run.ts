@@ -222,7 +222,7 @@ export async function runPlan(
 async function recorded({ vault }: Ports, view: View, { kind }: Intent): Promise<View> {
   const isOpen = view.facts.vault.is === 'known' && view.facts.vault.value.is === 'open';
   if (!isOpen || (kind !== 'apply' && kind !== 'rotate' && kind !== 'restore')) return view;
-  return recordSecurityFlags(vault, kind === 'apply' ? await recordJoining(vault, view) : view);
+  return recordSecurityFlags(vault, kind === 'rotate' ? view : await recordJoining(vault, view));
 }
 
 /**

@@ -14,6 +14,7 @@ import {
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
+import { joinWords } from '../../model/text.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { holdsData, voters } from '../../state/etcd/new-member.ts';
 import { restoredOn } from '../../state/etcd/restored-on.ts';
@@ -36,8 +37,11 @@ export const unreachableHosts: PlanRefusal = (view, { kind }) => {
       whyUnusable(view, host) ??
       finding(fact.code ?? 'safety.unknown-fact', 'error', fact.because, { host, action: fact.action });
     if (fact.code !== 'host.unreachable') return [found];
-    if (!founded)
-      return [{ ...found, ...advise`${found} keelson creates a cluster only when it can reach all machines.` }];
+    if (!founded) {
+      const gone =
+        desired.cluster.seed === null ? '' : advise` ${ifLost(host)}, ${removeHost(host, 'it')}, and ${runAgain}.`;
+      return [{ ...found, ...advise`${found} keelson creates a cluster only when it can reach all machines.${gone}` }];
+    }
     // Users do not expect a refusal when a machine is only temporarily unreachable, so the advice explains the refusal.
     const does =
       kind === 'apply' && downMinority(view).length > 0
@@ -55,10 +59,13 @@ export const readOnlyHosts: PlanRefusal = (view) =>
     return found?.code === 'host.read-only' ? [found] : [];
   });
 
-/** Returns the advice for a machine that never comes back, after a space; empty if it depends on other machines that do not answer. */
+/** Returns the advice for a machine that never comes back, after a space; empty if keelson has none. */
 export function ifGone(view: View, host: HostId): Advice | '' {
-  if (!canLeave(view, host)) return withoutMember(view, host);
   const replace = run('hosts', 'trust', '--replace', host);
+  if (!canLeave(view, host))
+    return view.desired.members.some((member) => member.host === host)
+      ? withoutMember(view, host)
+      : advise` ${ifLost(host)}, ${replaceMachine(host)}, ${replace}, and ${run('apply')}.`;
   if (needsAnother(view, host))
     return advise` ${ifLost(host)}, ${replaceMachine(host)}: write its address into cluster.yaml, and ${replace}. Or list it under another name. It joins first, and then the upgrade goes on.`;
   const removal = advise` ${ifLost(host)}, ${removeHost(host, 'it')}, and ${run('apply')}.`;
@@ -69,12 +76,19 @@ export function ifGone(view: View, host: HostId): Advice | '' {
 function withoutMember(view: View, host: HostId): Advice | '' {
   const { members, leaving } = view.desired;
   const others = members.filter((member) => member.host !== host);
-  if (others.length === members.length || others.some((member) => isUnreachable(view, member.host))) return '';
+  const silent = others.map((member) => member.host).filter((other) => isUnreachable(view, other));
+  const also = silent.length === 0 ? '' : `, and ${joinWords(silent)} too`;
   const [stays] = leaving.filter((one) => one.member !== null && !isUnreachable(view, one.host));
-  if (stays !== undefined && servesReads(view))
+  if (stays !== undefined && silent.length === 0 && servesReads(view))
     return advise` ${ifLost(host)}, ${putHostBack(stays.host)}, ${removeHost(host)}, and ${run('apply')}.`;
+  // The silent members still run if etcd has its quorum.
+  if (silent.length > 0 && servesReads(view)) return '';
+  const destroyed = [host, ...silent].flatMap((name) => ['--destroyed', name]);
   if (others.some((member) => holdsData(view, member.host)))
-    return advise` ${ifLost(host)}, ${run('restore', '--from-member', '--destroyed', host)}.`;
+    return advise` ${ifLost(host)}${also}, ${run('restore', '--from-member', ...destroyed)}.`;
+  // If no member answers, the fault is more likely on this computer. So the advice drops no host keys.
+  if (silent.length > 0)
+    return advise` ${ifLost(host)}${also}, ${replaceMachine(host)} and of each other one, and ${run('restore', 'FILE')}.`;
   return advise` ${ifLost(host)}, ${replaceMachine(host)}, ${run('hosts', 'trust', '--replace-all')}, and ${run('restore', 'FILE')}.`;
 }
 
@@ -112,7 +126,8 @@ function canLeave(view: View, host: HostId): boolean {
   const isThere = (one: HostId): boolean => facts.hosts.get(one)?.machine.is === 'known';
   // etcd needs its quorum to remove a member. After a restore, one member is a quorum.
   if (members.some((member) => member.host === host)) {
-    const isRestored = servesReads(view) && restoredOn(view) !== undefined;
+    const on = restoredOn(view);
+    const isRestored = on !== undefined && (servesReads(view) || (isThere(on) && holdsData(view, on)));
     return isRestored || members.filter((member) => isThere(member.host)).length * 2 > members.length;
   }
   if (!nodes.some((one) => one.host === host)) {

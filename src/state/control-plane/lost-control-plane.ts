@@ -29,7 +29,7 @@ export function joinsOrLeaves(view: View): boolean {
   const { nodes, leaving, away } = view.desired;
   const first = replacements(view);
   const joins = nodes.some(({ host }) => !first.includes(host) && (!isKnown(view, host) || hasToJoinAgain(view, host)));
-  return (
-    joins || away.some(({ id }) => hasToJoinAgain(view, id)) || leaving.some(({ host }) => !isUnreachable(view, host))
-  );
+  // A worker that is only postponed joins in the next plan. One that keelson cannot change delays nobody.
+  const rejoins = away.some(({ id, why }) => why?.code === 'upgrade.unhealthy' && hasToJoinAgain(view, id));
+  return joins || rejoins || leaving.some(({ host }) => !isUnreachable(view, host));
 }

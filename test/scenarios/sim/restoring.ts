@@ -229,9 +229,8 @@ export class Restores {
           return data === undefined ? [] : sim.etcd.raft.acknowledgedIn(data).map(({ key }) => key);
         });
         const made = { clusterUid: sim.vault.identity?.clusterUid ?? '', createdAt: sim.clock.now().toISOString() };
-        const backup =
-          best && (await readFrom(ports, view, survivorEndpoint(best.host), { ...made, member: best.host }));
-        if (!backup) throw new KeelsonError('backup.member', 'no machine has readable etcd data');
+        const backup = await readFrom(ports, view, survivorEndpoint(best.host), { ...made, member: best.host });
+        if (!backup) throw new KeelsonError('backup.member', `keelson cannot read the copy on ${best.host}`);
         this.#saved = { backup, keys: [...new Set(keys)].filter((key) => !/^(?: |keelson)/.test(key)) };
         const { bytes, member = '', ...note } = backup;
         return { ...note, member, etcdClusterId: null, kubernetesVersion: '', sizeBytes: bytes, databaseBytes: bytes };

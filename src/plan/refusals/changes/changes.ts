@@ -35,6 +35,8 @@ export const changes: PlanRefusal = (view) => {
   for (const { id: host } of desired.machines) {
     const record = factIfKnown(facts, host, 'record');
     if (record?.is !== 'record' || record.record.clusterName === desired.cluster.name) continue;
+    // `ownership` reports a machine of another cluster.
+    if (record.record.clusterUid !== desired.cluster.uid) continue;
     found.push(
       refusal(
         'change.name',

@@ -51,7 +51,7 @@ export const endpointChanges: PlanRefusal = (view) => {
     return [takenAddress, otherFamily, lostName, endpointBehindProxy, ciliumUsesOldEndpoint, nodesStay].flatMap(
       (refuse) => refuse(view),
     );
-  const action = 'Finish it with the old spec.controlPlane, and set the endpoint afterwards.';
+  const action = `Finish it with the old spec.controlPlane${running ? `, whose endpoint is ${running}` : ''}, and set the endpoint afterwards.`;
   return [refused(`a cluster cannot get an endpoint during ${other}`, action)];
 };
 

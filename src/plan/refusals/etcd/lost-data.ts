@@ -1,5 +1,6 @@
 import type { Member } from '../../../desired/types.ts';
 import type { View } from '../../../facts/types.ts';
+import { advise, run } from '../../../model/advice.ts';
 import type { ErrorCode } from '../../../model/codes.ts';
 import { type Finding, finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
@@ -57,7 +58,7 @@ interface Losses {
 /** Returns a refusal if no machine has etcd data in its data directory; otherwise null. */
 function totalLoss(view: View, { members, gone, aside, former }: Losses): Finding | null {
   // The data is not lost while a member that is being removed still has it. The other members can rejoin the cluster through that member.
-  if (former.some(({ host }) => holdsData(view, host)) || gone.length < members.length) return null;
+  if (former.some(({ host }) => hasOurData(view, host)) || gone.length < members.length) return null;
   const moved = members.length > 0 ? aside : former.filter(({ host }) => isBetween(view, host));
   if (moved.length > 0) return unfinished('safety.all-data-gone', moved);
   // `members` is empty when cluster.yaml lists none of etcd's existing members. In that case the data counts as lost only if every machine in `former` answers
@@ -83,9 +84,11 @@ function withoutQuorum(view: View, losses: Losses): Finding[] {
   // If no member in cluster.yaml has lost its data (`gone` is empty), the refusals name the leaving members that have lost theirs. Those members still count
   // towards the quorum.
   const lost = gone.length > 0 ? gone : all.filter(({ host }) => emptied.includes(host) && !isUnreachable(view, host));
+  const source = all.some(({ host }) => hasOurData(view, host)) ? '--from-member' : 'FILE';
+  const restore = advise`First check whether the disk is simply not mounted. If the data is lost, do not start the member, and ${run('restore', source)}.`;
   return lost.map(({ host }) => {
     const message = `${host} has lost etcd’s data in ${view.desired.config.spec.etcd.dataDir}: keelson does not start this member again, and can replace it only when the others have a quorum`;
-    return { ...refusal('safety.data-gone', message, host), ...listAgain(view, losses) };
+    return { ...refusal('safety.data-gone', message, host), ...restore, ...listAgain(view, losses) };
   });
 }
 
@@ -94,12 +97,17 @@ function withoutQuorum(view: View, losses: Losses): Finding[] {
  * repairs only machines that cluster.yaml lists.
  */
 function listAgain(view: View, { members, gone, former }: Losses): { action?: string } {
-  const held = former.filter(({ host }) => holdsData(view, host) && memberHealth(view, host) !== null);
+  const held = former.filter(({ host }) => hasOurData(view, host) && memberHealth(view, host) !== null);
   const kept = members.length - gone.length;
   const isRestored = held.some(({ host }) => host === restoredOn(view));
   const helps = isRestored || (held.length > 0 && kept + held.length >= quorumOf(members.length + former.length));
   const action = `Put ${joinWords(held.map(({ host }) => host))} back into cluster.yaml, and run keelson apply. When etcd works, keelson apply can remove machines.`;
   return helps ? { action } : {};
+}
+
+/** A machine that belongs to another cluster by now counts as unreachable, and its data is that cluster's. */
+function hasOurData(view: View, host: HostId): boolean {
+  return holdsData(view, host) && !isUnreachable(view, host);
 }
 
 function isEmpty({ facts }: View, host: HostId): boolean {

@@ -1,6 +1,6 @@
 import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
-import { advise, ifReinstalled, run } from '../../../model/advice.ts';
+import { advise, ifReinstalled, removeHost, run } from '../../../model/advice.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { factIfKnown } from '../../../state/fact.ts';
@@ -29,10 +29,15 @@ export function ownershipOf(view: View, host: HostId): Finding[] {
     ];
   const { record } = facts.record.value;
   const whose = `cluster ${record.clusterName} (${record.clusterUid})`;
-  if (cluster.uid === null)
-    return [
-      refusal('safety.vault-lost', `${host} belongs to ${whose}, but no vault here belongs to that cluster`, host),
-    ];
+  if (cluster.uid === null) {
+    const lost = refusal(
+      'safety.vault-lost',
+      `${host} belongs to ${whose}, but no vault here belongs to that cluster`,
+      host,
+    );
+    if (record.clusterName === cluster.name) return [lost];
+    return [{ ...lost, ...advise`If you do not mean that cluster, ${removeHost(host)}. Otherwise: ${lost}` }];
+  }
   if (record.clusterUid !== cluster.uid)
     return [
       refusal('safety.foreign-host', `${host} belongs to ${whose}, not to ${cluster.name} (${cluster.uid})`, host),

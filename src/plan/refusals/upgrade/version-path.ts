@@ -104,7 +104,9 @@ export function versionPath(view: View): readonly Finding[] {
   }
   if (minors < 0 && !isWayOpen(view, to)) {
     const saved = `${savedBeforeUpgrade(view.desired.cluster.name, from)}TIME.backup`;
-    const action = `Put ${from} back into cluster.yaml. The only way to ${to} loses all data since the upgrade: keelson restore of the oldest file ${saved} beside cluster.yaml, as docs/guides/upgrading.md describes under "Rollback".`;
+    // A colleague's upgrade is missing in both cluster.yaml and the vault.
+    const first = isSameMinor(recorded, to) ? 'First check whether your cluster.yaml and vault are out of date. ' : '';
+    const action = `${first}Put ${from} back into cluster.yaml. The only way to ${to} loses all data since the upgrade: keelson restore of the oldest file ${saved} beside cluster.yaml, as docs/guides/upgrading.md describes under "Rollback".`;
     const message = `all control planes have ${from}, and their data may no longer be compatible with ${to}`;
     return [{ ...refusal('change.kubernetes-version', message), action }];
   }

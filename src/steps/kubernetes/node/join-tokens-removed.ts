@@ -2,6 +2,7 @@ import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
 import { liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
+import { downMinority } from '../../../state/minority.ts';
 import { verdictFor } from '../../lib/compare.ts';
 import { defineStep, type StepVerdict } from '../../lib/types.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
@@ -43,5 +44,7 @@ export const joinTokensRemoved = defineStep({
 export function hasPendingJoins(view: View): boolean {
   const { nodes } = view.desired;
   if (liveCluster(view) === null) return !wasEverComplete(view) && nodes.length > 1;
-  return nodes.some(({ name }) => liveNodeNamed(view, name) === undefined);
+  const missing = nodes.filter(({ name }) => liveNodeNamed(view, name) === undefined);
+  // Only workers join while a minority of the other machines is down.
+  return missing.some(({ role }) => role === 'worker' || downMinority(view).length === 0);
 }

@@ -4,6 +4,7 @@ import type { View } from '../../../../facts/types.ts';
 import type { HostId } from '../../../../model/ids.ts';
 import { isInUse } from '../../../../state/cluster-complete.ts';
 import { replacements } from '../../../../state/control-plane/lost-control-plane.ts';
+import { restoredOn } from '../../../../state/etcd/restored-on.ts';
 import { appliedLast, isKnown } from '../../../../state/last-applied.ts';
 import { endpointChange } from '../../../../state/network/endpoint-change.ts';
 import { isRelocating, moveOf } from '../../../../state/network/relocation.ts';
@@ -42,6 +43,8 @@ export function installBalancer(
   const placed = configureBalancers(view, begin, add);
   // The endpoint is not tested yet, because the load balancer's static pods run only after `kubeadm init` has started the kubelet.
   if (loadBalancer?.runs.as === 'static-pod') return placed;
+  // After a restore the API servers start first, and the next plan tests the endpoint before any join.
+  if (restoredOn(view) !== undefined && situationOf(view).api === 'silent') return placed;
   const why = 'an endpoint that does not answer would hang every join';
   return endpointWatchers(view.desired).map((on) =>
     add(controlPlaneEndpoint, on, [...placed, keys], why, { state: 'open' }),
