@@ -36,6 +36,13 @@ export function installSoftware(machine: SimMachine, software: Software, kuberne
   if (software.source === 'bundle') machine.registry = false;
 }
 
+/** Installs one of the distribution's packages, as a user does with apt-get. */
+export function installByHand(machine: SimMachine, name: string, wallMs: number): void {
+  const version = new Map(Object.entries(VERSIONS)).get(name);
+  if (version === undefined) throw new Error(`the simulation has no package ${name}`);
+  installPackage(machine, name, version, wallMs);
+}
+
 /** Registers the files of a bundle by their hashes, so that the machine recognises them as programs or images. Files of earlier bundles stay registered. */
 export function learnArtefacts(machine: SimMachine, software: Software): void {
   const bundle = bundleIn(software);

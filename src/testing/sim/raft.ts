@@ -89,6 +89,12 @@ export class SimRaft {
     return data !== undefined && !isLearner(data) && this.leaderFor(host) !== null;
   }
 
+  /** Returns the members that would win an election now. */
+  candidates(): HostId[] {
+    const running = this.#world.running();
+    return [...running].filter(([host, data]) => this.#wouldWin(host, data, running)).map(([host]) => host);
+  }
+
   /** Returns the leader as this voter or learner sees it; null when it sees none. The leader sees itself. */
   leaderFor(host: HostId): HostId | null {
     const running = this.#world.running();

@@ -1,3 +1,4 @@
+import type { StatusReport } from '../../../src/operations/report-types.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import { endedCertificates } from '../sim/ageing.ts';
 import { fresh } from '../sim/commands.ts';
@@ -9,15 +10,19 @@ const DAY_MS = 86_400_000;
 const RIGHTLY = /^(?:status\.virtual-ip|backup\.(?:late|failed|future))$/;
 const never = new AbortController().signal;
 
+/** Runs `keelson status`. */
+export function statusOf({ sim, shape, mutation }: Life): Promise<StatusReport> {
+  const { ports, exit } = fresh(sim, sim.desk, mutation);
+  return sim.clock.drive(readStatus({ subject: subjectOf(shape), ports }, never).finally(exit), DAY_MS);
+}
+
 /**
  * Checks what `keelson status` says. It never calls a cluster healthy whose certificates have ended, or whose last backup is a day old. `isWell` says that it has
  * no reason to complain of anything else.
  */
 export async function checkStatus(life: Life, isWell: boolean): Promise<void> {
-  const { sim, shape, mutation } = life;
-  const { ports, exit } = fresh(sim, sim.desk, mutation);
-  const { healthy, findings } = await sim.clock.drive(readStatus({ subject: subjectOf(shape), ports }, never), DAY_MS);
-  exit();
+  const { sim, shape } = life;
+  const { healthy, findings } = await statusOf(life);
   const ended = endedCertificates(sim);
   const since = life.backsUpSince === null ? null : Math.max(life.backsUpSince, life.timers.lastBackupMs ?? 0);
   // `status` expects backups only while cluster.yaml asks for them.

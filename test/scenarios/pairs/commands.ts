@@ -6,8 +6,8 @@ import { preview } from '../../../src/operations/apply.ts';
 import { recordReplaced } from '../../../src/operations/machines/replacement.ts';
 import { type RotatedName, rotate } from '../../../src/operations/rotate.ts';
 import { planOf } from '../../../src/operations/run/run.ts';
-import { readStatus } from '../../../src/operations/status/status.ts';
 import type { Life } from '../life/life.ts';
+import { statusOf } from '../life/status.ts';
 import { type Applied, reported } from '../sim/apply.ts';
 import { fresh, noted, type Process, releaseLock, runOne } from '../sim/commands.ts';
 import { recover } from '../sim/recovering.ts';
@@ -16,7 +16,6 @@ import { policy, subjectOf } from '../sim/world.ts';
 
 const HOURS = 12 * 3_600_000;
 const DONE = { is: 'done' } as const;
-const never = new AbortController().signal;
 
 interface Given {
   life: Life;
@@ -84,10 +83,9 @@ export async function keelson(life: Life, args: readonly string[], event: Given[
 }
 
 /** Runs `keelson status`, and returns its errors and warnings, the headline first. The cluster is healthy without errors. */
-export async function complaints({ sim, shape, mutation }: Life): Promise<readonly Finding[]> {
-  const { ports, exit } = fresh(sim, sim.desk, mutation);
-  const status = readStatus({ subject: subjectOf(shape), ports }, never).finally(exit);
-  const { healthy, findings } = await sim.clock.drive(status, HOURS);
+export async function complaints(life: Life): Promise<readonly Finding[]> {
+  const { sim } = life;
+  const { healthy, findings } = await statusOf(life);
   const errors = findings.filter(({ severity }) => severity === 'error');
   if (!healthy && errors.length === 0) sim.violate('status-tells', 'the cluster is not healthy, and no error says why');
   return findings.filter(({ severity }) => severity !== 'info');

@@ -1,0 +1,134 @@
+import { expect, it } from 'vitest';
+import { recordReplaced } from '../../../src/operations/machines/replacement.ts';
+import { runningCluster } from '../sim/founded.ts';
+import { type Shape, shapeOf } from '../sim/world.ts';
+import { liveAsTold } from './play.ts';
+import {
+  aMinute,
+  applies,
+  colleague,
+  days,
+  destroy,
+  edits,
+  type Found,
+  givenAway,
+  reset,
+  restores,
+  strikes,
+  wipe,
+} from './told.ts';
+
+// The shortest lives in which the advice has led nowhere.
+
+const of = (text: string): Shape => shapeOf(text, 'preinstalled');
+const older = (text: string): Shape => ({ ...shapeOf(text, 'packages'), version: 'v1.35.4' });
+const upgrade = edits({ version: 'v1.36.3' });
+const twoLost = [destroy('cp-1'), destroy('cp-2')];
+
+const found: readonly Found[] = [
+  { what: 'two of three control planes are permanently lost', shape: of('stacked-3+1'), events: twoLost },
+  { what: 'two of three members lose their data', shape: of('3'), events: [wipe('etcd-1'), wipe('etcd-2')] },
+  {
+    what: 'the last member restarts without a quorum, and cluster.yaml no longer lists the lost ones',
+    shape: of('stacked-3+1'),
+    events: [
+      ...twoLost,
+      strikes({ is: 'power-off', host: 'cp-0', backMs: 10_000 }),
+      aMinute,
+      edits({ replaces: ['cp-1', 'cp-2'] }),
+    ],
+  },
+  {
+    what: 'the only data is on a machine that cluster.yaml no longer lists',
+    shape: of('stacked-3+1'),
+    events: [...twoLost, edits({ replaces: ['cp-0', 'cp-1', 'cp-2'] })],
+  },
+  {
+    what: 'three of five members are lost during a move',
+    shape: of('5'),
+    events: [
+      edits({ changes: 'the network of all machines' }),
+      givenAway('etcd-3'),
+      destroy('etcd-4'),
+      destroy('etcd-0'),
+    ],
+  },
+  {
+    what: 'a worker is permanently lost together with all data',
+    shape: of('stacked-1+1'),
+    events: [destroy('worker-0'), destroy('cp-0')],
+  },
+  {
+    what: 'a restore has given the API servers a new member, which is then taken out of cluster.yaml',
+    shape: of('external-3+2+1@kube-vip'),
+    events: [
+      { is: 'split', near: ['cp-0', 'worker-0', 'etcd-0', 'etcd-1'], ms: 2_000_000 },
+      edits({ replaces: ['etcd-2'] }),
+      { ...restores, file: 'the-first.backup' },
+      wipe('etcd-0'),
+      edits({ replaces: ['etcd-0', 'etcd-1', 'etcd-3'] }),
+    ],
+  },
+  {
+    what: 'somebody deletes the Node of a control plane that is permanently lost',
+    shape: of('stacked-3+1'),
+    events: [destroy('cp-2'), strikes({ is: 'kubectl', verb: 'delete node', host: 'cp-2' })],
+  },
+  {
+    what: 'a new worker belongs to another cluster when an upgrade begins',
+    shape: older('stacked-1+1'),
+    events: [edits({ adds: 'worker' }), givenAway('worker-1'), upgrade],
+  },
+  {
+    what: 'a machine of a new cluster belongs to another cluster',
+    shape: of('stacked-3+1'),
+    isNew: true,
+    events: [givenAway('cp-2')],
+  },
+  {
+    what: 'a checkout is from before a new endpoint and an unfinished upgrade',
+    shape: older('external-1+1+1'),
+    events: [
+      edits({ changes: 'the address of the endpoint' }),
+      applies,
+      upgrade,
+      { ...applies, except: ['worker-0'] },
+      colleague('desk-2'),
+    ],
+  },
+  {
+    what: 'the only control plane of an external etcd is lost',
+    shape: of('external-3+1+1'),
+    events: [destroy('cp-0')],
+  },
+  { what: 'a load balancer belongs to another cluster', shape: of('stacked-3+1@hosts:2'), events: [givenAway('lb-0')] },
+  {
+    what: 'the only restored member belongs to another cluster',
+    shape: of('stacked-3+1'),
+    events: [restores, givenAway('cp-0')],
+  },
+  {
+    what: 'the certificates of the only restored member expire, and the others are lost',
+    shape: of('stacked-3+1'),
+    events: [restores, ...twoLost, days(370)],
+  },
+  {
+    what: 'a restore meets a new endpoint and a control plane that was reset',
+    shape: of('stacked-3+1@hosts:2'),
+    events: [edits({ changes: 'the address of the endpoint' }), wipe('cp-2'), reset('cp-0')],
+  },
+];
+
+it('the only control plane can be replaced if an external etcd has the data', async () => {
+  const replaces = async (text: string) => {
+    const sim = await runningCluster(of(text), 1);
+    return sim.clock.drive(recordReplaced(sim.process().ports.vault, ['cp-0']));
+  };
+  await expect(replaces('external-3+1+1')).resolves.toBeUndefined();
+  await expect(replaces('stacked-1+1')).rejects.toMatchObject({ code: 'leave.last-control-plane' });
+});
+
+it.each(found)('$what', async ({ shape, isNew = false, events }) => {
+  const { violations, events: played } = await liveAsTold({ seed: 1, shape, isNew }, events);
+  expect([violations, played]).toEqual([[], events]);
+});
