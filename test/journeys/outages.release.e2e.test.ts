@@ -2,6 +2,7 @@ import { createNodes } from '../e2e/nodes.ts';
 import { journey } from './journey.ts';
 import { expiryCase, renewalCase } from './outages/certificates.ts';
 import { lostDataCase } from './outages/data.ts';
+import { returningDiskCase } from './outages/returning-disk.ts';
 import { configureGracePeriod, workerCases } from './outages/worker.ts';
 
 // The only control plane has a stacked etcd and one worker. The cluster loses a Node, a machine, its certificates, its vault and its data.
@@ -20,4 +21,5 @@ journey(create, [
   ...workerCases,
   expiryCase,
   lostDataCase,
+  returningDiskCase,
 ]);

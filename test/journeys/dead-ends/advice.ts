@@ -26,9 +26,9 @@ export async function endsWith(
 
 /** Writes an object by which a case can tell which data etcd serves. */
 export async function mark(cluster: TestCluster, name: string): Promise<void> {
-  await kubectl(cluster.machine('cp-1'), 'create', 'configmap', name);
+  await kubectl(cluster.machine('cp-0'), 'create', 'configmap', name);
 }
 
 export async function hasMark(cluster: TestCluster, name: string): Promise<boolean> {
-  return (await kubectl(cluster.machine('cp-1'), 'get', 'configmap', name, '--ignore-not-found')) !== '';
+  return (await kubectl(cluster.machine('cp-0'), 'get', 'configmap', name, '--ignore-not-found')) !== '';
 }

@@ -2,16 +2,17 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { moveToAnotherNetwork } from '../../../lab/relocation.ts';
 import { survivesOutage } from '../../e2e/in-use/index.ts';
+import { kubectl } from '../../e2e/nodes.ts';
 import type { Case } from '../journey.ts';
-import { APPLY, endsWith, hasMark, mark, statusAdvises } from './advice.ts';
+import { settled } from '../settled.ts';
+import { APPLY, CONFIRMED, endsWith, hasMark, mark, statusAdvises } from './advice.ts';
 
 /** The backup from before the move. */
-export const BACKUP = 'before-move.backup';
+const BACKUP = 'before-move.backup';
 
 export const moveCases: readonly Case[] = [
   {
-    name: 'all machines move to another network while a worker is off, and it follows later',
-    needed: true,
+    name: 'all machines move to another network while a worker is off, which follows later; then a backup from before the move is restored',
     run: (cluster) =>
       survivesOutage(cluster, async () => {
         const prefix = () => cluster.lab.gateway.replace(/\d+$/, '');
@@ -27,7 +28,15 @@ export const moveCases: readonly Case[] = [
         expect(await hasMark(cluster, 'after-backup')).toBe(true);
 
         await cluster.machine('worker-0').boot();
+        await statusAdvises(cluster, 'change.address', 'Run keelson apply');
         await cluster.keelsonEnds(0, APPLY);
+        await settled(cluster);
+
+        await cluster.keelsonEnds(0, ['restore', BACKUP, ...CONFIRMED]);
+        expect(await hasMark(cluster, 'after-backup')).toBe(false);
+        const addresses = 'jsonpath={.items[*].status.addresses[?(@.type=="InternalIP")].address}';
+        const known = await kubectl(cluster.machine('cp-0'), 'get', 'nodes', '-o', addresses);
+        expect(new Set(known.split(' '))).toEqual(new Set(cluster.machines().map(({ address }) => address)));
       }),
   },
 ];
