@@ -237,7 +237,7 @@ export const componentCodes = {
     exit: 1,
     when: 'A kubelet does not start with its new settings, or keeps crashing. If it ran before, keelson restores its previous configuration.',
     action:
-      'Correct what the message names, such as a field of spec.kubelet, then run keelson apply again. journalctl -u kubelet on the machine shows more.',
+      'Correct what the message names, such as a field of spec.kubelet, then run keelson apply again. If somebody else has set that field, use the newest cluster.yaml and vault directory. journalctl -u kubelet on the machine shows more.',
   },
   'kubeadm.expired': {
     exit: 5,

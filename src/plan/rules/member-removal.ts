@@ -66,7 +66,7 @@ export function removalProblems(view: View, host: HostId): readonly Finding[] {
  * Returns advice for the case that the quorum needs stopped members that cluster.yaml no longer lists. They must be put back, because `apply` starts only
  * listed members.
  */
-function listAgain(view: View): { action?: string } {
+export function listAgain(view: View): { action?: string } {
   const stopped = view.desired.leaving.filter(
     ({ host, member, replaced }) =>
       member !== null && !replaced && holdsData(view, host) && memberHealth(view, host) !== null,

@@ -11,6 +11,7 @@ import { memberLags } from '../../state/keys/rotation.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import type { PlannedStep, SafetyRule } from '../types.ts';
 import { endsMember } from './ends-member.ts';
+import { listAgain } from './member-removal.ts';
 import { renewsWithoutMinority } from './renews-only.ts';
 
 function etcdGoesOn(step: PlannedStep, view: View): boolean {
@@ -46,7 +47,7 @@ export const quorum: SafetyRule = (step, view) => {
   const found = refusal('safety.quorum', message, step.on);
   // Waiting does not help if etcd has only two members. So the advice is to add a third member.
   const isOfTwo = healthy && stay === 1 && voters(view).length === 2;
-  return [isOfTwo ? { ...found, ...OF_TWO } : found];
+  return [{ ...found, ...(isOfTwo ? OF_TWO : listAgain(view)) }];
 };
 
 const OF_TWO = advise`etcd has two members, and needs both. ${addMember}, and ${runAgain}: it joins first.`;

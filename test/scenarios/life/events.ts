@@ -247,11 +247,11 @@ export function lineOf(event: LifeEvent): string {
  */
 function hasMovedUnseen({ sim, shape }: Life): boolean {
   const serving = sim.etcd.serving();
-  if (serving.some((host) => sim.knows(host))) return false;
+  // The API servers of an external etcd name its members in their manifests.
+  if (shape.nodes?.topology === 'external' || serving.some((host) => sim.knows(host))) return false;
   // A real restore takes longer to begin than unknown members take to elect a leader, after which their API servers show them.
   if (serving.length === 0) return sim.etcd.raft.candidates().some((host) => !sim.knows(host));
-  // The API servers of an external etcd name its members in their manifests.
-  if (shape.nodes?.topology === 'external' || present(sim) !== undefined) return false;
+  if (present(sim) !== undefined) return false;
   const pathsOn = (host: string) => [...(sim.machines.get(hostId(host))?.files.keys() ?? [])];
   return membersOf(shape).some((host) => !pathsOn(host).some((path) => path.includes(BEFORE_RESTORE)));
 }

@@ -72,7 +72,7 @@ const found: readonly Found[] = [
   {
     what: 'somebody deletes the Node of a control plane that is permanently lost',
     shape: of('stacked-3+1'),
-    events: [destroy('cp-2'), strikes({ is: 'kubectl', verb: 'delete node', host: 'cp-2' })],
+    events: [strikes({ is: 'kubectl', verb: 'delete node', host: 'cp-2' }), destroy('cp-2')],
   },
   {
     what: 'a new worker belongs to another cluster when an upgrade begins',
@@ -116,6 +116,11 @@ const found: readonly Found[] = [
     what: 'a restore meets a new endpoint and a control plane that was reset',
     shape: of('stacked-3+1@hosts:2'),
     events: [edits({ changes: 'the address of the endpoint' }), wipe('cp-2'), reset('cp-0')],
+  },
+  {
+    what: 'the certificates of one of two members expire, and it is to leave',
+    shape: of('3'),
+    events: [edits({ removes: 'etcd-2' }), applies, days(370), edits({ removes: 'etcd-1' })],
   },
 ];
 

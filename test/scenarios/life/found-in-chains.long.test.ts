@@ -413,7 +413,12 @@ const found: readonly Found[] = [
   {
     what: 'two control planes are replaced while they still boot after a power cut',
     shape: of('stacked-3+1@services'),
-    events: [{ is: 'power-cut', backMs: 4883 }, { is: 'back-up' }, edits({ replaces: ['cp-1', 'cp-2'] }), applies],
+    events: [
+      { is: 'power-cut', backMs: 4883 },
+      { is: 'back-up' },
+      edits({ replaces: ['cp-1', 'cp-2'] }),
+      inVain(applies),
+    ],
   },
   {
     what: 'encryption is switched on while an external etcd is rebuilt from a backup',

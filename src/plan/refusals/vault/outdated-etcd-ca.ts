@@ -6,6 +6,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { certificatesIn } from '../../../model/trusted.ts';
 import { chainsTo, tryParseCertificate } from '../../../model/x509.ts';
 import { factIfKnown } from '../../../state/fact.ts';
+import { hasOurRecord } from '../../../state/owner.ts';
 
 /** Matches the common name of a CA that a rotation created. The group captures the creation time. */
 const ROTATED = /^etcd-ca-(\d{8}t\d{6})z$/;
@@ -23,7 +24,11 @@ export function outdatedEtcdCa(view: View): Finding[] {
   // signing at the time of the recovery. So an unknown CA counts as newer than the vault only if it was created after the last apply.
   const applied = stampOf(appliedInventory(view)?.appliedAt ?? '');
   const newest = [applied, ...known.map(madeAt)].toSorted().at(-1) ?? '';
-  for (const host of appliedMachines(view)) {
+  // A leaving machine may have missed a rotation, so only a newer CA counts there.
+  const leaving = view.desired.leaving.flatMap(({ host, replaced }) =>
+    !replaced && hasOurRecord(view, host) ? host : [],
+  );
+  for (const host of [...appliedMachines(view), ...leaving]) {
     const files = factIfKnown(view.facts, host, 'files');
     const present = files !== undefined ? certificatesIn(files.text.get(etcdCa.certPath) ?? '') : [];
     const isNewer = present.some((one) => !known.includes(one) && madeAt(one) > newest);
@@ -31,7 +36,7 @@ export function outdatedEtcdCa(view: View): Finding[] {
     const isAhead = isOfOthers || (rotation !== undefined && isOfLaterPass(present, trusted, rotation));
     // An `outright` rotation switches to the new CA without a transition period, and supersedes all older CAs. In that case only a newer CA on the machine
     // shows that the vault is outdated.
-    if (!isNewer && (!isAhead || rotation?.outright === true)) continue;
+    if (!isNewer && (!isAhead || rotation?.outright === true || leaving.includes(host))) continue;
     const message = `${host} trusts etcd CAs that differ from those in this copy of the vault: etcd’s CA was rotated after the copy was made`;
     return [refusal('safety.vault-old', message, host)];
   }
