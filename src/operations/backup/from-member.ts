@@ -35,26 +35,29 @@ export function refuseQuorum(view: View): void {
   );
 }
 
-/** Returns the member with the most recent Raft log. It asks the temporary etcd processes on the copies of the members' data. Rejects if none answers. */
+/** Returns the member with the most recent Raft log. It queries the temporary etcd processes that run on copies of the members' data. */
 export async function latestMember(
   ports: Pick<Ports, 'etcd'>,
   view: View,
   signal: AbortSignal,
-): Promise<{ host: HostId; status: MemberStatus }> {
+): Promise<{ host: HostId; status: MemberStatus } | undefined> {
   const asked = view.desired.members.filter(({ host }) => !isUnreachable(view, host));
   const found = await Promise.all(
     asked.map(async ({ host }) => ({ host, status: await ports.etcd.status(survivorEndpoint(host), signal) })),
   );
-  const [best] = found
+  return found
     .flatMap(({ host, status }) => (status.is === 'ok' ? [{ host, status: status.value }] : []))
-    .toSorted((a, b) => laterLog(a.status, b.status));
-  if (best !== undefined) return best;
+    .toSorted((a, b) => laterLog(a.status, b.status))[0];
+}
+
+/** Returns the error for the case that {@link latestMember} finds no member. */
+export function noReadableData(view: View): KeelsonError {
   const unlisted = view.desired.leaving.find(({ host }) => !isUnreachable(view, host) && holdsData(view, host));
   const advice =
     unlisted === undefined
       ? advise`Only a backup can bring the data back: ${run('restore', 'FILE')}.`
       : advise`${putHostBack(unlisted.host)}, then ${runAgain}: that machine still has data.`;
-  throw new KeelsonError('backup.member', 'no machine in cluster.yaml has readable etcd data', advice);
+  return new KeelsonError('backup.member', 'no machine in cluster.yaml has readable etcd data', advice);
 }
 
 /**
@@ -80,6 +83,7 @@ export async function backupFromMember(
       },
     );
   const best = await latestMember(ports, view, signal);
+  if (best === undefined) throw noReadableData(view);
   const endpoint = survivorEndpoint(best.host);
   const read = await ports.etcd.get(endpoint, 'keelson/cluster', signal, { linearizable: false });
   const snapshot = await ports.etcd.snapshot(endpoint, signal);

@@ -48,7 +48,7 @@ const afterApply: readonly Way[] = [
   [/^change\.kubernetes-version$/, /Put v1\.36\.3 back|spec\.kubernetesVersion/, newerVersion],
   [/^change\.setting$/, /Restore the old value/, withPortInUse],
   [/^change\.setting$/, /Restore the old value/, withOldCgroupDriver],
-  [/^(?:leave\.not-dead|safety\.founding-members)$/, /Put the original members back|hosts trust --replace/, sameNames],
+  [ANY, /Put the original members back/, sameNames],
   [ANY, REMOVAL, withoutDead],
   [/^leave\.not-dead$/, /switch the machine off/, switchesOffGivenAway],
   [ANY, /Otherwise switch \S+ off/, switchesOff],

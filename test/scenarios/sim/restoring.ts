@@ -4,7 +4,7 @@ import { clientEndpoint } from '../../../src/facts/etcd.ts';
 import type { View } from '../../../src/facts/types.ts';
 import { KeelsonError } from '../../../src/model/errors.ts';
 import type { HostId } from '../../../src/model/ids.ts';
-import { latestMember } from '../../../src/operations/backup/from-member.ts';
+import { latestMember, noReadableData } from '../../../src/operations/backup/from-member.ts';
 import type { OperationDeps } from '../../../src/operations/deps.ts';
 import { restore } from '../../../src/operations/restore/restore.ts';
 import { makePlan, type Subject } from '../../../src/operations/run/run.ts';
@@ -224,6 +224,7 @@ export class Restores {
       },
       backupFromMember: async ({ ports }, view) => {
         const best = await latestMember(ports, view, never);
+        if (best === undefined) throw noReadableData(view);
         const keys = [...sim.machines.keys()].flatMap((id) => {
           const data = sim.answers(id) ? sim.etcd.data(id) : undefined;
           return data === undefined ? [] : sim.etcd.raft.acknowledgedIn(data).map(({ key }) => key);

@@ -45,8 +45,8 @@ export const lostQuorum: PlanRefusal<IntentOf<'apply'>> = (view) => {
 };
 
 /**
- * Whether no machine in cluster.yaml can report etcd's member list until there is a quorum: all are new, or their members have moved or restarted. A member that
- * starts without a quorum accepts connections, but answers nothing. All leaving members then count as voters.
+ * Whether no machine in cluster.yaml can report etcd's member list until there is a quorum: all are new, or their members have moved or restarted. A member
+ * that starts without a quorum accepts connections, but answers nothing. All leaving members then count as voters.
  */
 function needsQuorumForList(view: View): boolean {
   if (presentMembers(view).length === 0) return true;
