@@ -39,6 +39,17 @@ const found: readonly Found[] = [
     ],
   },
   {
+    what: 'one of two members restarts, and the other has lost its data and is to leave',
+    shape: of('stacked-3+1'),
+    events: [
+      edits({ removes: 'cp-0' }),
+      applies,
+      strikes({ is: 'power-off', host: 'cp-2', backMs: 600_000 }),
+      wipe('cp-1'),
+      edits({ removes: 'cp-1' }),
+    ],
+  },
+  {
     what: 'the only data is on a machine that cluster.yaml no longer lists',
     shape: of('stacked-3+1'),
     events: [...twoLost, edits({ replaces: ['cp-0', 'cp-1', 'cp-2'] })],

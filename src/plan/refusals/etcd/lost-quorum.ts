@@ -6,10 +6,9 @@ import { quorumOf } from '../../../model/quorum.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { liveCluster } from '../../../state/cluster-view.ts';
 import { lossOf } from '../../../state/etcd/lost-member.ts';
-import { currentLists, memberLists } from '../../../state/etcd/member-lists.ts';
-import { holdsData, presentMembers, voters } from '../../../state/etcd/new-member.ts';
-import { restoredOn } from '../../../state/etcd/restored-on.ts';
-import { needsOldAddresses } from '../../../state/network/relocation.ts';
+import { currentLists } from '../../../state/etcd/member-lists.ts';
+import { holdsData } from '../../../state/etcd/new-member.ts';
+import { possibleVoters } from '../../../state/etcd/possible-voters.ts';
 import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
@@ -22,8 +21,7 @@ import { unlessUnmounted } from './missing-mounts.ts';
 export const lostQuorum: PlanRefusal<IntentOf<'apply'>> = (view) => {
   const { cluster, leaving } = view.desired;
   if (!isBootstrapped(cluster.phase) || currentLists(view).length > 0) return [];
-  const former = leaving.flatMap(({ member }) => (member === null ? [] : [member]));
-  const all = needsQuorumForList(view) ? [...presentMembers(view), ...former] : voters(view);
+  const all = possibleVoters(view);
   const away = all.filter(({ host }) => leaving.some((one) => one.host === host) && isUnreachable(view, host));
   const hasData = ({ host }: Member): boolean =>
     leaving.some((one) => one.host === host) ? holdsData(view, host) : lossOf(view, host) !== 'data';
@@ -43,21 +41,6 @@ export const lostQuorum: PlanRefusal<IntentOf<'apply'>> = (view) => {
       : advise`${putHostBack(unlisted.host)}, and ${run('apply')}. That machine still has etcd’s data.`;
   return unlessUnmounted(view, [{ ...refusal('safety.quorum', message, away[0]?.host), ...advice }]);
 };
-
-/**
- * Whether no machine in cluster.yaml can report etcd's member list until there is a quorum: all are new, or their members have moved or restarted. A member
- * that starts without a quorum accepts connections, but answers nothing. All leaving members then count as voters.
- */
-function needsQuorumForList(view: View): boolean {
-  if (presentMembers(view).length === 0) return true;
-  const { etcd } = view.facts;
-  if (etcd.is !== 'known' || memberLists(view).length > 0 || restoredOn(view) !== undefined) return false;
-  const waits = ({ host }: Member): boolean => {
-    const status = etcd.value.endpoints.get(host)?.status;
-    return status?.is === 'failed' && status.reason === 'timeout';
-  };
-  return needsOldAddresses(view) || presentMembers(view).some(waits);
-}
 
 /** Refuses if the quorum needs leaving members whose machine answers while their etcd does not, as after their certificates have expired. */
 function needsRepair(view: View, able: readonly Member[], quorum: number): Finding[] {
