@@ -178,3 +178,38 @@ it('names the addresses that a load balancer has assigned', () => {
     'The Gateway web had the address 192.0.2.81',
   ]);
 });
+
+it('gives nobody back a role that cluster.yaml has revoked, and names who gets another one', () => {
+  const binding = (name: string, ...subjects: object[]) =>
+    object('RoleBinding', name, {
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      roleRef: { kind: 'ClusterRole', name: 'edit' },
+      subjects,
+    });
+  const account = (namespace: string) => ({ kind: 'ServiceAccount', name: 'robot', namespace });
+  const { objects, notes } = exported([
+    binding('keelson:editors', { kind: 'User', name: 'user:revoked' }),
+    binding('by-hand', { kind: 'Group', name: 'contractors' }, account('ci'), account('shop')),
+    binding('own', account('shop')),
+  ]);
+  expect(objects.map(({ metadata }) => metadata.name)).toEqual(['by-hand', 'own']);
+  expect(notes).toContain('from today’s cluster.yaml, so they are left out: rolebinding/keelson:editors.');
+  expect(notes.match(/^The RoleBinding .*?\./gm)).toEqual([
+    'The RoleBinding by-hand gives the ClusterRole edit to Group contractors and ServiceAccount ci/robot.',
+  ]);
+});
+
+it('names the workloads that stay without pods', () => {
+  const of = (apiVersion: string, kind: string, name: string, spec: object) => object(kind, name, { apiVersion, spec });
+  const { notes } = exported([
+    of('apps/v1', 'Deployment', 'canary', { paused: true, replicas: 1 }),
+    of('apps/v1', 'Deployment', 'web', { replicas: 2 }),
+    of('apps/v1', 'StatefulSet', 'db', { replicas: 0 }),
+    of('batch/v1', 'CronJob', 'report', { suspend: true }),
+    of('batch/v1', 'Job', 'import', { suspend: true }),
+  ]);
+  expect(notes).toContain('get no pods until you run kubectl rollout resume: deployment/canary.');
+  expect(notes).toContain('scaled to zero, and get no pods: statefulset/db.');
+  expect(notes).toContain('suspended, and start no pods: cronjob/report and job/import.');
+  expect(notes).not.toMatch(/web|start again/);
+});

@@ -1,7 +1,10 @@
 import { stringify } from 'yaml';
+import type { KubeObject } from '../../model/kube-object.ts';
+import { grantsIn, subjectText } from '../../model/rbac.ts';
 import { joinWords } from '../../model/text.ts';
 import { yaml11 } from '../../model/yaml-words.ts';
 import { listAll } from '../../ports/kube-list.ts';
+import { bindingNames } from '../../render/rights.ts';
 import type { Context } from '../open/context.ts';
 import { applicable, hasFinished, inOrder, isCustom, isMadeAgain, isSnapshot } from './objects.ts';
 import { controlPlanesOf } from './place.ts';
@@ -12,6 +15,8 @@ import { type LiveVolumes, snapshotNote, sourceOf, withVolume } from './volumes.
 
 /** `kubectl apply` copies an object into an annotation, and all annotations together may have 256 KiB. */
 const ANNOTATION_BYTES = 200 * 1024;
+
+const ROLE_BINDING = 'RoleBinding.rbac.authorization.k8s.io';
 
 export interface BackupExport {
   /** The YAML documents for `kubectl apply`, in order. */
@@ -55,8 +60,10 @@ export function exportOf(
     finished = [],
     restores = [],
     snapshots = [],
+    rights = [],
   } = Object.groupBy(all, (one) => {
     if (isSnapshot(one)) return 'snapshots';
+    if (typeOf(one) === ROLE_BINDING && bindingNames.includes(one.metadata.name)) return 'rights';
     if (isMadeAgain(one, all)) return 'made';
     if (isCustom(one) && one.kind.endsWith('Restore')) return 'restores';
     return hasFinished(one) ? 'finished' : 'kept';
@@ -79,6 +86,8 @@ export function exportOf(
     ...naming('Controllers create these again, so they are left out', counts),
     ...naming('These had finished, and are left out so that they do not run again', finished.map(nameOf)),
     ...naming('These would restore old data again, so they are left out', restores.map(nameOf)),
+    ...naming('keelson apply creates these from today’s cluster.yaml, so they are left out', rights.map(nameOf)),
+    ...kept.flatMap(accessNote),
     ...naming('Objects of these custom kinds lose their status, so their operators may repeat work', [
       ...new Set(kept.filter(isCustom).map(({ kind }) => kind)),
     ]),
@@ -96,7 +105,13 @@ const REMARKS: readonly (readonly [string, (object: Stored) => boolean])[] = [
   ['These were being deleted, so an earlier backup may have more', ({ metadata }) => 'deletionTimestamp' in metadata],
   ['These lose their owner references', ({ metadata }) => 'ownerReferences' in metadata],
   ['These get new tokens', ({ type }) => type === 'kubernetes.io/service-account-token'],
-  ['These had not finished, and start again', (one) => typeOf(one) === 'Job.batch'],
+  ['These had not finished, and start again', (one) => typeOf(one) === 'Job.batch' && !isSuspended(one)],
+  ['These are suspended, and start no pods', isSuspended],
+  [
+    'These are paused, and get no pods until you run kubectl rollout resume',
+    (one) => typeOf(one) === 'Deployment.apps' && mapAt(one, 'spec').paused === true,
+  ],
+  ['These are scaled to zero, and get no pods', (one) => !isCustom(one) && mapAt(one, 'spec').replicas === 0],
   [
     'These keep their node ports, which must still be free',
     (one) => typeOf(one) === 'Service' && itemsOf(mapAt(one, 'spec').ports).some((port) => 'nodePort' in port),
@@ -111,6 +126,23 @@ const REMARKS: readonly (readonly [string, (object: Stored) => boolean])[] = [
   ],
   ['The file has these Secrets unencrypted', (one) => typeOf(one) === 'Secret' && 'data' in applicable(one)],
 ];
+
+function isSuspended(object: Stored): boolean {
+  return typeOf(object).endsWith('Job.batch') && mapAt(object, 'spec').suspend === true;
+}
+
+/** Names those who get a role again, although it may have been revoked since the backup. The namespace's own service accounts come and go with it. */
+function accessNote(object: Stored): readonly string[] {
+  const grants = (typeOf(object) === ROLE_BINDING ? grantsIn(object as unknown as KubeObject) : []).filter(
+    ({ subject, namespace }) => subject.kind !== 'ServiceAccount' || (subject.namespace ?? namespace) !== namespace,
+  );
+  const [first] = grants;
+  if (first === undefined) return [];
+  const who = joinWords(grants.map(subjectText), grants.length);
+  return [
+    `The RoleBinding ${first.binding} gives the ${first.role.kind} ${first.role.name} to ${who}. Remove from it whoever has lost that access since the backup.`,
+  ];
+}
 
 /** Only the status has the addresses that a load balancer has given to a Service, an Ingress or a Gateway. */
 function addressNote(object: Stored): readonly string[] {
