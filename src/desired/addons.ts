@@ -109,3 +109,7 @@ export function addonsOf(
     return { entry, manifests: allStamped(own) };
   });
 }
+
+export function hasUnreadableAddon({ files }: { files: OperatorFiles }): boolean {
+  return files.unusable?.some(({ input }) => input.startsWith('addon-')) === true;
+}

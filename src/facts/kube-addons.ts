@@ -1,6 +1,6 @@
 import { addonNames, isAddonName } from '../config/fields/addons.ts';
 import { identityOf } from '../config/fields/kube-manifests.ts';
-import { ADDON, addonManifests } from '../desired/addons.ts';
+import { ADDON, addonManifests, hasUnreadableAddon } from '../desired/addons.ts';
 import type { Desired } from '../desired/types.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
@@ -78,7 +78,8 @@ async function readLeft(desired: Desired, kube: KubeApi, call: KubeCall): Promis
   const ended = addonNames.filter(
     (name) => there.includes(name) && desired.config.spec.addons?.includes(name) !== true,
   );
-  if (ended.length === 0) return { left: [], kept: [] };
+  // An add-on whose file cannot be read may be the copy of a built-in one, and have the same objects.
+  if (ended.length === 0 || hasUnreadableAddon(desired)) return { left: [], kept: [] };
   const wanted = [...desired.network, ...desired.addons.flatMap(({ manifests }) => manifests)];
   const listed = new Set(wanted.map(({ object }) => identityOf(object)));
   const left: KubeObject[] = [];

@@ -250,6 +250,16 @@ it.each(Object.entries(missing).filter(([, { spec }]) => !spec))(
   },
 );
 
+it('a built-in add-on stays while the file that replaces it is missing', async () => {
+  const site = await siteWith([{ spec: { addons: ['./extra.yaml', 'node-problem-detector'] } }]);
+  expect(await applied(site.sim, shape, site.subject)).toBe('done');
+  const { subject } = await siteWith([{ spec: { addons: ['./extra.yaml', './copy.yaml'] } }]);
+  const { ok, kinds } = await planned({ sim: site.sim, subject });
+  expect([ok, kinds.filter((kind) => kind.startsWith('addons-'))]).toEqual([true, []]);
+  const { subject: without } = await siteWith([]);
+  expect((await planned({ sim: site.sim, subject: without })).kinds).toContain('addons-applied');
+});
+
 it('a join that has waited is finished by the next apply', async () => {
   const site = await siteWith([missing.repository, { workers: 2 }]);
   expect((await ran(site, apply)).error).toMatchObject({

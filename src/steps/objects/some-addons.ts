@@ -1,5 +1,5 @@
 import { isAddonName } from '../../config/fields/addons.ts';
-import type { Addon } from '../../desired/addons.ts';
+import { type Addon, hasUnreadableAddon } from '../../desired/addons.ts';
 import type { View } from '../../facts/types.ts';
 import { OPERATOR } from '../../model/ids.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
@@ -34,9 +34,8 @@ export const addonsReadable = someAddons('addons-readable', 'install the add-ons
 
 /** Whether some add-ons cannot be applied, so that {@link addonsReadable} has to apply the others. */
 export function someAddonsWait(view: View): boolean {
-  const { addons, files } = view.desired;
-  if (files.unusable?.some(({ input }) => input.startsWith('addon-')) === true) return true;
-  return liveCluster(view) !== null && addonRefusal(view, addons) !== null;
+  if (hasUnreadableAddon(view.desired)) return true;
+  return liveCluster(view) !== null && addonRefusal(view, view.desired.addons) !== null;
 }
 
 function someAddons(kind: string, title: string, chosen: (view: View) => readonly Addon[]) {
