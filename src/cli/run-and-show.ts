@@ -44,9 +44,10 @@ export function shownBy(
 
 /** Shows a plan before the user is asked about it. A log of `apply --yes` gets a brief plan, because nobody is asked and each step gets a line when it ends. */
 function showPlan({ io, err, columns, options, tell }: Session, report: PlanReport, diff?: unknown): void {
+  const isTerminal = io.stderr.isTTY === true;
   // Other plans stay whole, because their safe steps tell of consequences, such as the clients that a rotation locks out.
-  const brief = report.intent.kind === 'apply' && options.yes && !io.stderr.isTTY && !options.verbose && diff !== true;
-  const view = { style: err, columns, diff: diff === true, verbose: options.verbose, brief };
+  const brief = report.intent.kind === 'apply' && options.yes && !isTerminal && !options.verbose && diff !== true;
+  const view = { style: err, columns, diff: diff === true, verbose: options.verbose, brief, isTerminal };
   tell(`${planLines(report, view).join('\n')}\n`);
 }
 

@@ -2,7 +2,7 @@ import { isMap, parseJson } from '../model/fields.ts';
 import type { KubeKind, KubeObject } from '../model/kube-object.ts';
 import { plainText } from '../model/text.ts';
 import type { KubeRefused } from '../ports/kube-api.ts';
-import { withoutSecrets } from './body.ts';
+import type { Mask } from './body.ts';
 import type { Answer } from './link.ts';
 
 /** The API server's explanation of an error, from its `Status` object. Missing fields are empty strings, but `message` is never empty. */
@@ -24,9 +24,9 @@ export function jsonOf(text: string): Json | null {
 
 const MAX_MESSAGE = 2000;
 
-export function saidBy(answer: Answer, secrets: readonly string[] = []): Said {
+export function saidBy(answer: Answer, mask: Mask = (text) => text): Said {
   const status = jsonOf(answer.text);
-  const clean = (text: string): string => plainText(withoutSecrets(text, secrets), MAX_MESSAGE);
+  const clean = (text: string): string => plainText(mask(text), MAX_MESSAGE);
   if (status === null || status.kind !== 'Status') {
     const isText = answer.headers['content-type']?.startsWith('text/plain') === true;
     const words = isText ? clean(answer.text) : '';
@@ -46,8 +46,8 @@ function textOf(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-export function refused(answer: Answer, secrets: readonly string[] = []): KubeRefused {
-  const { reason, message } = saidBy(answer, secrets);
+export function refused(answer: Answer, mask?: Mask): KubeRefused {
+  const { reason, message } = saidBy(answer, mask);
   return { is: 'refused', status: answer.status, reason, message, ...retryAfter(answer) };
 }
 
@@ -58,9 +58,9 @@ export function retryAfter({ headers }: Answer): { retryAfterSeconds?: number } 
 }
 
 /** Reads the `Warning` headers, which Node joins with commas. Each has the form `299 - "TEXT"`. */
-export function warningsIn({ headers }: Answer, secrets: readonly string[]): { warnings?: readonly string[] } {
+export function warningsIn({ headers }: Answer, mask: Mask): { warnings?: readonly string[] } {
   const warnings = [...(headers.warning ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) =>
-    plainText(withoutSecrets(text.replaceAll(/\\(.)/g, '$1'), secrets), MAX_MESSAGE),
+    plainText(mask(text.replaceAll(/\\(.)/g, '$1')), MAX_MESSAGE),
   );
   return warnings.length === 0 ? {} : { warnings };
 }

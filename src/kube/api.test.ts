@@ -329,6 +329,23 @@ describe('apply', () => {
     expect(JSON.stringify(secret)).not.toContain('line one');
   });
 
+  it('takes a password without quotes out of the refusal', async () => {
+    const said = (value: string) =>
+      `.stringData.password: expected string, got &value.valueUnstructured{Value:${value}}`;
+    server.answer({ status: 400, body: failure(400, 'BadRequest', said('83749201')) });
+    const secret = { ...configMap, kind: 'Secret', stringData: { password: 83749201 } };
+    expect(await api.apply(call, secret)).toMatchObject({ message: said('[redacted]') });
+  });
+
+  it('takes the arguments and variables that the server quotes out of the refusal, and leaves its words', async () => {
+    const container = { image: 'web:1.2', args: ['webhook', 'a<b "c"'], env: [{ name: 'PIN', value: 'open sesame' }] };
+    const job = { ...configMap, apiVersion: 'batch/v1', kind: 'Job', spec: { containers: [container] } };
+    const said = (...[first, second, pin]: string[]) =>
+      `failed calling webhook: {"Image":"web:1.2","Args":["${first}","${second}"]}, or "{\\"value\\":\\"${pin}\\"}"`;
+    server.answer({ status: 422, body: failure(422, 'Invalid', said('webhook', 'a\\u003cb \\"c\\"', 'open sesame')) });
+    expect(await api.apply(call, job)).toMatchObject({ message: said('[redacted]', '[redacted]', '[redacted]') });
+  });
+
   it('finds a kind that it does not know, once, and again when it is gone', async () => {
     const pool = { apiVersion: 'crd.example.com/v1', kind: 'Pool', metadata: { name: 'p' } };
     const found = {

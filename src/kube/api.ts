@@ -114,9 +114,9 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
     const answer = await change(call, { method: 'PATCH', path, body }, { repeatable: true });
     if (answer.status === 404) return homeless(object, answer);
     if (answer.status === 409) return conflict(answer, body);
-    if (answer.status !== 200 && answer.status !== 201) return refused(answer, body.secrets);
+    if (answer.status !== 200 && answer.status !== 201) return refused(answer, body.mask);
     const made = answer.status === 201;
-    return { is: 'ok', object: objectIn(call.on, answer, object), made, ...warningsIn(answer, body.secrets) };
+    return { is: 'ok', object: objectIn(call.on, answer, object), made, ...warningsIn(answer, body.mask) };
   }
 
   async function get(call: KubeCall, ref: KubeRef): Promise<KubeGot> {
@@ -143,8 +143,8 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
     const answer = await change(call, { method: 'PATCH', path, body });
     if (answer.status === 404) return missing(ref, answer);
     if (answer.status === 409) return conflict(answer, body);
-    if (answer.status !== 200) return refused(answer, body.secrets);
-    return { is: 'ok', object: objectIn(call.on, answer, ref), ...warningsIn(answer, body.secrets) };
+    if (answer.status !== 200) return refused(answer, body.mask);
+    return { is: 'ok', object: objectIn(call.on, answer, ref), ...warningsIn(answer, body.mask) };
   }
 
   const wholePorts = (call: KubeCall, options: { dryRun?: 'All' }) => ({
@@ -199,7 +199,7 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
       if (answer.status === 409) {
         return saidBy(answer).reason === 'AlreadyExists' ? { is: 'exists' } : conflict(answer, body);
       }
-      if (answer.status !== 201) return refused(answer, body.secrets);
+      if (answer.status !== 201) return refused(answer, body.mask);
       return { is: 'ok', object: objectIn(call.on, answer, object) };
     },
 
@@ -302,7 +302,7 @@ function onlyIf(uid: string | undefined): { preconditions?: { uid: string } } {
 }
 
 function conflict(answer: Answer, body: Body): { is: 'conflict'; message: string } {
-  return { is: 'conflict', message: saidBy(answer, body.secrets).message };
+  return { is: 'conflict', message: saidBy(answer, body.mask).message };
 }
 
 function objectIn(on: HostId, answer: Answer, asked: KubeKind): KubeObject {

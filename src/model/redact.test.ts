@@ -15,6 +15,13 @@ it.each([
   ['[{name: TOKEN, value: x}, {value: x, name: TOKEN}]', '[{name: TOKEN, value: #}, {value: #, name: TOKEN}]'],
   ['{"name":"TOKEN","value":"x\\"y"}', '{"name":"TOKEN","value":#}'],
   ['a: "{\\"apiKey\\":\\"x y\\"}"', 'a: "{\\"apiKey\\":#}"'],
+  ['args: [--password, x, --v, "2"]', 'args: [--password, #, --v, "2"]'],
+  ['["--client-secret","x y"]', '["--client-secret",#]'],
+  ['args:\n  - --client-secret\n  - two words\n  - serve', 'args:\n  - --client-secret\n  - #\n  - serve'],
+  ['[\n  "--api-key",\n  "x"\n]', '[\n  "--api-key",\n  #\n]'],
+  ['run --api-key x --v 2', 'run --api-key # --v 2'],
+  ['password= x', 'password= #'],
+  ['url: postgres://app:x/b64+=@db/app', 'url: postgres://#@db/app'],
   ['  auth = "eDp5"', '  auth = #'],
   ['staticPodURLHeader:\n  X-Own:\n  - x\nport: 1', 'staticPodURLHeader:\n  #\n  - #\nport: 1'],
   ['-----BEGIN PRIVATE KEY-----\nx\n-----END PRIVATE KEY-----\na: b', '#\n#\n#\na: b'],
@@ -33,6 +40,11 @@ it.each([
   'name: oidc:alice@example.com',
   'ssh://backup@10.0.0.9:2222/srv',
   'password: ""',
+  '- --use-token\n- --v=2',
+  '- args:\n  - --use-token\n- name: next',
+  'args: [--use-token, --v=2]',
+  'oci://registry.example.com:5000/charts/web@sha256:0123',
+  'https://[2001:db8::1]:5000/web@sha256:0123',
 ])('leaves %j readable', (text) => {
   expect(withoutSecretValues(text)).toBe(text);
 });

@@ -20,7 +20,7 @@ const COLON = String.raw`\\?["']?: *`;
 /** Each pattern matches a secret, and captures the text before it. */
 const IN_PROSE = [
   // `password=x`, `--token x`, `curl -u me:x`, and an HTTP header.
-  String.raw`(${NAME}=|--(?:password|token) +|(?:-u|--user|--proxy-user) ["']?[\w.@-]+:|authorization: (?:Bearer|Basic) )${VALUE}`,
+  String.raw`(${NAME}=|--[\w-]*${NAME} +(?!-)|(?:-u|--user|--proxy-user) ["']?[\w.@-]+:|authorization: (?:Bearer|Basic) )${VALUE}`,
   // JSON.
   String.raw`(${NAME}\\?": *)(?=\\?")${VALUE}`,
   // An entry of `env` or `extraArgs`, in either order.
@@ -40,7 +40,13 @@ const SECRET_NAME = new RegExp(`${NAME}["',\\]]*$`, 'i');
 const ANY_NAME = new RegExp(NAME, 'i');
 const IS_HARMLESS = new RegExp(`^${HARMLESS}`);
 /** `password = x` and `token: x` within a line. */
-const SETTING = new RegExp(`(${NAME}["']?(?: +=|:) +)(?!\\{)${VALUE}`, 'gi');
+const SETTING = new RegExp(`(${NAME}["']?(?: *=|:) +)(?!\\{)${VALUE}`, 'gi');
+const FLAG = String.raw`--[\w-]*${NAME}\\?["']?`;
+/** The next item of a list of arguments is the flag's value: in one line, or with a line for each item. */
+const AFTER_FLAG = [
+  String.raw`(${FLAG}, *)(?!\\?["']?-)(?!${HARMLESS})(?:${QUOTED}|[^\s,\]]+)`,
+  String.raw`(${FLAG},?\r?\n[ +-]*)(?<=- |,\r?\n[ +-]*)(?![ -]|["']-|[\w-]+:(?: |$))(?!${HARMLESS}).+`,
+].map((pattern) => new RegExp(pattern, 'gim'));
 /** A line with one setting of YAML, JSON or TOML, or with one argument. The groups are the name and the value. */
 const LINE = /^[\s+-]*["']?(\w[\w./-]*)["']?(?::(?!\S)| +=|(?<=- ["']?--[\w-]+)=)\s*(.*)$/s;
 
@@ -54,7 +60,8 @@ export function withoutSecretValues(text: string): string {
   let entry = '';
   /** The secret setting whose value may continue on the next lines. */
   let open: { depth: number; mayBeMap: boolean } | undefined;
-  const lines = plain.split('\n').map((line) => {
+  const listed = AFTER_FLAG.reduce((rest, pattern) => rest.replace(pattern, `$1${REDACTED}`), plain);
+  const lines = listed.split('\n').map((line) => {
     const depth = line.search(/[^\s+-]/);
     if (depth === -1) return line;
     const [, key, value = ''] = LINE.exec(line) ?? [];

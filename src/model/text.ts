@@ -18,8 +18,11 @@ export function moment(iso: string): string {
   return iso.replace('T', ' ').replace(/\.\d+Z$/, 'Z');
 }
 
-/** The user and the password in a URL. Many programs print the whole URL of a server or a proxy. A user alone may be a token, except with SSH. */
-const PASSWORD = /(\w:\/\/)(?:[^\s/"']*:[^\s/"]*|(?<!ssh:\/\/)[^\s/"']*)@/g;
+/**
+ * The user and the password in a URL. Many programs print the whole URL of a server or a proxy. A user alone may be a token, except with SSH. A password in
+ * base64 has slashes, but digits before the first one are a port.
+ */
+const PASSWORD = /(\w:\/\/)(?:[^\s/"']*:[^\s/"]*|[^\s/"':[]*:(?!\d+\/)[\w+/=%.~-]*|(?<!ssh:\/\/)[^\s/"']*)@/g;
 
 export function withoutPasswords(text: string): string {
   return text.replaceAll(PASSWORD, '$1[redacted]@');

@@ -6,6 +6,7 @@ import { parse, stringify } from 'yaml';
 import { run } from '../../lab/bundle/command.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import { readCharts } from '../../src/operations/open/charts.ts';
+import { FREE_TEXT } from '../../src/steps/lib/types.ts';
 import { addonsApplied } from '../../src/steps/objects/addons-applied.ts';
 import { releasesOfOthers, unlistedReleases } from '../../src/steps/objects/chart-plan.ts';
 import { keptObjects } from '../../src/steps/objects/dropped-objects.ts';
@@ -127,8 +128,10 @@ describe.concurrent('a chart', () => {
     const second = await listing('shop', files, { password: 'second-secret', tag: 2 }, '1.1.0');
     const check = await second.check();
     expect(check).toMatchObject({ risk: 'disruptive' });
-    expect(JSON.stringify(check)).not.toMatch(new RegExp(`-secret|blue|${key}`));
-    for (const line of ['-  colour: [redacted]', '+  colour: red', 'image: web:2'])
+    const freeText = check.is === 'needed' ? check.changes.flatMap((change) => change[FREE_TEXT] ?? []) : [];
+    expect(JSON.stringify([check, freeText])).not.toMatch(new RegExp(`-secret|blue|${key}`));
+    expect(freeText).toEqual(expect.arrayContaining(['-  colour: [redacted]', '+  colour: red']));
+    for (const line of ['-  colour: (hidden)', '+  colour: (hidden)', 'image: web:2'])
       expect(JSON.stringify(check)).toContain(line);
     expect(await second.plan()).toEqual([
       'helm upgrades the release shop/shop: from shop 1.0.0 to shop 1.1.0',
@@ -179,10 +182,10 @@ spec:
     expect(await blue.check()).toMatchObject({
       risk: 'disruptive',
       changes: expect.arrayContaining([
-        {
+        expect.objectContaining({
           summary: 'change Deployment drift/web: some of its pods are deleted',
           diff: expect.arrayContaining(['-  replicas: 3', '+  replicas: 1']),
-        },
+        }),
       ]),
     });
 

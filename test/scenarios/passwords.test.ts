@@ -20,11 +20,13 @@ import { hostId } from '../../src/model/ids.ts';
 import { Secret } from '../../src/model/secret.ts';
 import { apply as applyTo } from '../../src/operations/apply.ts';
 import { setTarget } from '../../src/operations/etcd-cluster/target.ts';
+import { withFreeText } from '../../src/operations/reports/free-text.ts';
 import { planDocument } from '../../src/operations/reports/plan-document.ts';
 import type { PlanReport } from '../../src/operations/reports/plan-report.ts';
 import { readStatus } from '../../src/operations/status/status.ts';
 import type { KubeApi } from '../../src/ports/kube-api.ts';
 import { withPatches } from '../../src/render/patches.ts';
+import { FREE_TEXT } from '../../src/steps/lib/types.ts';
 import { chartChanges } from '../../src/steps/objects/chart-plan.ts';
 import { portWith } from '../../src/testing/world.ts';
 import { planStored } from '../released/apply-stored.ts';
@@ -37,6 +39,8 @@ import { shapeOf } from './sim/world.ts';
 // free text or a file fails here until one of the clusters below has a password in it.
 
 const MARK = 'hunter2';
+/** No pattern recognises this password, so only a terminal and `--diff` may show it. */
+const BARE = 'sesame';
 const urlWith = (word: string) => `https://me:${word}@example.com/`;
 const HEAD = { apiVersion: 'keelson.dev/v1alpha1', metadata: { name: 'etcd' } };
 
@@ -94,12 +98,13 @@ function filesWith(word: string): Record<string, string> {
   const objects = (name: string, ...more: object[]) =>
     [
       { kind: 'Secret', stringData: { word } },
-      { kind: 'ConfigMap', data: { url, ini: `a = 1\npassword = ${word}\n` } },
+      { kind: 'ConfigMap', data: { url, pin: word.replace(MARK, BARE), ini: `a = 1\npassword = ${word}\n` } },
       ...more,
     ]
       .map((one) => stringify({ apiVersion: 'v1', metadata: { name, namespace: 'kube-system' }, ...one }))
       .join('---\n');
-  const pod = (name: string) => ({ spec: { containers: [{ name, env }] } });
+  const pod = (name: string, more = {}) => ({ spec: { containers: [{ name, env, ...more }] } });
+  const args = ['--password', word, '-p', word.replace(MARK, BARE)];
   return {
     './cluster.yaml': stringify(clusterWith(word), { aliasDuplicateObjects: false }),
     './drop-in.toml': `[plugins."io.containerd.tracing.processor.v1.otlp"]\nendpoint = "${url}"\ntoken = "${word}"\n`,
@@ -110,7 +115,7 @@ function filesWith(word: string): Record<string, string> {
     './network.yaml': objects('network', {
       apiVersion: 'apps/v1',
       kind: 'DaemonSet',
-      spec: { template: pod('agent') },
+      spec: { template: pod('agent', { args, image: `agent:${word.slice(-3)}` }) },
     }),
     './first.yaml': objects('first'),
     './second.yaml': objects('second'),
@@ -203,10 +208,14 @@ it.each([
 function listener() {
   const told: unknown[] = [];
   const keep = (one: unknown): void => void told.push(one);
-  const view = { style: plainStyle, columns: 1000, diff: true, verbose: true };
-  const plan = (report: PlanReport) =>
+  const view = { style: plainStyle, columns: 1000, diff: false, verbose: true };
+  /** The forms that have free text. */
+  const onRequest: unknown[] = [];
+  const plan = (report: PlanReport): void => {
     keep([planDocument(report), planLines(report, view), planPage(report, undefined)]);
-  return { told, request: { plan, event: keep, note: keep, report: async (one: unknown) => keep(one) } };
+    onRequest.push(planLines(report, { ...view, diff: true }), planPage(withFreeText(report), undefined));
+  };
+  return { told, onRequest, request: { plan, event: keep, note: keep, report: async (one: unknown) => keep(one) } };
 }
 
 it('a Cluster gets its passwords and then new ones, and keelson neither shows nor stores them', async () => {
@@ -222,7 +231,7 @@ it('a Cluster gets its passwords and then new ones, and keelson neither shows no
   const stored = await openStoredCluster(folder);
   const { sim } = stored;
   sim.kube.wholeManifests = true;
-  const { told, request } = listener();
+  const { told, onRequest, request } = listener();
   const records = new Set<unknown>();
   const event = (one: unknown): void => {
     request.event(one);
@@ -254,7 +263,11 @@ it('a Cluster gets its passwords and then new ones, and keelson neither shows no
   told.push(await status());
   await run({ kind: 'apply' });
   await run({ kind: 'reboot', which: 'all', hosts: [] });
-  expect(leaksIn([told, ...records])).toEqual([]);
+  expect(leaksIn([told, onRequest, ...records])).toEqual([]);
+  expect(JSON.stringify([told, ...records]).match(new RegExp(`.{0,80}${BARE}`))).toBeNull();
+  expect(JSON.stringify(told)).toMatch(/"- +pin: \(hidden\)".*"\+ +pin: \(hidden\)"/);
+  expect(JSON.stringify(told)).toMatch(/"\+ +image: agent:new"/);
+  expect(JSON.stringify(onRequest)).toContain(`pin: ${BARE}-new`);
   expect(JSON.stringify(told)).toMatch(/"- +value: https:\/\/\[redacted\]@example\.com\/","\+ +value: https/);
   expect(JSON.stringify(told)).toContain('run on this computer: curl -u me:[redacted]');
   const onMachines = JSON.stringify([...sim.machines.values()].map(({ files }) => [...files]));
@@ -284,14 +297,14 @@ it('the cache leaves out etcd’s manifest if the patch of another component has
 
 it('an EtcdCluster gets its passwords and then new ones, and keelson does not show them', async () => {
   const sim = newSet();
-  const { told, request } = listener();
+  const { told, onRequest, request } = listener();
   for (const word of [`${MARK}-old`, `${MARK}-new`]) {
     const target = setTarget(contextOf(sim.start(), JSON.stringify(etcdWith(word))));
     expect(await applyTo(target, { ...request, confirm: async () => true, skipBackup: true })).toMatchObject({
       outcome: 'done',
     });
   }
-  expect(leaksIn(told)).toEqual([]);
+  expect(leaksIn([told, onRequest])).toEqual([]);
   expect(JSON.stringify(told)).toContain('--auth-token=[redacted]');
 });
 
@@ -338,8 +351,9 @@ it('the plan for a chart shows neither its old values nor its new ones, but the 
   const value = await withPreviews(facts, null, [release], kube, new AbortController().signal);
   const view = { desired: { software: { source: 'preinstalled' } }, facts: { kube: { is: 'known', value } } } as View;
   const changes = chartChanges(view, release, []);
-  expect(leaksIn(changes)).toEqual([]);
-  expect(changes.at(-1)?.diff).toEqual(
+  expect(leaksIn([changes, changes.map((change) => change[FREE_TEXT])])).toEqual([]);
+  expect(changes.at(-1)?.diff).toEqual(expect.arrayContaining(['-  file: (hidden)', '+  file: (hidden)']));
+  expect(changes.at(-1)?.[FREE_TEXT]).toEqual(
     expect.arrayContaining(['-    word: [redacted]', '+    word: [redacted]', '-    level: info', '+    level: warn']),
   );
 });

@@ -1,5 +1,6 @@
 import { errorCodes } from '../../model/codes.ts';
 import { type Finding, holdsSteps } from '../../model/finding.ts';
+import { withFreeText } from '../../operations/reports/free-text.ts';
 import { planDocument } from '../../operations/reports/plan-document.ts';
 import type { PlanReport } from '../../operations/reports/plan-report.ts';
 import type { Handler } from '../define.ts';
@@ -9,6 +10,7 @@ import { pageWriter } from '../page-writer.ts';
 import { tellRunAtWork } from '../run-at-work.ts';
 import type { Session } from '../session.ts';
 import { planLines } from '../views/human/plan.ts';
+import type { PlanViewOptions } from '../views/human/plan-step.ts';
 
 const CHANGES_PENDING = 2;
 
@@ -30,15 +32,9 @@ export const plan: Handler = async (session, _args, options) => {
       await writeSavedPlan(options.out, document);
       session.tell(`Written to ${options.out}. Run just this: keelson apply ${options.out}`);
     }
-    await session.print(document, () =>
-      planLines(report, {
-        style: session.out,
-        columns: session.columns,
-        diff: options.diff === true,
-        verbose: session.options.verbose,
-      }),
-    );
-    await writePage?.((pages) => pages.planPage(report, target.layout?.()));
+    const diff = options.diff === true;
+    await session.print(document, () => planLines(report, viewOf(session, diff)));
+    await writePage?.((pages) => pages.planPage(diff ? withFreeText(report) : report, target.layout?.()));
     const refusals = result.ok ? unfit : result.refusals;
     const isNeeded = !result.ok || result.plan.steps.length > 0;
     if (isNeeded && target.kind === 'cluster') await tellRunAtWork(session, target, refusals);
@@ -48,6 +44,10 @@ export const plan: Handler = async (session, _args, options) => {
   });
 };
 
+function viewOf({ out: style, columns, options, io }: Session, diff: boolean): PlanViewOptions {
+  return { style, columns, diff, verbose: options.verbose, isTerminal: io.stdout.isTTY === true };
+}
+
 /** Returns the highest exit code of the findings. For example, a refusal by a safety rule takes precedence over an unreadable fact. */
 export function exitOf(findings: readonly Finding[]): number {
   return Math.max(1, ...findings.map(({ code }) => errorCodes[code].exit));
@@ -55,10 +55,7 @@ export function exitOf(findings: readonly Finding[]): number {
 
 /** Prints the plan of a command with `--dry-run`, and returns the exit code. */
 export async function showDryRun(session: Session, report: PlanReport, diff = false): Promise<number> {
-  const { out: style, columns } = session;
-  await session.print(planDocument(report), () =>
-    planLines(report, { style, columns, diff, verbose: session.options.verbose }),
-  );
+  await session.print(planDocument(report), () => planLines(report, viewOf(session, diff)));
   const refusals = report.result.ok ? report.unfit : report.result.refusals;
   return refusals.length === 0 ? 0 : exitOf(refusals);
 }

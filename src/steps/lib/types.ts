@@ -9,11 +9,16 @@ import { noParams } from './params.ts';
 export type Risk = 'safe' | 'disruptive' | 'destructive';
 
 /** One difference between the current and the wanted state. */
+/** This key is a symbol so that JSON and YAML leave it out: no file and no digest of a plan has it. */
+export const FREE_TEXT = Symbol('free text');
+
 export interface Change {
   /** For example `create /etc/keelson/host.json (0600)` or `restart kubelet`. */
   summary: string;
   /** Lines of a unified diff without its header. Make them with `diffLines`, which masks secrets. */
   diff?: readonly string[];
+  /** For an object of an add-on or a chart, `diff` has only structural values, and this diff has all. Only a terminal and `--diff` show it. */
+  [FREE_TEXT]?: readonly string[];
   /** Set if the change grants or revokes permissions. A plan lists these changes first. */
   rights?: true;
 }

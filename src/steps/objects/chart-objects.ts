@@ -23,12 +23,13 @@ export function chartObjectChanges(
     risk: 'disruptive' as const,
   }));
   if (changesNothing(fact)) return ofPorts;
-  const diffOf = (live: KubeObject, would: KubeObject): readonly string[] => {
+  const diffOf: typeof objectDiff = (live, would, _sent, detail) => {
     // The diff of a CRD can have thousands of lines.
     if (sent.kind === 'CustomResourceDefinition') return [];
-    const diff = objectDiff(live, would, sent);
+    const diff = objectDiff(live, would, sent, detail);
     // A reviewer must see who gets which permissions.
     if (sent.apiVersion.startsWith('rbac.')) return diff;
+    if (detail === 'structure') return diff.map(mask);
     const stray = strayLines(diff, live, [sent, ...before]);
     const maskLive = maskOf(stray.length === 0 ? {} : live);
     return diff.map((line) => mask(stray.includes(line) ? maskLive(line) : line));

@@ -11,7 +11,7 @@ import type { KubeCall } from '../../ports/kube-api.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { amountsOf, POD_SECURITY } from '../../render/rights.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
-import type { Change } from '../lib/types.ts';
+import { type Change, FREE_TEXT } from '../lib/types.ts';
 import { isWorkload, mustRemove, titleOf } from './manifest-changes.ts';
 import { objectDiff } from './object-diff.ts';
 import { isCosmetic } from './object-risk.ts';
@@ -55,10 +55,12 @@ export function changeOf(
   if (live === null) return made('create');
   const effect = isReplaced(fact) ? null : effectOnPods(fact);
   const summary = `change ${title}${effect === null ? '' : `: ${effect}`}`;
-  const diff = dryRun?.is === 'ok' ? diffOf(live, dryRun.object, object) : [];
+  if (dryRun?.is !== 'ok') return { summary };
+  const diff = diffOf(live, dryRun.object, object, 'structure');
   if (diff.length === 0) return { summary };
   const concernsRights = object.apiVersion.startsWith('rbac.') || levelOf(live) !== levelOf(object);
-  return { summary, diff, ...(concernsRights ? { rights: true as const } : {}) };
+  const all = diffOf(live, dryRun.object, object, 'all');
+  return { summary, diff, [FREE_TEXT]: all, ...(concernsRights ? { rights: true as const } : {}) };
 }
 
 function levelOf({ metadata }: KubeObject): string | undefined {

@@ -1,6 +1,7 @@
 import { APPLIED } from '../../desired/network.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import { isMap } from '../../model/fields.ts';
+import { isStructural, mapValues } from '../../model/free-text.ts';
 import { type KubeObject, withoutServerFields } from '../../model/kube-object.ts';
 import { withoutPrivateKeys } from '../../model/text.ts';
 import { yamlText } from '../../render/yaml.ts';
@@ -9,15 +10,34 @@ import { diffLines } from '../lib/diff.ts';
 /** The annotations that change with every apply. */
 const BOOKKEEPING = [APPLIED, 'deployment.kubernetes.io/revision', 'deprecated.daemonset.template.generation'];
 
+/** `structure` hides each value that is not known to be harmless. `all` masks only what looks like a secret. */
+export type Detail = 'structure' | 'all';
+
 /** Returns the diff between an object and the result of a dry run. It is empty if they are equal. For a Secret it shows only the type, labels and key names. */
-export function objectDiff(live: KubeObject, would: KubeObject, sent: KubeObject): readonly string[] {
-  const [before, after] = [textOf(live, live), textOf(would, live)];
+export function objectDiff(live: KubeObject, would: KubeObject, sent: KubeObject, detail: Detail): readonly string[] {
+  const hide = detail === 'all' ? undefined : hidingFreeText(live.apiVersion);
+  const [before, after] = [textOf(live, live, hide), textOf(would, live, hide)];
   if (before === after) return [];
   // Unchanged lines that are not in the manifest are masked, because they may hold values that somebody deliberately keeps out of files.
-  const own = linesOf(sent, live);
+  const own = linesOf(sent, live, hide);
   return diffLines(before, after).map((line) =>
-    !line.startsWith(' ') || line.endsWith(':') || own.has(bare(line)) ? line : line.replace(/\S.*/, '...'),
+    !line.startsWith(' ') || line.endsWith(':') || own.has(bare(line))
+      ? line.replace(NUMBERED, '(hidden)')
+      : line.replace(/\S.*/, '...'),
   );
+}
+
+type Hide = Parameters<typeof mapValues>[1];
+const NUMBERED = /\(hidden \d+\)$/;
+
+/** Equal values get equal numbers, so that a changed value is a changed line. */
+function hidingFreeText(apiVersion: string): Hide {
+  const numbers = new Map<unknown, number>();
+  return (_text, path, value) => {
+    if (isStructural(apiVersion, path)) return value;
+    if (!numbers.has(value)) numbers.set(value, numbers.size);
+    return `(hidden ${numbers.get(value)})`;
+  };
 }
 
 /** Returns the lines of a diff that it removes, although no manifest has them. The cluster has them from somebody else, or from a failed revision. */
@@ -35,17 +55,17 @@ export function strayLines(
   });
 }
 
-function linesOf(object: KubeObject, live: KubeObject): ReadonlySet<string> {
-  return new Set(textOf(object, live).split('\n').map(bare));
+function linesOf(object: KubeObject, live: KubeObject, hide?: Hide): ReadonlySet<string> {
+  return new Set(textOf(object, live, hide).split('\n').map(bare));
 }
 
 const bare = (line: string): string => line.replace(/^[ -]+/, '');
 
-function textOf(object: KubeObject, live: KubeObject): string {
-  const shown = object.kind === 'Secret' ? hidden(object, live) : withoutServerFields(object, BOOKKEEPING);
-  return yamlText(
-    JSON.parse(canonicalJson(shown), (_name, value) => (typeof value === 'string' ? withoutPrivateKeys(value) : value)),
-  );
+function textOf(object: KubeObject, live: KubeObject, hide?: Hide): string {
+  const isSecret = object.kind === 'Secret';
+  const shown = JSON.parse(canonicalJson(isSecret ? hidden(object, live) : withoutServerFields(object, BOOKKEEPING)));
+  if (hide !== undefined && !isSecret) return yamlText(mapValues(shown, hide));
+  return yamlText(mapValues(shown, (text, _path, value) => (text === value ? withoutPrivateKeys(text) : value)));
 }
 
 /** Returns a Secret without its values, for a diff. Annotations are left out too, because tools keep copies of the data in them. */

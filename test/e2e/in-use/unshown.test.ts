@@ -96,6 +96,8 @@ it('looks into the documents and texts of a ConfigMap', () => {
     'ConfigMap dns: data > Corefile > log:  -> (absent)',
     'ConfigMap dns: data > config > mode: nftables -> iptables',
   ]);
+  const hidden = step('any', 'change ConfigMap kube-system/dns', ['-  config: (hidden)', '+  config: (hidden)']);
+  expect(unshownChanges([before], [after], [hidden])).toEqual(['ConfigMap dns: data > Corefile > log:  -> (absent)']);
 });
 
 it('finds a removed file and a replaced key, and does not print the key', () => {

@@ -65,7 +65,7 @@ function names({ summary }: ShownChange, { on, name }: Difference): boolean {
 
 /**
  * Whether a change that names the item also says what happens to it. For a field, the summary must name it, or the diff
- * must have a line with its new value, or with the value that is lost.
+ * must have a line with its new value, or with the value that is lost. The diffs of add-ons may hide that value.
  */
 function details({ summary, diff = [] }: ShownChange, { name, field, before, after }: Difference): boolean {
   const [, verb, from, to] = /^(rename|keep a copy of) (\S+) (?:to|as) (\S+)$/.exec(summary) ?? [];
@@ -79,7 +79,10 @@ function details({ summary, diff = [] }: ShownChange, { name, field, before, aft
   if (after === undefined && summary.startsWith('remove ') && parts.some((part) => hasWord(summary, part))) return true;
   const key = parts.at(-1) ?? field;
   const [sign, value = ''] = after === undefined ? ['-', before] : ['+', after];
-  const isIn = (line: string): boolean => hasWord(line, key) && line.includes(value);
+  // A hidden value stands for all that is within it, such as the settings of a file in a ConfigMap.
+  const hides = (line: string): boolean =>
+    line.endsWith(' (hidden)') && (/^ *- \(|^ *value: /.test(line) || parts.some((part) => hasWord(line, part)));
+  const isIn = (line: string): boolean => (hasWord(line, key) && line.includes(value)) || hides(line);
   const changing = summary.replace(/;[^;]* stays?$/, '');
   return hasWord(changing, key) || diff.some((line) => line.startsWith(sign) && isIn(line.slice(1)));
 }

@@ -8,6 +8,7 @@ import { hostId } from '../../../src/model/ids.ts';
 import { checkUpgrade } from '../../../src/operations/findings/upgrade-findings.ts';
 import { makePlan, type Subject } from '../../../src/operations/run/run.ts';
 import { merge } from '../../../src/render/merge.ts';
+import { FREE_TEXT } from '../../../src/steps/lib/types.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { KubeStore } from '../../../src/testing/sim/kube-store.ts';
 import { KUBELET_CONFIG } from '../../../src/testing/sim/kubelet.ts';
@@ -67,7 +68,11 @@ export async function planFile(
   exit();
   const changes = made.result.ok ? made.result.plan.steps.flatMap((step) => step.changes) : [];
   const warnings = made.result.ok ? made.result.warnings : [];
-  return { lines: changes.flatMap(({ summary, diff = [] }) => [summary, ...diff]), findings, warnings };
+  return {
+    lines: changes.flatMap(({ summary, diff = [], [FREE_TEXT]: all = diff }) => [summary, ...all]),
+    findings,
+    warnings,
+  };
 }
 
 export function storeOf(sim: SimCluster): KubeStore {

@@ -10,6 +10,8 @@ export interface PlanViewOptions {
   columns: number;
   /** Whether to show complete diffs instead of the number of changed lines. */
   diff: boolean;
+  /** A terminal shows the free text of add-ons and charts also without `diff`. A log does not. */
+  isTerminal?: boolean;
   /** Whether to also show the reason and the id of each step. */
   verbose: boolean;
   /** Whether to leave out the safe steps that have no effect to warn of. */

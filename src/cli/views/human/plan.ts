@@ -1,5 +1,6 @@
 import { holdsSteps } from '../../../model/finding.ts';
 import { type HostId, KUBERNETES, OPERATOR, type StepId } from '../../../model/ids.ts';
+import { withFreeText } from '../../../operations/reports/free-text.ts';
 import type { PlanReport } from '../../../operations/reports/plan-report.ts';
 import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { LeavingMachine, Plan, PlannedStep } from '../../../plan/types.ts';
@@ -38,8 +39,8 @@ const TITLES = {
 
 /** Formats a plan for the terminal. It shows the steps on each host and the order of disruptions, or the reasons why the plan is refused. */
 export function planLines(report: PlanReport, options: PlanViewOptions): string[] {
-  const { style, columns, diff, verbose } = options;
-  const { result, cluster, intent, changes } = harmlessReport(report);
+  const { style, columns, diff, verbose, isTerminal } = options;
+  const { result, cluster, intent, changes } = harmlessReport(diff || isTerminal ? withFreeText(report) : report);
   const what = TITLES[intent.kind];
   if (!result.ok) {
     return [
