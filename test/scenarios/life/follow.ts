@@ -38,6 +38,7 @@ const afterApply: readonly Way[] = [
   [ANY, /run keelson unlock/, unlock],
   [ANY, OUT_OF_DATE, newestCheckout],
   [ANY, /remove its address from \/etc\/keepalived/, withoutDeadPeers],
+  [ANY, /Revert the change to spec\.controlPlane\.loadBalancer/, withOldBalancer],
   [ANY, /run: apt-get install/, installs],
   [ANY, /whose endpoint is/, withNamedEndpoint],
   [
@@ -48,7 +49,9 @@ const afterApply: readonly Way[] = [
   [/^change\.kubernetes-version$/, /Put v1\.36\.3 back|spec\.kubernetesVersion/, newerVersion],
   [/^change\.setting$/, /Restore the old value/, withPortInUse],
   [/^change\.setting$/, /Restore the old value/, withOldCgroupDriver],
-  [ANY, /Put the original members back/, sameNames],
+  [ANY, /Put the original members back|write a new machine into cluster\.yaml under the name/, sameNames],
+  [ANY, /with the old endpoint first/, withOldEndpoint],
+  [ANY, /back into cluster\.yaml and run keelson apply, which starts etcd/, listsJoiner],
   [ANY, REMOVAL, withoutDead],
   [/^leave\.not-dead$/, /switch the machine off/, switchesOffGivenAway],
   [ANY, /Otherwise switch \S+ off/, switchesOff],
@@ -60,6 +63,7 @@ const afterApply: readonly Way[] = [
 const afterRestore: readonly Way[] = [
   [ANY, /run keelson unlock/, unlock],
   [ANY, /remove its address from \/etc\/keepalived/, withoutDeadPeers],
+  [ANY, /Revert the change to spec\.controlPlane\.loadBalancer/, withOldBalancer],
   [/^(?:safety\.vault-old|kubeadm\.expired)$/, ANY, followsAdvice],
   [ANY, OUT_OF_DATE, newestCheckout],
   [ANY, /Put v1\.36\.3 back/, newerVersion],
@@ -143,10 +147,24 @@ function takeBack(life: Life): boolean {
   return true;
 }
 
+function withOldBalancer(life: Life): boolean {
+  const balancer = life.applied.nodes?.balancer;
+  const old = balancer === undefined ? null : edited(life.shape, { balancer });
+  if (old !== null) life.write(old);
+  return old !== null;
+}
+
+const ENDPOINTS = ['the address of the endpoint', 'a DNS name as the endpoint'] as const;
+
+function withOldEndpoint(life: Life): boolean {
+  const [old] = ENDPOINTS.flatMap((restores) => edited(life.shape, { restores }) ?? []);
+  if (old !== undefined) life.write(old);
+  return old !== undefined;
+}
+
 function withNamedEndpoint(life: Life, { advice }: Told): boolean {
   const { shape } = life;
-  const names = ['the address of the endpoint', 'a DNS name as the endpoint'] as const;
-  const others = names.map((name) => edited(shape, { changes: name }) ?? edited(shape, { restores: name }));
+  const others = ENDPOINTS.map((name) => edited(shape, { changes: name }) ?? edited(shape, { restores: name }));
   const named = others.find(
     (one) => one !== null && advice.includes(`is ${configOf(one).spec.controlPlane?.endpoint},`),
   );
@@ -253,6 +271,16 @@ function withLeavers(life: Life): boolean {
   const { applied, shape, sim } = life;
   const leavers = allListed(applied).filter((host) => !host.startsWith('worker') && !allListed(shape).includes(host));
   return leavers.some((host) => !sim.destroyed.has(hostId(host))) && takeBack(life);
+}
+
+/** Lists a machine again that no applied cluster.yaml has, because only a restore has begun with it. */
+function listsJoiner(life: Life, { action }: Told): boolean {
+  const putsBack = /put (\S+) back/.exec(action)?.[1] ?? '';
+  const more =
+    edited(life.shape, { putsBack }) ?? edited(life.shape, { adds: putsBack.startsWith('cp') ? 'cp' : 'etcd' });
+  if (more === null || !allListed(more).includes(putsBack)) return false;
+  life.write(more);
+  return true;
 }
 
 /** Two members need a third one before either can restart. */

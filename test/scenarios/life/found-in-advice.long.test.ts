@@ -112,6 +112,31 @@ const found: readonly Found[] = [
     shape: of('external-3+1+1'),
     events: [destroy('cp-0')],
   },
+  {
+    what: 'one control plane of an external etcd is lost, and the other was reset',
+    shape: of('external-3+2+1@kube-vip'),
+    events: [reset('cp-1'), destroy('cp-0')],
+  },
+  {
+    what: 'one control plane and the endpoint get new addresses at once',
+    shape: of('stacked-3+1@hosts:2'),
+    events: [edits({ changes: 'the address of cp-0' }), edits({ changes: 'the address of the endpoint' })],
+  },
+  {
+    what: 'the only restored member does not start, and another member is to be replaced',
+    shape: of('3'),
+    events: [
+      edits({ replaces: ['etcd-1'] }),
+      restores,
+      strikes({ is: 'drift', host: 'etcd-0', drift: 'remove kubelet drop-in' }),
+      strikes({ is: 'power-off', host: 'etcd-0', backMs: 10_000 }),
+    ],
+  },
+  {
+    what: 'all data is lost while the load balancer is to move',
+    shape: of('stacked-3+1@services'),
+    events: [givenAway('cp-1'), reset('cp-2'), givenAway('cp-0'), edits({ balancer: 'hosts' })],
+  },
   { what: 'a load balancer belongs to another cluster', shape: of('stacked-3+1@hosts:2'), events: [givenAway('lb-0')] },
   {
     what: 'the only restored member belongs to another cluster',
