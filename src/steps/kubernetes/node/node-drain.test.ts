@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { KeelsonError } from '../../../model/errors.ts';
 import { OPERATOR } from '../../../model/ids.ts';
+import { DNS_BUDGET, DNS_LABELS } from '../../../render/dns.ts';
 import { ownedBy, type Workload, workload } from '../../../testing/views/kube-workload.ts';
 import { openVault } from '../../../testing/views/scene.ts';
 import { nodeDrain } from './node-drain.ts';
@@ -294,4 +295,22 @@ it('takes only params that name a node and what became of its machine', () => {
   expect(() => nodeDrain.bind({ host: GOES, machine: 'off' }, OPERATOR)).toThrow('param machine');
   expect(() => nodeDrain.bind({ machine: 'up' }, OPERATOR)).toThrow('no name of a machine');
   expect(() => nodeDrain.bind({ host: GOES, machine: 'up', machineId: '' }, OPERATOR)).toThrow('no machine id');
+});
+
+it('keeps the last ready pod of CoreDNS while its replacement crashes, and quotes that one', async () => {
+  const made = await cluster();
+  const place = { namespace: 'kube-system', labels: DNS_LABELS };
+  made.store.put({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { ...place, name: 'coredns' } }, 'test');
+  made.store.put(DNS_BUDGET, 'test');
+  made.pod('coredns-old', GOES, { metadata: { ...place, ...ownedBy('ReplicaSet').metadata } });
+  const state = { waiting: { reason: 'CrashLoopBackOff' } };
+  const status = { phase: 'Running', containerStatuses: [{ name: 'coredns', restartCount: 3, state }] };
+  made.pod('coredns-new', 'worker-0', { metadata: place, status });
+  const text = "/etc/coredns/Corefile:12 - Error during parsing: Unknown directive 'forwrad'";
+  Object.assign(made.api, {
+    evict: async () => ({ is: 'blocked', message: 'The disruption budget keelson-coredns needs 1 healthy pods' }),
+    podLog: async () => ({ is: 'ok', text }),
+  });
+  expect(await apply(made)).toEqual(['drain.budget', expect.stringMatching(/coredns-new .* worker-0: .*'forwrad'$/)]);
+  expect(made.podsOn(GOES)).toEqual(['coredns-old']);
 });
