@@ -56,3 +56,15 @@ it.each([
   await expect(throughSudo(password, lastWords)).rejects.toMatchObject({ code: 'host.sudo' });
   expect(verdicts[0]).toBe(false);
 });
+
+it.each([
+  ['sudo: sorry, you must have a tty to run sudo', 'Defaults:admin !requiretty'],
+  ['admin is not in the sudoers file', 'Allow admin to run all commands'],
+  ['sudo: unable to open /run/sudo/ts/admin: Read-only file system', 'sudo rights'],
+])('the error quotes sudo, and advises by its words: %s', async (words, advice) => {
+  const password = async (): Promise<SudoPassword> => ({ secret: new Secret('right'), tried: () => {} });
+  await expect(throughSudo(password, `${words}\n`)).rejects.toMatchObject({
+    message: `admin on cp-0 cannot become root by sudo: it ended with exit code 1 (${words})`,
+    action: expect.stringContaining(advice),
+  });
+});

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { reveal } from '../model/reveal.ts';
-import { plainText } from '../model/text.ts';
+import { plainText, sanitizedLine } from '../model/text.ts';
 import { createSplitter } from './output-splitter.ts';
 import { createRemoteShell, type RemoteShell, type ShellStreams, type ShellTraffic } from './remote-shell.ts';
 import { type Bootstrap, bootstrap } from './shell-loop.ts';
@@ -97,19 +97,25 @@ function waitForReady(
   const out = createSplitter(start.marker, () => CHATTER_LIMIT, onLine, flood);
   const err = createSplitter(start.marker, () => CHATTER_LIMIT, onLine, flood);
 
-  function fail(why: string, action?: string): void {
+  function fail(why: string, advice?: string): void {
     const own = [start.greeting, start.prompt].filter((word) => word !== '');
     const said = own.reduce((text, word) => text.replaceAll(word, ''), `${seen.stdout}\n${seen.stderr}`);
     const output = plainText(said, TAIL);
+    const action = advice ?? SUDO_ADVICE.find(([form]) => form.test(output))?.[1](user);
+    // The machine says last why it ends, and its message of the day comes first.
+    const words = sanitizedLine(
+      lastLine(own.reduce((text, word) => text.replaceAll(word, ''), seen.stderr)) || lastLine(output),
+    );
+    const cause = advice === undefined && words !== '' ? `${why} (${words})` : why;
     const details = { host, ...(output === '' ? {} : { output }), ...(action === undefined ? {} : { action }) };
     if (options.isLost()) reject(options.lost());
     else if (become !== undefined && greetings > 0) {
-      reject(new KeelsonError('host.sudo', `${user} on ${host} cannot become root by sudo: ${why}`, details));
+      reject(new KeelsonError('host.sudo', `${user} on ${host} cannot become root by sudo: ${cause}`, details));
     } else
       reject(
         new KeelsonError(
           'host.shell',
-          `the login shell of ${user} on ${host} does not start a command: ${why}`,
+          `the login shell of ${user} on ${host} does not start a command: ${cause}`,
           details,
         ),
       );
@@ -203,4 +209,21 @@ function waitForReady(
       channel.stdout.off('data', onStdout);
       channel.stderr.off('data', onStderr);
     });
+}
+
+/** The advice for the refusals of sudo and sudo-rs. */
+const SUDO_ADVICE: readonly (readonly [RegExp, (user: string) => string])[] = [
+  [
+    /you must have a tty/,
+    (user) => `Add the line “Defaults:${user} !requiretty” to sudoers with visudo, because keelson uses no terminal.`,
+  ],
+  [/sudo: (?:command )?not found/, () => 'Install sudo on the machine, or log in as root.'],
+  [
+    /is not in the sudoers file|is not allowed to (?:execute|run)|I'm afraid I can't do that/,
+    (user) => `Allow ${user} to run all commands as root in sudoers, or log in as root.`,
+  ],
+];
+
+function lastLine(text: string): string {
+  return plainText(text, TAIL).split('\n').at(-1) ?? '';
 }
