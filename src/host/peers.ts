@@ -1,7 +1,8 @@
 import { orAborted } from '../model/abort.ts';
 import type { HostId } from '../model/ids.ts';
+import { PEER_PORT } from '../model/peer-port.ts';
 import { shellFile } from '../model/shell-file.ts';
-import { type Artefact, type CommandResult, PEER_PORT } from '../ports/host.ts';
+import type { Artefact, CommandResult } from '../ports/host.ts';
 import { type GivesWay, stopped } from './uplink.ts';
 
 const scripts = {

@@ -305,6 +305,7 @@ it('a clusterDNS gets a warning unless it is the address of kube-dns or of a nod
 it.each([
   ['{ healthzPort: 10250 }', 'healthzPort: 10250 is already used for the API of the kubelet;'],
   ['{ port: 10251, healthzPort: 10251 }', 'port: 10251 is already used for the health check of the kubelet;'],
+  ['{ port: 22 }', 'port: 22 is already used for sshd'],
   ['{ port: 6443 }', 'port: 6443 is already used for the API server (on cp-0);'],
   ['{ healthzPort: 2379 }', 'healthzPort: 2379 is already used for the client port of etcd (on cp-0);'],
 ])('a kubelet with %s is refused', async (fields, message) => {

@@ -50,9 +50,6 @@ export interface Artefact {
   idle?: AbortSignal;
 }
 
-/** The TCP port on which a machine listens for a moment, to get a file from another machine. 10270 is taken by keelson's metrics. */
-export const PEER_PORT = 10271;
-
 /** Write access to a machine, bound to a run, a step and a fencing number. The machine refuses every write once its own fencing number is higher. */
 export interface WriteHost extends ReadHost {
   /** Resolves even if the exit code is not zero. Rejects with `lock.lost` when another run has taken over. */

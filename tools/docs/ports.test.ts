@@ -5,7 +5,7 @@ import { neededPorts } from '../../src/checks/preflight/network.ts';
 import type { Subject } from '../../src/checks/preflight/types.ts';
 import { METRICS_PORTS } from '../../src/config/fields/monitoring.ts';
 import { SURVIVOR_PORT } from '../../src/desired/survivor.ts';
-import { PEER_PORT } from '../../src/ports/host.ts';
+import { PEER_PORT } from '../../src/model/peer-port.ts';
 import { runningCluster } from '../../src/testing/views/nodes.ts';
 import { scene } from '../../src/testing/views/scene.ts';
 

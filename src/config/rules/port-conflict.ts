@@ -1,4 +1,5 @@
 import type { Fields } from '../../model/fields.ts';
+import { PEER_PORT } from '../../model/peer-port.ts';
 import { type ConfigDraft, valueOr } from '../draft.ts';
 import { parseEndpoint } from '../fields/address.ts';
 import { METRICS_PORTS } from '../fields/monitoring.ts';
@@ -86,7 +87,11 @@ export function kubeletPortConflicts({ spec }: ClusterConfig, kubelet: Fields, h
   const has = (role: Role): boolean => spec.hosts.some(({ name, roles }) => name === host && roles.includes(role));
   const apiServer = { port: spec.controlPlane?.apiServerPort ?? defaults.ports.apiServer, use: 'the API server' };
   const etcd = names.map((name) => ({ port: spec.etcd.ports[name], use: `the ${name} port of etcd` }));
+  const passesFilesOn = spec.software.source === 'bundle' && spec.software.peerTransfer !== false;
+  const sshPort = spec.hosts.find(({ name }) => name === host)?.ssh.port ?? spec.ssh.port;
   const taken = portMap([
+    { port: sshPort, use: 'sshd' },
+    ...(passesFilesOn ? [{ port: PEER_PORT, use: 'the transfer of a bundle’s files' }] : []),
     ...kubeletPorts.filter(({ field }) => kubelet[field] === undefined),
     ...(has('control-plane') ? [apiServer, ...controlPlanePorts] : []),
     ...(has(memberRole(spec.etcd)) ? etcd : []),
