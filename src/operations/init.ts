@@ -52,7 +52,7 @@ export function clusterFile(
   // The file has not been written yet, so line numbers in the message would not help.
   const told = parsed.problems.map(tell).filter((line) => line !== null);
   throw new KeelsonError('config.invalid', told.join('\n'), {
-    action: 'Enter the value again. Nothing was written.',
+    action: 'Give another value. Nothing was written.',
   });
 }
 

@@ -36,8 +36,12 @@ export function reboot(target: Target, request: RebootRequest): Promise<RunRepor
     needsAll: true,
     next: 'status',
     idle: () => {
-      if (request.all !== true && only.length > 0)
-        request.note?.('None of the chosen machines asks for a reboot. To reboot them anyway, add --all.');
+      if (request.all === true || hosts.length > 0) return;
+      request.note?.(
+        only.length > 0
+          ? 'None of the chosen machines asks for a reboot. To reboot them anyway, add --all.'
+          : 'No machine asks for a reboot. To reboot machines anyway, name them, or add --all.',
+      );
     },
   };
   return runCommand(target, command, request);

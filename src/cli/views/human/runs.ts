@@ -100,9 +100,9 @@ export function summaryLines(given: RunReport, { style, next }: SummaryOptions):
   const report = harmlessReport(given);
   if (report.outcome === 'nothing-to-do' && report.earlier === undefined)
     return [
-      report.notes.length === 0
-        ? 'Nothing to do: everything is already right.'
-        : 'Nothing to do on the machines that can be reached.',
+      report.notes.length > 0
+        ? 'Nothing to do on the machines that can be reached.'
+        : `Nothing to do${report.command === 'reboot' ? '' : ': everything is already right'}.`,
     ];
   const runs = report.earlier === undefined ? [report] : runsOf(report);
   const steps = runs.flatMap((one) => one.steps);
