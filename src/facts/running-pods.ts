@@ -3,10 +3,11 @@ import type { KubeObject } from '../model/kube-object.ts';
 import type { NodeSelectorTerm, PodSpec, Requester, Toleration } from '../model/kube-shapes.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
+import { at, textAt } from '../render/fields.ts';
 import { AT_A_TIME } from './kube-applied.ts';
 import { podFact } from './kube-pods.ts';
 import type { KubePodFact, View } from './types.ts';
-import { mustList } from './upgrade/node-pods.ts';
+import { mustGet, mustList } from './upgrade/node-pods.ts';
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -19,6 +20,8 @@ export interface RunningPod extends KubePodFact {
   nodeSelector: Texts;
   /** The terms of its required node affinity, of which one must match. */
   terms: readonly NodeSelectorTerm[] | undefined;
+  /** The terms of each bound volume that has a node affinity. */
+  volumeTerms?: readonly (readonly NodeSelectorTerm[])[];
   tolerations: readonly Toleration[];
   requests: ReadonlyMap<Resource, number>;
   sysctls: readonly string[];
@@ -45,10 +48,29 @@ export async function withRunningPods(
 }
 
 /** Returns the pods of a node that have neither ended nor been deleted. */
-export function readRunningPods(kube: KubeApi, call: KubeCall, node: string): Promise<readonly RunningPod[]> {
-  return mustList(kube, call, { apiVersion: 'v1', kind: 'Pod' }, { fields: `spec.nodeName=${node}` }, (object) =>
-    [runningPod(object)].filter(({ ended, endsBy }) => !ended && endsBy === null),
-  );
+export async function readRunningPods(kube: KubeApi, call: KubeCall, node: string): Promise<readonly RunningPod[]> {
+  const [kind, selection] = [{ apiVersion: 'v1', kind: 'Pod' }, { fields: `spec.nodeName=${node}` }];
+  const found = await mustList(kube, call, kind, selection, (object) => {
+    const pod = runningPod(object);
+    return !pod.ended && pod.endsBy === null ? [{ pod, claims: claimsOf(object) }] : [];
+  });
+  return pLimit(AT_A_TIME).map(found, async ({ pod, claims }) => {
+    const terms = await Promise.all(claims.map((claim) => termsOfClaim(kube, call, pod.namespace, claim)));
+    return { ...pod, volumeTerms: terms.filter((one) => one !== undefined) };
+  });
+}
+
+function claimsOf({ spec }: KubeObject): readonly string[] {
+  const { volumes = [] } = (spec ?? {}) as PodSpec;
+  return volumes.flatMap((volume) => textAt(volume, ['persistentVolumeClaim', 'claimName']) ?? []);
+}
+
+async function termsOfClaim(kube: KubeApi, call: KubeCall, namespace: string, name: string) {
+  const claim = await mustGet(kube, call, { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name });
+  const bound = textAt(claim, ['spec', 'volumeName']);
+  if (bound === undefined) return undefined;
+  const volume = await mustGet(kube, call, { apiVersion: 'v1', kind: 'PersistentVolume', name: bound });
+  return at(volume, ['spec', 'nodeAffinity', 'required', 'nodeSelectorTerms']) as RunningPod['terms'];
 }
 
 export function runningPod(object: KubeObject): RunningPod {

@@ -11,7 +11,7 @@ import { etcdConverted } from '../steps/conversion/etcd-converted.ts';
 import { etcdMemberRun } from '../steps/etcd/etcd-member.ts';
 import { restoreStop } from '../steps/etcd/restore.ts';
 import { controlPlaneComponent } from '../steps/kubernetes/control-plane/control-plane-component.ts';
-import { drainsForKubelet, nodeKubeletConfig } from '../steps/kubernetes/kubelet/node-kubelet-config.ts';
+import { drainsForKubelet, newThresholds, nodeKubeletConfig } from '../steps/kubernetes/kubelet/node-kubelet-config.ts';
 import { kubeProxyConfig } from '../steps/kubernetes/node/kube-proxy-config.ts';
 import { nodeDrain } from '../steps/kubernetes/node/node-drain.ts';
 import { drainsForSettings, nodeReassigned } from '../steps/kubernetes/node/node-reassigned.ts';
@@ -20,6 +20,7 @@ import { networkChangeBegun, networkChangeEnded } from '../steps/network/replace
 import { machineRebooted } from '../steps/reboot/machine-rebooted.ts';
 import { movesRecorded } from '../steps/relocation/moves-recorded.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
+import { etcdPatched } from '../steps/upgrade/etcd-patch.ts';
 
 type Step = Pick<PlannedStep, 'kind' | 'on' | 'risk'>;
 
@@ -42,6 +43,11 @@ export const safeguards = {
       (is(step, machineRebooted) || (is(step, nodeKubeletConfig) && drainsForKubelet(view, step.on)))),
   /** The check that the audit log fits on its disk. A restore removes the API servers' manifests, so it must ask before. */
   auditSpace: (step, view) => is(step, controlPlaneComponent, controlPlaneUpgraded, restoreStop) && auditGrows(view),
+  /** The check that a node has more free disk space than its new eviction thresholds demand. */
+  evictionThresholds: (step, view) => is(step, nodeKubeletConfig) && newThresholds(view, step.on) !== null,
+  /** The check that a static pod which is to restart has only one manifest. */
+  oneManifest: (step) =>
+    step.risk !== 'safe' && is(step, controlPlaneComponent, controlPlaneUpgraded, etcdMemberRun, etcdPatched),
   /** The check that nothing on the old pod network is needed to install the new one. */
   outage: (step) => is(step, oldNetworkRemoved),
   /** The check that the machines at new addresses are no copies. */

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { KeelsonError } from '../../src/model/errors.ts';
+import { hostId } from '../../src/model/ids.ts';
 import { apply, preview } from '../../src/operations/apply.ts';
 import { restoreIntent } from '../../src/operations/backup/restore.ts';
 import { backUpToTargets } from '../../src/operations/backup/to-targets.ts';
@@ -124,6 +125,29 @@ const dangers: Record<Safeguard, Danger> = {
     code: 'check.disk-space',
     stops: ['apply', 'rotate'],
   },
+  evictionThresholds: {
+    shape: small,
+    arrange: (sim) => {
+      for (const machine of sim.machines.values()) machine.freeBytes = 25e9;
+      return having(small, { kubelet: { evictionHard: { 'nodefs.available': '30%' } } });
+    },
+    steps: ['node-kubelet-config'],
+    code: 'check.disk-space',
+    stops: ['apply'],
+  },
+  oneManifest: {
+    shape: small,
+    arrange: (sim) => {
+      sim.machines.get(hostId('cp-0'))?.putFile('/etc/kubernetes/manifests/kube-scheduler.yaml.bak', '', '600', 0);
+      const { controlPlane } = subjectOf(small).config.spec;
+      return having(small, {
+        controlPlane: { ...controlPlane, scheduler: { extraArgs: [{ name: 'v', value: '3' }] } },
+      });
+    },
+    steps: ['control-plane-component'],
+    code: 'status.manifest-copy',
+    stops: ['apply', 'rotate'],
+  },
   outage: {
     shape: small,
     arrange: (sim) => {
@@ -194,8 +218,8 @@ describe.each(Object.keys(safeguards) as Safeguard[])('the safeguard %s', (name)
       () => 'done',
       (error) => (error instanceof KeelsonError ? error.code : Promise.reject(error)),
     );
-    // An emergency does not wait for a disk that would fill in days.
-    if (command === 'restore' && name === 'auditSpace')
+    // An emergency does not wait for a disk that would fill in days, nor for a manifest that may do no harm.
+    if (command === 'restore' && (name === 'auditSpace' || name === 'oneManifest'))
       return expect([end, warned]).toEqual(['done', expect.arrayContaining([danger.code])]);
     const met = begun.filter((kind) => danger.steps.includes(kind));
     // Only the pod test comes after its steps.

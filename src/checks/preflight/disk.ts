@@ -1,5 +1,4 @@
 import { AUDIT_VOLUME } from '../../config/fields/component-files.ts';
-import { textsOf } from '../../config/kubelet/settings.ts';
 import type { Bundle } from '../../desired/bundle.ts';
 import { kubeletOf } from '../../desired/kubelet.ts';
 import { paths } from '../../desired/paths.ts';
@@ -7,10 +6,10 @@ import { CONFIG_DIRECTORY, folderOf, KUBELET_DIRECTORY, RUNTIME_DIRECTORY } from
 import type { DiskFact } from '../../facts/preflight/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { readQuantity } from '../../model/quantity.ts';
 import { size } from '../../model/text.ts';
 import { minorOf } from '../../model/version.ts';
 import { etcdQuota } from '../../state/etcd/etcd-space.ts';
+import { hardThreshold } from '../../state/nodes/eviction-thresholds.ts';
 import { imagesOf } from '../../state/software/bundle-images.ts';
 import { intermediateMinors } from '../../state/software/upgrade.ts';
 import { changeOn, isPreparedFor } from '../../state/software/workers-behind.ts';
@@ -151,16 +150,8 @@ export const diskSpace = ofEachKubelet('check.disk-space', (subject, say) => {
 
 /** Returns the free bytes of a disk below which the kubelet evicts pods, with the `evictionHard` of cluster.yaml. */
 function evictionThreshold({ id, view, preflight }: Subject, disk: DiskFact): number {
-  const { evictionHard, mergeDefaultEvictionSettings } = kubeletOf(view.desired, id);
-  const given = new Map(textsOf(evictionHard));
-  const hasDefaults = given.size === 0 || mergeDefaultEvictionSettings === true;
   const here = THRESHOLDS.filter(({ path }) => preflight.disks?.get(path)?.mount === disk.mount);
-  const thresholds = here.map(({ signal, free }) => {
-    const text = given.get(signal);
-    if (text === undefined) return hasDefaults ? free * disk.sizeBytes : 0;
-    return text.endsWith('%') ? (Number.parseFloat(text) / 100) * disk.sizeBytes : readQuantity(text);
-  });
-  return Math.max(0, ...thresholds);
+  return Math.max(0, ...here.map(({ signal }) => hardThreshold(kubeletOf(view.desired, id), signal, disk.sizeBytes)));
 }
 
 /**

@@ -235,7 +235,7 @@ export const componentCodes = {
   },
   'kubelet.ends': {
     exit: 1,
-    when: 'A kubelet does not start with its new settings, or keeps crashing. If it ran before, keelson restores its previous configuration.',
+    when: 'A kubelet does not start with its new settings, keeps crashing, or reports pressure with new eviction thresholds. If it ran before, keelson restores its previous configuration.',
     action:
       'Correct what the message names, such as a field of spec.kubelet, then run keelson apply again. If somebody else has set that field, use the newest cluster.yaml and vault directory. journalctl -u kubelet on the machine shows more.',
   },

@@ -209,7 +209,7 @@ export const statusCodes = {
   },
   'status.manifest-copy': {
     exit: 3,
-    when: 'The directory of static pods has a copy of a manifest, such as etcd.yaml.backup. The kubelet reads every file there whose name does not begin with a dot, and may run the copy.',
+    when: 'The directory of static pods has a copy of a manifest, such as etcd.yaml.backup. The kubelet reads every file there whose name does not begin with a dot, and may run the copy. A plan that restarts this pod is refused.',
     action: 'Move the copy out of /etc/kubernetes/manifests. If the kubelet has run the copy, the pod restarts.',
   },
   'status.kubeconfig-missing': {

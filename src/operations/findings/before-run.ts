@@ -4,6 +4,8 @@ import type { Intent } from '../../plan/types.ts';
 import { findAuditSpace } from '../machines/audit-space.ts';
 import type { MadePlan } from '../run/run.ts';
 import { findBeforeDrains } from './drain-findings.ts';
+import { findBelowThresholds } from './eviction-findings.ts';
+import { findSecondManifests } from './manifest-findings.ts';
 import { findBeforeOutage } from './network-findings.ts';
 import { findAtOldAddresses } from './old-addresses.ts';
 import { asWarning, type CheckedPlan, checkUpgrade } from './upgrade-findings.ts';
@@ -21,12 +23,12 @@ export async function checkSteps(
   const outage = await findBeforeOutage(made, ports, signal);
   const copies = await findAtOldAddresses(made, ports, signal);
   const space = await findAuditSpace(made, ports, signal);
-  // An audit log needs days to fill a disk, so it delays no emergency.
+  const evictions = await findBelowThresholds(made, ports, signal);
+  // An audit log needs days to fill a disk, and a second manifest may do no harm, so they delay no emergency.
   const isUrgent = made.view.desired.renewal !== undefined || isAfterTheft(intent);
-  return {
-    ...checked,
-    found: [...checked.found, ...drains, ...outage, ...copies, ...(isUrgent ? space.map(asWarning) : space)],
-  };
+  const lesser = [...space, ...findSecondManifests(made)];
+  const rest = isUrgent ? lesser.map(asWarning) : lesser;
+  return { ...checked, found: [...checked.found, ...drains, ...outage, ...copies, ...evictions, ...rest] };
 }
 
 export function isAfterTheft(intent: Intent): boolean {

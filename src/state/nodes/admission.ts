@@ -1,9 +1,9 @@
-import { textsOf } from '../../config/kubelet/settings.ts';
 import { RESOURCES, type Resource, type RunningPod } from '../../facts/running-pods.ts';
 import type { KubeNodeFact } from '../../facts/types.ts';
 import type { Fields } from '../../model/fields.ts';
 import { selects } from '../../model/label-selector.ts';
 import { readQuantity } from '../../model/quantity.ts';
+import { hardThreshold } from './eviction-thresholds.ts';
 
 // A kubelet that starts admits each running pod again, and terminates those that it rejects, whatever their PodDisruptionBudgets say. Its rules are in
 // Kubernetes' pkg/kubelet/lifecycle/predicate.go.
@@ -14,13 +14,26 @@ export function matchesNode(
   name: string,
   labels: KubeNodeFact['labels'],
 ): boolean {
-  const hasTerm = terms?.some(
+  return hasTerm(terms, name, labels) && selects({ matchLabels: nodeSelector }, labels);
+}
+
+/** Whether the node affinity of the pod's volumes allows this node. Only the scheduler asks that. */
+export function reachesVolumes(
+  { volumeTerms = [] }: RunningPod,
+  name: string,
+  labels: KubeNodeFact['labels'],
+): boolean {
+  return volumeTerms.every((terms) => hasTerm(terms, name, labels));
+}
+
+function hasTerm(terms: RunningPod['terms'], name: string, labels: KubeNodeFact['labels']): boolean {
+  const found = terms?.some(
     ({ matchExpressions = [], matchFields = [] }) =>
       matchExpressions.length + matchFields.length > 0 &&
       selects({ matchExpressions }, labels) &&
       selects({ matchExpressions: matchFields }, { 'metadata.name': name }),
   );
-  return hasTerm !== false && selects({ matchLabels: nodeSelector }, labels);
+  return found !== false;
 }
 
 /** Whether the pod tolerates the taint without a time limit. The first toleration that matches decides. No taint affects a static pod. */
@@ -43,6 +56,7 @@ const FLAGS: readonly (readonly [string, string, (text: string) => unknown])[] =
   ['system-reserved', 'systemReserved', pairs],
   ['reserved-cpus', 'reservedSystemCPUs', String],
   ['eviction-hard', 'evictionHard', pairs],
+  ['eviction-soft', 'evictionSoft', pairs],
   ['allowed-unsafe-sysctls', 'allowedUnsafeSysctls', (text) => text.split(',')],
 ];
 
@@ -55,12 +69,12 @@ export function admissionSettings(config: Fields, argv: readonly string[]): Fiel
   return { ...config, ...Object.fromEntries(given) };
 }
 
-/** The eviction signal that reduces each resource, and its default threshold. */
-const EVICTION = { memory: ['memory.available', '100Mi'], 'ephemeral-storage': ['nodefs.available', '10%'] } as const;
+/** The eviction signal that reduces each resource. */
+const EVICTION = { memory: 'memory.available', 'ephemeral-storage': 'nodefs.available' } as const;
 
 /** See https://kubernetes.io/docs/tasks/administer-cluster/reserve-compute-resources/#node-allocatable */
 export function allocatable(name: Resource, capacity: KubeNodeFact['capacity'], settings: Fields): number {
-  const { maxPods, podsPerCore, reservedSystemCPUs, evictionHard } = settings;
+  const { maxPods, podsPerCore, reservedSystemCPUs } = settings;
   if (name === 'pods')
     return Math.min(Number(maxPods) || 110, Number(podsPerCore) * readQuantity(capacity?.cpu ?? '0') || Infinity);
   if (capacity?.[name] === undefined) return Infinity;
@@ -72,11 +86,7 @@ export function allocatable(name: Resource, capacity: KubeNodeFact['capacity'], 
     const ranges = [...String(reservedSystemCPUs).matchAll(/(\d+)(?:-(\d+))?/g)];
     return all - (sum(ranges.map(([, first, last = first]) => Number(last) - Number(first) + 1)) || sum(reserved));
   }
-  const [signal, usual] = EVICTION[name];
-  const hasDefaults = evictionHard === undefined || settings.mergeDefaultEvictionSettings === true;
-  const text = new Map(textsOf(evictionHard)).get(signal) ?? (hasDefaults ? usual : '0');
-  // 100% switches a threshold off.
-  const threshold = text.endsWith('%') ? ((Number.parseFloat(text) % 100) / 100) * all : readQuantity(text);
+  const threshold = hardThreshold(settings, EVICTION[name], all);
   const huge = Object.entries(capacity).filter(([key]) => name === 'memory' && key.startsWith('hugepages-'));
   return all - sum([...reserved, threshold, ...huge.map(([, amount]) => readQuantity(amount))]);
 }

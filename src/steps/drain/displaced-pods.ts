@@ -7,7 +7,7 @@ import type { HostId } from '../../model/ids.ts';
 import { rememberedByIdentity } from '../../model/memoize.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { desiredNode, liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
-import { exceeded, losesSysctl, matchesNode, tolerates } from '../../state/nodes/admission.ts';
+import { exceeded, losesSysctl, matchesNode, reachesVolumes, tolerates } from '../../state/nodes/admission.ts';
 import { hasNoController, listed, mustLeave, podName } from '../../state/nodes/leaving-pods.ts';
 import { taintText } from '../kubernetes/node/cordon.ts';
 import { wantedLabels, wantedTaints } from '../kubernetes/node/node-settings.ts';
@@ -177,13 +177,15 @@ export async function displacedNow(
   return displaced;
 }
 
-/** Whether the labels and taints of any node will allow the pod. Only the scheduler knows whether it also fits there. */
+/** Whether the labels and taints of any node will allow the pod and its volumes. Only the scheduler knows whether it also fits there. */
 function hasPlace(view: View, on: HostId, pod: RunningPod): boolean {
   // A new node's kubelet will add labels such as `kubernetes.io/os`.
   const usual = Object.entries(liveNode(view, on)?.labels ?? {}).filter(([key]) => key.startsWith('kubernetes.io/'));
   return futureNodes(view).some(
     ({ name, labels, taints }) =>
-      matchesNode(pod, name, { ...Object.fromEntries(usual), 'kubernetes.io/hostname': name, ...labels }) &&
+      [matchesNode, reachesVolumes].every((allows) =>
+        allows(pod, name, { ...Object.fromEntries(usual), 'kubernetes.io/hostname': name, ...labels }),
+      ) &&
       // The taints of a node's conditions, and that of a cordon, are temporary.
       taints.every(
         (taint) =>

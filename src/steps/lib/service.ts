@@ -92,9 +92,22 @@ export async function restartService(
   if (problem === null) return;
   const error = await failure(ctx, service, problem, begun);
   if (previous.length === 0 || !isUp(factOf(view, on, 'units').get(service.unit))) throw error;
+  throw new KeelsonError(
+    error.code,
+    `${error.message}. ${await rollBack(ctx, view, service, previous)}`,
+    error.details,
+  );
+}
+
+/** Restarts a service with its previous files, and returns a sentence about the result. */
+export async function rollBack(
+  ctx: StepContext,
+  view: View,
+  service: Service,
+  previous: readonly PreviousFile[],
+): Promise<string> {
   await restore(ctx, view, previous);
-  const left = await problemOf(ctx, view, service, await restart(ctx, view, service));
-  throw new KeelsonError(error.code, `${error.message}. ${AFTER_ROLLBACK[left ?? 'none']}`, error.details);
+  return AFTER_ROLLBACK[(await problemOf(ctx, view, service, await restart(ctx, view, service))) ?? 'none'];
 }
 
 /** If the service is known to be down, waits for it to recover. Rejects if the service does not recover. */

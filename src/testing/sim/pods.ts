@@ -1,6 +1,7 @@
 import { isReady } from '../../etcd-cluster/facts/conditions.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import type { PodSpec } from '../../model/kube-shapes.ts';
 import { selects } from '../../model/label-selector.ts';
 import type { KubeEvicted, KubeEviction, KubePodRef, KubeRef, KubeRemoval, KubeRemoved } from '../../ports/kube-api.ts';
 import { TEST_LABEL } from '../../render/test-pod.ts';
@@ -107,7 +108,7 @@ function place(store: KubeStore, pod: KubeObject, nowMs: number): void {
   const [node] = store
     .all('Node')
     .filter((n) => isReady(n) && (tolerations.length > 0 || !isUnschedulable(n)))
-    .filter((n) => admits(n, pod, () => podsOn(n.metadata.name)))
+    .filter((n) => admits(n, pod, () => podsOn(n.metadata.name)) && hasVolumes(store, n, pod))
     .map(({ metadata }) => metadata.name)
     .sort((a, b) => podsOn(a).length - podsOn(b).length || (a < b ? -1 : 1));
   if (node === undefined) return;
@@ -116,6 +117,23 @@ function place(store: KubeStore, pod: KubeObject, nowMs: number): void {
     { ...pod, metadata: { ...pod.metadata, annotations }, spec: { ...shapeOf(pod).spec, nodeName: node } },
     'scheduler',
   );
+}
+
+/** Whether the node affinity of the pod's bound volumes names the node. The simulation knows only terms that list host names. */
+function hasVolumes(store: KubeStore, node: KubeObject, pod: KubeObject): boolean {
+  const { namespace = 'default' } = pod.metadata;
+  const { volumes = [] } = (pod.spec ?? {}) as PodSpec;
+  return volumes.every(({ persistentVolumeClaim }) => {
+    const name = String(Object(persistentVolumeClaim).claimName);
+    const claim = store.find({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name });
+    const volume = store.find({
+      apiVersion: 'v1',
+      kind: 'PersistentVolume',
+      name: Object(claim?.spec).volumeName ?? '',
+    });
+    const { nodeAffinity } = Object(volume?.spec);
+    return nodeAffinity === undefined || JSON.stringify(nodeAffinity).includes(`"${node.metadata.name}"`);
+  });
 }
 
 /** Deletes a pod as the API server does. A scheduled pod is only marked for deletion, and disappears after its kubelet has stopped it. */

@@ -8,6 +8,7 @@ import { cordoned } from '../sim/reboot.ts';
 import { runningKubelet, storeOf } from '../sim/tuned.ts';
 
 const WORKERS = ['worker-0', 'worker-1', 'worker-2'];
+const HOSTNAME = 'kubernetes.io/hostname';
 const TAINT = { taints: [{ key: 'batch', value: '', effect: 'NoExecute' as const }] };
 const WEB = { labels: { pool: 'web' } };
 const RESERVED = { kubelet: { systemReserved: { cpu: '2' }, kubeReserved: { cpu: '1' } } };
@@ -94,6 +95,52 @@ it.each([
   const { change, seen } = await inUse(...objects);
   expect(await change(fields, hosts)).toMatch(refusal);
   expect(seen).toEqual({ fewestReady: 2, mostCordoned: 0 });
+});
+
+it('a pod whose volume allows only its own node is not evicted for a taint', async () => {
+  const required = {
+    nodeSelectorTerms: [{ matchExpressions: [{ key: HOSTNAME, operator: 'In', values: ['worker-2'] }] }],
+  };
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  const { sim, change } = await inUse(
+    { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'disk' }, spec: { nodeAffinity: { required } } },
+    {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: 'data', namespace: 'default' },
+      spec: { volumeName: 'disk' },
+    },
+    replicaSet('store', 1, { volumes }),
+  );
+  expect(await change(TAINT, ['worker-2'])).toMatch(
+    /^drain\.stranded: .*no other node would take them: default\/store-/,
+  );
+  expect([readyOn(sim, 'store'), cordoned(sim)]).toEqual([['worker-2'], []]);
+});
+
+it('a threshold above the free disk space is refused before any kubelet restarts', async () => {
+  const { sim, change } = await inUse();
+  Object.assign(sim.machines.get(hostId('worker-1')) ?? {}, { freeBytes: 0.24 * 25_000_000 * 4096 });
+  const demanding = (share: string) => ({ kubelet: { evictionHard: { 'nodefs.available': share } } });
+  expect(await change(demanding('30%'))).toMatch(/^check\.disk-space: .*worker-1 would evict its pods: .*\(24 %\)/);
+  expect(runningKubelet(sim, 'worker-0')?.evictionHard).toBeUndefined();
+  expect(await change(demanding('20%'))).toBe('done');
+});
+
+it('a threshold that puts the first node under pressure is rolled back, and reaches no other node', async () => {
+  const { sim, change } = await inUse();
+  const report = (): void => {
+    const status = runningKubelet(sim, 'worker-0')?.evictionHard === undefined ? 'False' : 'True';
+    const conditions = [
+      { type: 'Ready', status: 'True' },
+      { type: 'MemoryPressure', status },
+    ];
+    storeOf(sim).mergePatch(node('worker-0'), { status: { conditions } });
+  };
+  expect(await change({ kubelet: { evictionHard: { 'memory.available': '7Gi' } } }, WORKERS, report)).toMatch(
+    /^kubelet\.ends: .*worker-0 reports MemoryPressure .* runs again with its previous configuration/,
+  );
+  expect(WORKERS.map((name) => runningKubelet(sim, name)?.evictionHard)).toEqual([undefined, undefined, undefined]);
 });
 
 it('a label that moves to a node with a drain of its own evicts nothing before it has arrived', async () => {

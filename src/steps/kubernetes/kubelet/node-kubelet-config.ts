@@ -5,6 +5,7 @@ import { paths } from '../../../desired/paths.ts';
 import { KUBELET } from '../../../desired/units.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
+import type { Fields } from '../../../model/fields.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { removePaths } from '../../../ports/commands/files/files.ts';
@@ -18,6 +19,7 @@ import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { admissionSettings, shrinks } from '../../../state/nodes/admission.ts';
 import { isClosedForKubelet, isInMaintenance } from '../../../state/nodes/cordoned.ts';
+import { hasOtherThresholds } from '../../../state/nodes/eviction-thresholds.ts';
 import { contradictedCheckpoints } from '../../../state/nodes/kubelet-checkpoints.ts';
 import { flagsAsConfigured, runsOtherFlags, withOwnFlags } from '../../../state/nodes/kubelet-flags.ts';
 import { recordedKubelet } from '../../../state/nodes/own-kubelet.ts';
@@ -44,6 +46,7 @@ import { nodeToDrain } from '../../reboot/prepare-reboot.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { withKubeletSettings } from './kubelet-config.ts';
 import { kubeletReports } from './kubelet-reports.ts';
+import { rollBackAtPressure } from './new-pressure.ts';
 import { kubeconfigLost } from './node-kubeconfig.ts';
 import { ownSettingsChanges, placeOwnSettings } from './own-settings.ts';
 import { restartKubelet } from './restart-kubelet.ts';
@@ -154,6 +157,14 @@ function mayDisplace(view: View, on: HostId, config: TextFile): boolean {
   return plannedPods(view, on) === null || shrinks(node, settingsOf(view, on, config).next);
 }
 
+/** Returns the kubelet's present and next settings if their eviction thresholds differ; otherwise null. */
+export function newThresholds(view: View, on: HostId): { present: Fields; next: Fields } | null {
+  const { files, node, units } = view.facts.hosts.get(on) ?? {};
+  const file = [files, node, units].every((fact) => fact?.is === 'known') ? wantedFile(view, on) : null;
+  const settings = file === null ? null : settingsOf(view, on, file);
+  return settings !== null && hasOtherThresholds(settings) ? settings : null;
+}
+
 function settingsOf(view: View, on: HostId, config: TextFile) {
   const { argv = [] } = factOf(view, on, 'units').get(KUBELET) ?? {};
   return {
@@ -180,11 +191,14 @@ async function restartWith(ctx: StepContext, view: View, on: HostId, config: Tex
   // The checkpoint files of the CPU and memory managers are listed too, so that a rollback restores them. The failed kubelet may have written new ones before
   // it exited.
   const written = [...files, ...checkpoints.map((path) => ({ path, mode: '600', content: '' }))];
-  await restartKubelet(ctx, view, on, config.content, written).catch(async (error: unknown) => {
+  try {
+    await restartKubelet(ctx, view, on, config.content, written);
+    if (newThresholds(view, on) !== null) await rollBackAtPressure(ctx, view, on, written);
+  } catch (error) {
     const isRolledBack = error instanceof KeelsonError && error.code === 'kubelet.ends';
     if (isWatched && isRolledBack) await returnNode(ctx, view, on).catch(() => undefined);
     throw error;
-  });
+  }
   if (isWatched) await returnNode(ctx, view, on);
 }
 

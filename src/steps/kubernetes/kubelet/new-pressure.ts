@@ -1,0 +1,41 @@
+import { nodeFact } from '../../../facts/kube.ts';
+import type { View } from '../../../facts/types.ts';
+import { mustGet } from '../../../facts/upgrade/node-pods.ts';
+import { KeelsonError } from '../../../model/errors.ts';
+import type { FileSpec } from '../../../model/file.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { joinWords } from '../../../model/text.ts';
+import type { StepContext } from '../../../ports/step-context.ts';
+import { desiredNode } from '../../../state/cluster-view.ts';
+import { anyServer } from '../../drain/any-server.ts';
+import { liveNode } from '../../drain/displaced-pods.ts';
+import { previousFiles, rollBack } from '../../lib/service.ts';
+import { waitUntil } from '../../lib/wait.ts';
+import { whichNode } from '../node/node-params.ts';
+import { kubeletUnit } from './restart-kubelet.ts';
+
+/** A kubelet compares its thresholds every 10 s, and reports its conditions as often. */
+const REPORTED_MS = 20_000;
+
+/** Watches a node whose kubelet has started with new eviction thresholds. If it reports a new pressure, puts back the files in `written`, and rejects. */
+export async function rollBackAtPressure(
+  ctx: StepContext,
+  view: View,
+  on: HostId,
+  written: readonly FileSpec[],
+): Promise<void> {
+  const before = liveNode(view, on)?.pressures;
+  if (before === undefined) return;
+  const [ask, node] = [anyServer(ctx, view, on), whichNode(desiredNode(view, on).name)];
+  let added: readonly string[] = [];
+  await waitUntil(ctx, { withinMs: REPORTED_MS, everyMs: 1_000, mayStop: false, tells: true }, async () => {
+    const got = await ask((call) => mustGet(ctx.kube, call, node));
+    added = (got === null ? [] : nodeFact(got).pressures).filter((one) => !before.includes(one));
+    return added.length > 0 ? null : 'watching whether the new eviction thresholds put the node under pressure';
+  });
+  if (added.length === 0) return;
+  const after = await rollBack(ctx, view, kubeletUnit, previousFiles(view, on, written));
+  const message = `the kubelet on ${on} reports ${joinWords(added)} with its new eviction thresholds, and evicts pods. ${after}`;
+  const action = `Lower the thresholds in the kubelet’s settings, or free that resource on ${on}. Then run keelson apply again.`;
+  throw new KeelsonError('kubelet.ends', message, { host: on, action });
+}
