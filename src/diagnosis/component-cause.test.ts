@@ -92,3 +92,40 @@ it('an etcd that runs and logs nothing is not blamed for the errors of its last 
   const words = nodeLogsIn('runs|etcd\nlog|etcd|4|\nlog|etcd|3|{"level":"error","msg":"setting up serving failed"}\n');
   expect(causeIn(words, 'etcd-0', '', ['etcd'])).toBeNull();
 });
+
+const NOON = Date.parse('2026-01-01T12:00:00Z') / 1000;
+const ago = (seconds: number, line: string): string =>
+  `${new Date((NOON - seconds) * 1000).toISOString().replace('Z', '123456+00:00')} stderr F ${line}`;
+
+it.each([
+  [5, expect.stringContaining('exits as soon as it starts: cannot access data directory')],
+  [300, undefined],
+])('an earlier exit explains a member only if that has just started: %i s ago', (seconds, message) => {
+  const lines = [
+    `log|etcd|4|${ago(seconds, '{"level":"info","msg":"Running: "}')}`,
+    `log|etcd|3|${ago(400, '{"level":"fatal","msg":"cannot access data directory"}')}`,
+    `runs|etcd\nnow|${NOON}`,
+  ];
+  expect(causeIn(nodeLogsIn(lines.join('\n')), 'cp-0', '', ['etcd'])?.message).toEqual(message);
+});
+
+it.each([
+  [20, '1.7s'],
+  [500, undefined],
+])('only a recent warning of etcd says that its disk is slow: %i s ago', (seconds, took) => {
+  const line =
+    '{"level":"warn","caller":"wal/wal.go:845","msg":"slow fdatasync","took":"1.79962084s","expected-duration":"1s"}';
+  expect(nodeLogsIn(`slow|${ago(seconds, line)}\nnow|${NOON}\n`).slowSync).toBe(took);
+});
+
+it.each([
+  ['kube-apiserver', '/etc/kubernetes/pki/sa.key', /^Run keelson apply/],
+  ['etcd', '/etc/kubernetes/pki/etcd/peer.key', /^Run keelson apply/],
+  ['kube-apiserver', '/etc/kubernetes/pki/oidc-ca.crt', /^Correct the path in spec.controlPlane.apiServer.extraArgs/],
+] as const)(
+  'the advice for a file that %s misses names a field only if one can set it: %s',
+  (component, path, advice) => {
+    const log = `log|${component}|1|Error: open ${path}: no such file or directory\n`;
+    expect(causeIn(nodeLogsIn(log), 'cp-0', '', [component])?.action).toMatch(advice);
+  },
+);

@@ -24,6 +24,8 @@ const IMAGE_REASONS = /^(?:ErrImage\w*|ImagePullBackOff|ImageInspectError|Invali
 const BACK_OFF = 'CrashLoopBackOff';
 /** A container that was restarted this many times counts as crash-looping, even if it is running at the moment. */
 const MANY = 3;
+/** The earlier exits of a container that has run for this long explain nothing. An API server without etcd exits within 30 s. */
+const STAYS_UP_S = 60;
 
 /** kubeadm's message when the kubelet itself did not start in time. */
 const KUBELET_ILL = /The kubelet is not healthy after|failed while waiting for the kubelet to start/;
@@ -41,7 +43,10 @@ export function causeIn(
   if (KUBELET_ILL.test(output)) return kubeletCause(words, host);
   const sandbox = sandboxCause(words, host);
   const down = of.filter((component) => !words.running.has(component));
-  const restless = of.filter((component) => (words.logs.get(component)?.[0]?.instance ?? 0) >= MANY);
+  const restless = of.filter(
+    (component) =>
+      (words.logs.get(component)?.[0]?.instance ?? 0) >= MANY && (words.ageOf.get(component) ?? 0) < STAYS_UP_S,
+  );
   for (const component of [...down, ...restless]) {
     const cause = componentCause(words, component, host);
     if (cause !== null) return cause;
@@ -142,9 +147,15 @@ function wasStopped(lines: readonly string[]): boolean {
   return lines.some((line) => line.includes('"msg":"received signal; shutting down"'));
 }
 
+/** Matches the keys, certificates and kubeconfigs that every cluster has. No field of cluster.yaml names them. */
+const OF_KUBEADM =
+  /\/etc\/kubernetes\/(?:pki\/(?:etcd\/)?(?:sa|ca|server|peer|apiserver[\w-]*|front-proxy-\w+)\.(?:crt|key|pub)|(?:scheduler|controller-manager)\.conf)\b/;
+
 /** Returns the advice for a component's last log lines. */
 function advice(component: Component, host: string, said: string): string {
   const field = FIELDS[component];
+  if (/no such file or directory/.test(said) && OF_KUBEADM.test(said))
+    return 'Run keelson apply, which puts that file back.';
   if (/no such file or directory/.test(said))
     return `Correct the path in ${field}.extraArgs, or mount the file into the container with ${field}.extraVolumes, ${AGAIN}.`;
   if (WRONG_FLAG.test(said)) return `Correct ${field}.extraArgs in cluster.yaml, ${AGAIN}.`;

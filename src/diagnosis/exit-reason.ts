@@ -30,6 +30,7 @@ export function exitReason(lines: readonly string[]): string {
 
 /** Patterns for the log lines in which containerd, haproxy, keepalived and systemd report a failure. The most specific patterns come first. */
 const SERVICE_ERRORS = [
+  /^((?:panic|fatal error): .+)$/,
   /^containerd: (.+)$/,
   /level=fatal (.+)$/,
   /^\[ALERT\][^:]*: (.+)$/,
@@ -39,8 +40,12 @@ const SERVICE_ERRORS = [
 
 /** Returns the reason for a service's failure from its log since the restart. The first match counts, because later errors usually follow from it. */
 export function serviceError(lines: readonly string[]): string {
-  const reasons = SERVICE_ERRORS.flatMap((form) => lines.flatMap((line) => form.exec(line)?.[1] ?? []));
-  return bounded((reasons[0] ?? lines.at(-1) ?? '').trim().replace(/\.$/, ''));
+  // containerd logs an `error` field for each plug-in that it skips, at every start.
+  const serious = lines.filter(
+    (line) => !/\blevel=(?:info|debug|trace)\b|skip loading plugin|devmapper not configured/.test(line),
+  );
+  const reasons = SERVICE_ERRORS.flatMap((form) => serious.flatMap((line) => form.exec(line)?.[1] ?? []));
+  return bounded((reasons[0] ?? serious.at(-1) ?? '').trim().replace(/\.$/, ''));
 }
 
 /** Returns the message of a fatal log line in etcd's JSON format; undefined for any other line. */

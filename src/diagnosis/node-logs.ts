@@ -8,6 +8,10 @@ export interface NodeLogs {
   logs: ReadonlyMap<string, readonly ContainerLog[]>;
   /** The seconds since each component's newest container last wrote to its log. */
   silentFor: ReadonlyMap<string, number>;
+  /** The seconds since each component's newest container first wrote to its log. */
+  ageOf: ReadonlyMap<string, number>;
+  /** How long a write to etcd's disk has taken, such as `1.7s`, if etcd has warned of that in the last minutes. */
+  slowSync?: string;
   /** The state of the kubelet's systemd unit, for example `active` or `activating`. */
   kubelet: string;
   /** The kubelet's log lines about containers and images, the oldest first. */
@@ -30,11 +34,15 @@ export function nodeLogsIn(stdout: string): NodeLogs {
   const pods: string[] = [];
   const complaints: string[] = [];
   const manifests: string[] = [];
-  let kubelet = '';
+  const firstLines = new Map<string, string>();
+  const slow: string[] = [];
+  let [kubelet, now] = ['', Number.NaN];
   for (const line of plainText(stdout, Number.POSITIVE_INFINITY).split('\n')) {
     const { kind, rest } = cut(line);
     if (kind === 'runs') running.add(rest);
     if (kind === 'kubelet-is') kubelet = rest;
+    if (kind === 'now') now = Number(rest);
+    if (kind === 'slow') slow.push(rest);
     if (kind === 'pods') pods.push(rest);
     if (kind === 'kubelet') complaints.push(rest);
     if (kind === 'manifest') manifests.push(rest);
@@ -42,6 +50,7 @@ export function nodeLogsIn(stdout: string): NodeLogs {
     if (kind === 'silent' && !silentFor.has(component.kind)) silentFor.set(component.kind, Number(component.rest));
     if (kind !== 'log') continue;
     const { kind: instance, rest: text } = cut(component.rest);
+    if (!firstLines.has(component.kind)) firstLines.set(component.kind, text);
     const own = logs.get(component.kind) ?? [];
     logs.set(component.kind, own);
     const last = own.at(-1);
@@ -49,8 +58,14 @@ export function nodeLogsIn(stdout: string): NodeLogs {
     if (log !== last) own.push(log);
     log.lines.push(withoutStamp(text));
   }
-  return { running, logs, silentFor, kubelet, pods, complaints, manifests };
+  const secondsSince = (line: string): number => now - Date.parse(line.split(' ', 1).join()) / 1000;
+  const ageOf = new Map([...firstLines].map(([component, line]) => [component, secondsSince(line) || 0]));
+  const took = /"took":"(\d+(?:\.\d)?)\d*(\w*)/.exec(slow.find((line) => secondsSince(line) < RECENT_S) ?? '');
+  const slowSync = took === null ? {} : { slowSync: took.slice(1).join('') };
+  return { running, logs, silentFor, ageOf, ...slowSync, kubelet, pods, complaints, manifests };
 }
+
+const RECENT_S = 180;
 
 function cut(text: string): { kind: string; rest: string } {
   const at = text.indexOf('|');

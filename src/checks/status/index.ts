@@ -53,6 +53,7 @@ import { rotations } from './rotations.ts';
 import { administrators, credentials, networkPolicies, openAccess } from './security.ts';
 import { selfUpkeep } from './self-upkeep.ts';
 import { services } from './services.ts';
+import { slowDisks } from './slow-disks.ts';
 import { standbys } from './standbys.ts';
 import { supportEnds } from './support-ends.ts';
 import type { StatusCheck, StatusInput } from './types.ts';
@@ -84,6 +85,7 @@ export const statusChecks = {
   metrics,
   leftLock,
   room,
+  slowDisks,
   clocks,
   moves,
   lateNodes,

@@ -8,6 +8,10 @@ import { hostsOf, ofCluster } from './nodes.ts';
 /** The CNI plug-in host-local keeps a file for each address here, with the id of the pod's sandbox in it. */
 const RESERVATIONS = '/var/lib/cni/networks';
 
+/** The CNI plug-in bridge says this if an earlier cluster or Node has left its bridge. */
+const OTHER_BRIDGE = /cni0\W* already has an IP address different/;
+const NEW_BRIDGE = 'Run keelson apply, which removes that bridge, and restarts the node’s pods.';
+
 /** Podman and others keep their networks there too, so the command is given only where keelson knows the network's directory and the runtime. */
 function freeAddresses({ podNetwork, criSocket }: Desired): string {
   const isContainerd = criSocket.includes('containerd');
@@ -42,7 +46,8 @@ export const newPods = ofCluster(({ view, newPods: found }, { nodes }) => {
       );
       const isFull = why.includes(NO_ADDRESS_LEFT);
       const message = `new pods do not start on ${name}${isFull ? `, where ${RESERVATIONS} has reserved all pod addresses` : ''}: ${quoted(why)}`;
-      const details = { host, ...(isFull && { action: freeAddresses(view.desired) }) };
+      const action = isFull ? freeAddresses(view.desired) : OTHER_BRIDGE.test(why) ? NEW_BRIDGE : undefined;
+      const details = { host, action };
       return [{ ...finding('node.no-pod', 'error', message, details), part: 'pod-network' }];
     }),
     ...(workers.length > 0 && workers.every(({ unschedulable }) => unschedulable) ? [cordoned] : unscheduled(found)),

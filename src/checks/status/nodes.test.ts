@@ -265,8 +265,7 @@ const cases: readonly Case[] = [
   {
     when: 'the kubelet of a worker is stopped, and nobody has missed it yet',
     scene: { facts: { 'worker-0': { units: new Map([['kubelet.service', unit('inactive')]]) } } },
-    says: ['warning status.kubelet worker-0: the kubelet on worker-0 is inactive: nothing would restart a pod there'],
-    healthy: true,
+    says: ['error status.kubelet worker-0: the kubelet on worker-0 is inactive: nothing would restart a pod there'],
   },
   {
     when: 'a node has gone',
@@ -412,10 +411,10 @@ describe('a cluster that is ill', () => {
         .findings.filter(({ code }) => code !== 'status.drift')
         .map(({ severity, code, action }) => `${severity} ${code}: ${action}`);
     expect(advice(madePlan([step]))).toEqual([
-      'warning status.container-runtime: Run keelson apply: it starts the container runtime.',
+      'error status.container-runtime: Run keelson apply: it starts the container runtime.',
       'error status.node-not-ready: Run keelson apply: it starts the container runtime.',
     ]);
-    expect(advice(none)).toContain('warning status.container-runtime: Start it there: systemctl start containerd.');
+    expect(advice(none)).toContain('error status.container-runtime: Start it there: systemctl start containerd.');
   });
 
   it.each([

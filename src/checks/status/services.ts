@@ -1,5 +1,6 @@
 import { KUBELET_CERTIFICATE } from '../../desired/node-certificates.ts';
 import { CONTAINERD, KUBELET } from '../../desired/units.ts';
+import { RUNTIME_DIRECTORY } from '../../facts/preflight/disks.ts';
 import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -59,7 +60,7 @@ export function stoppedServices({ view, plan, logs }: StatusInput, host: HostId)
   else if (error !== undefined) {
     const message = `the kubelet on ${host} exits after each start: ${quoted(error)}`;
     const action = KUBELET_ADVICE.find(([form]) => form.test(error))?.[1];
-    found.push(finding('status.kubelet', 'warning', message, { host, action }));
+    found.push(finding('status.kubelet', 'error', message, { host, action }));
   } else if (wrongName !== null) {
     const message = `the host name of ${host} has changed to ${sanitizedLine(wrongName)}, and its kubelet uses the new name as the node’s name`;
     const action = 'Run keelson apply, which sets the kubelet’s --hostname-override and restarts it.';
@@ -68,7 +69,7 @@ export function stoppedServices({ view, plan, logs }: StatusInput, host: HostId)
     const state = kubelet?.crashLoops ? 'in a crash loop' : (kubelet?.active ?? 'not installed');
     const pods = view.desired.members.some((m) => m.host === host) ? 'etcd' : 'a pod';
     const message = `the kubelet on ${host} is ${sanitizedLine(state)}: nothing would restart ${pods} there`;
-    found.push(finding('status.kubelet', 'warning', message, { host, ...insteadOfApply(plan) }));
+    found.push(finding('status.kubelet', 'error', message, { host, ...insteadOfApply(plan) }));
   }
   const containerd = units.get(CONTAINERD);
   if (!view.desired.criSocket.includes('containerd')) return found;
@@ -77,12 +78,13 @@ export function stoppedServices({ view, plan, logs }: StatusInput, host: HostId)
   // `apply` is advised only if it would repair containerd. keelson does not touch a containerd that the user has set up.
   const isOurs = plan.ok && plan.plan.steps.some(({ on, kind }) => on === host && RUNS_CONTAINERD.includes(kind));
   const runtime = (message: string, action: string): Symptom =>
-    finding('status.container-runtime', 'warning', message, { host, ...(isOurs ? {} : { action }) });
+    finding('status.container-runtime', 'error', message, { host, ...(isOurs ? {} : { action }) });
   const exit = errors?.get(CONTAINERD);
   const disabled = containerdLacks(view, host).filter(({ set }) => set.startsWith('disabled_plugins'));
   if (exit !== undefined) {
     const action = 'Fix what the message names. Then start it there: systemctl restart containerd.';
-    found.push(runtime(`containerd on ${host} exits after each start: ${quoted(exit)}`, action));
+    const exits = runtime(`containerd on ${host} exits after each start: ${quoted(exit)}`, action);
+    found.push(DAMAGED_DATABASE.test(exit) ? { ...exits, action: withoutState(host) } : exits);
   } else if (containerd.active !== 'active') {
     const message = `containerd on ${host} is ${sanitizedLine(containerd.active)}: no pod can be started there`;
     found.push(runtime(message, 'Start it there: systemctl start containerd.'));
@@ -93,9 +95,17 @@ export function stoppedServices({ view, plan, logs }: StatusInput, host: HostId)
   return found;
 }
 
+/** Matches what bbolt says of a damaged file. containerd keeps its metadata in such files. */
+const DAMAGED_DATABASE =
+  /freelist|freepages|\bpage (?:type|expected|\d)|invalid (?:page|database)|checksum error|bolt/i;
+
+function withoutState(host: HostId): string {
+  return `containerd’s database is damaged. On ${host}, run systemctl stop containerd, move ${RUNTIME_DIRECTORY} away, and reboot the machine. Then run keelson apply, which brings the images back.`;
+}
+
 function masked(code: Symptom['code'], host: HostId, unit: string): Symptom {
   const action = `On the machine, run systemctl unmask ${unit}, and systemctl enable --now ${unit}.`;
-  return finding(code, 'warning', `${unit} on ${host} is masked, so systemd does not start it`, { host, action });
+  return finding(code, 'error', `${unit} on ${host} is masked, so systemd does not start it`, { host, action });
 }
 
 /** The advice for a kubelet that exits, by its last message. */

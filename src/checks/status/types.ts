@@ -197,6 +197,8 @@ export interface Logged {
   causes: ReadonlyMap<Component, Cause>;
   /** The last error of a service, by its unit. The key `etcd` has the complaint of a running member about its peers. */
   errors: ReadonlyMap<string, string>;
+  /** How long a recent write to etcd's disk has taken, if etcd has warned of it. */
+  slowSync?: string;
 }
 
 export interface StatusInput {

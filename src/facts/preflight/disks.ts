@@ -63,6 +63,8 @@ export function disksIn(stdout: string): ReadonlyMap<string, DiskFact> {
 
 /** The minimum number of test writes for a reliable fsync measurement. */
 const ENOUGH_SAMPLES = 20;
+/** The test ends after five seconds. If fewer writes have taken most of that time, they show well enough that the disk is slow. */
+const SLOW_RUN_MS = 3000;
 
 export const fsyncProbe = defineProbe<readonly number[]>({
   commands: (desired) => [fsyncLatency(desired.config.spec.etcd.dataDir)],
@@ -70,7 +72,7 @@ export const fsyncProbe = defineProbe<readonly number[]>({
     const result = only(results);
     const samples = lines(result.stdout).map((line) => Number(line) * 1000);
     if (samples.some(Number.isNaN)) throw new UnreadableFact('the disk test printed something other than timings');
-    if (samples.length < ENOUGH_SAMPLES) {
+    if (samples.length < ENOUGH_SAMPLES && samples.reduce((all, one) => all + one, 0) < SLOW_RUN_MS) {
       throw new UnreadableFact(
         `only ${samples.length} test writes succeeded: ${result.stderr.trim().split('\n').at(-1) || 'the disk is full, or very slow'}`,
       );

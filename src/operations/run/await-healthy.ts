@@ -116,9 +116,7 @@ function isOld({ facts: { kube } }: View, since = ''): boolean {
 }
 
 function isLasting({ code, severity }: Finding): boolean {
-  return severity === 'error'
-    ? !PASSING.has(code)
-    : code === 'status.kubelet' || code === 'status.container-runtime' || code.startsWith('host.');
+  return severity === 'error' ? !PASSING.has(code) : code === 'status.kubelet' || code.startsWith('host.');
 }
 
 /** Whether the nodes wait for a pod network that the user has yet to install. */

@@ -1,3 +1,4 @@
+import { observeEndpoint } from '../../checks/status/load-balancer.ts';
 import { observe } from '../../checks/status/observe.ts';
 import type { Logged } from '../../checks/status/types.ts';
 import { CONTAINERD, HAPROXY, KEEPALIVED, KUBELET } from '../../desired/units.ts';
@@ -59,7 +60,10 @@ async function logsOn(
   const units = factIfKnown(view.facts, host, 'units');
   const exits = (name: string): boolean => units !== undefined && hasExited(units.get(name));
   const isSilent = view.desired.nodes.some((node) => node.host === host && liveNodeNamed(view, node.name)?.silent);
-  const words = nodeLogsIn(failing.length > 0 || exits(KUBELET) || isSilent ? await read(nodeLogs(MINUTES)) : '');
+  // A slow disk can make the endpoint fail while the member and the API server still answer keelson.
+  const mayBeSlow = view.desired.members.some((one) => one.host === host) && observeEndpoint(view)?.answers === false;
+  const isAsked = failing.length > 0 || exits(KUBELET) || isSilent || mayBeSlow;
+  const words = nodeLogsIn(isAsked ? await read(nodeLogs(MINUTES)) : '');
   const causes = new Map<Component, Cause>();
   const errors = new Map<string, string | null>([
     ['etcd', words.running.has('etcd') ? complaintOf(words, 'etcd') : null],
@@ -71,7 +75,8 @@ async function logsOn(
   }
   for (const unit of [CONTAINERD, HAPROXY, KEEPALIVED].filter(exits))
     errors.set(unit, serviceError((await read(serviceLog(unit, DAY_S))).trim().split('\n')));
-  return { causes, errors: new Map([...errors].flatMap(([name, said]) => (said ? [[name, said]] : []))) };
+  const slow = causes.size === 0 && words.slowSync !== undefined ? { slowSync: words.slowSync } : {};
+  return { causes, ...slow, errors: new Map([...errors].flatMap(([name, said]) => (said ? [[name, said]] : []))) };
 }
 
 /** Returns a control plane's API server if it is not ready, and otherwise its other components that do not run. */

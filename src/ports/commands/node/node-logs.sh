@@ -14,6 +14,8 @@ for container do
       # A new log that is still empty may belong to a container that is starting.
       [ -s "$file" ] || [ "$silent" -ge 10 ] || continue
       echo "silent|$container|$silent"
+      # Other warnings soon bury this one.
+      tail -n 2000 -- "$file" | grep -a '"msg":"slow fdatasync"' | tail -n 1 | cut -c 1-2000 | sed 's/^/slow|/'
       {
         # A container that the runtime cannot start leaves an empty log, and gets one empty line.
         [ -s "$file" ] || echo
@@ -37,6 +39,7 @@ for process in /proc/[0-9]*; do
   esac
 done 2>/dev/null
 
+echo "now|$(date +%s)"
 echo "kubelet-is|$(systemctl show --property=ActiveState --value kubelet.service 2>/dev/null)"
 journal=$(journalctl -u kubelet.service -o cat --no-pager -S "-${minutes}min" -n 3000 2>/dev/null | cut -c 1-2000)
 printf '%s\n' "$journal" | grep -e StartContainer -e PodSandbox | tail -n 40 | sed 's/^/pods|/'

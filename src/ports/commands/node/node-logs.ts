@@ -9,6 +9,8 @@ export const STATIC_PODS = ['etcd', 'kube-apiserver', 'kube-controller-manager',
  * - `runs|NAME` for each running component
  * - `log|NAME|INSTANCE|LINE` for the first and the last lines of the component's two newest containers, the newest first
  * - `silent|NAME|SECONDS` before each container's lines, with the time since it wrote the last one
+ * - `slow|LINE` for the last warning of each etcd container about its disk
+ * - `now|SECONDS`, the machine's time
  * - `kubelet-is|STATE`
  * - `pods|LINE` for the kubelet's messages about containers and images
  * - `kubelet|LINE` for the kubelet's other error messages
