@@ -133,12 +133,12 @@ it('a threshold that puts the first node under pressure is rolled back, and reac
     const status = runningKubelet(sim, 'worker-0')?.evictionHard === undefined ? 'False' : 'True';
     const conditions = [
       { type: 'Ready', status: 'True' },
-      { type: 'MemoryPressure', status },
+      { type: 'MemoryPressure', status, message: 'kubelet has insufficient memory available' },
     ];
     storeOf(sim).mergePatch(node('worker-0'), { status: { conditions } });
   };
   expect(await change({ kubelet: { evictionHard: { 'memory.available': '7Gi' } } }, WORKERS, report)).toMatch(
-    /^kubelet\.ends: .*worker-0 reports MemoryPressure .* runs again with its previous configuration/,
+    /^kubelet\.ends: .*worker-0 evicts pods .*insufficient memory.* runs again with its previous configuration/,
   );
   expect(WORKERS.map((name) => runningKubelet(sim, name)?.evictionHard)).toEqual([undefined, undefined, undefined]);
 });

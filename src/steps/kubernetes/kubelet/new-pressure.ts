@@ -35,7 +35,7 @@ export async function rollBackAtPressure(
   });
   if (added.length === 0) return;
   const after = await rollBack(ctx, view, kubeletUnit, previousFiles(view, on, written));
-  const message = `the kubelet on ${on} reports ${joinWords(added)} with its new eviction thresholds, and evicts pods. ${after}`;
+  const message = `the kubelet on ${on} evicts pods with its new thresholds: ${joinWords(added)}. ${after}`;
   const action = `Lower the thresholds in the kubelet’s settings, or free that resource on ${on}. Then run keelson apply again.`;
   throw new KeelsonError('kubelet.ends', message, { host: on, action });
 }
