@@ -8,6 +8,8 @@ import { liveCluster } from './cluster-view.ts';
 import { lossOf } from './etcd/lost-member.ts';
 import { currentLists, memberLists } from './etcd/member-lists.ts';
 import { holdsData, presentMembers } from './etcd/new-member.ts';
+import { restoredOn } from './etcd/restored-on.ts';
+import { factIfKnown } from './fact.ts';
 import { hasRepairableCertificates } from './keys/certificates.ts';
 import { hasExpiredServer } from './keys/expired-server.ts';
 import { type VersionChange, versionChangeOf } from './software/upgrade.ts';
@@ -89,8 +91,9 @@ function needsCertificates(view: View): boolean {
 
 /**
  * Whether the plan must get etcd running again before it removes any machine, because only a running etcd can list its members. This is true when a member is
- * to be removed, no member answers, and the plan can repair etcd. It can in two cases:
+ * to be removed, no member answers, and the plan can repair etcd. It can in three cases:
  * - The members' certificates have expired.
+ * - The member that a restore has started is stopped, and no other has joined it yet.
  * - The members of an external etcd are stopped, as after an interrupted restore, and enough of them stay for a quorum.
  */
 function isStopped(view: View): boolean {
@@ -101,8 +104,11 @@ function isStopped(view: View): boolean {
   // One member with damaged or expired certificates that keelson can replace is enough. Once repaired, that member reports etcd's member list even without a
   // quorum.
   if (present.some(({ host }) => hasRepairableCertificates(view, host))) return true;
-  if (config.spec.etcd.topology !== 'external') return false;
   const able = present.filter(({ host }) => holdsData(view, host));
+  const [only, ...others] = able.map(({ host }) => host);
+  const isAlone = only !== undefined && only === restoredOn(view) && others.length === 0;
+  if (isAlone && factIfKnown(view.facts, only, 'etcdProcess')?.is === 'absent') return true;
+  if (config.spec.etcd.topology !== 'external') return false;
   const all = new Set([...present, ...former].map(({ host }) => host));
   return able.length >= quorumOf(all.size);
 }

@@ -51,7 +51,6 @@ const afterApply: readonly Way[] = [
   [/^change\.setting$/, /Restore the old value/, withOldCgroupDriver],
   [ANY, /Put the original members back|write a new machine into cluster\.yaml under the name/, sameNames],
   [ANY, /with the old endpoint first/, withOldEndpoint],
-  [ANY, /back into cluster\.yaml and run keelson apply, which starts etcd/, listsJoiner],
   [ANY, REMOVAL, withoutDead],
   [/^leave\.not-dead$/, /switch the machine off/, switchesOffGivenAway],
   [ANY, /Otherwise switch \S+ off/, switchesOff],
@@ -271,16 +270,6 @@ function withLeavers(life: Life): boolean {
   const { applied, shape, sim } = life;
   const leavers = allListed(applied).filter((host) => !host.startsWith('worker') && !allListed(shape).includes(host));
   return leavers.some((host) => !sim.destroyed.has(hostId(host))) && takeBack(life);
-}
-
-/** Lists a machine again that no applied cluster.yaml has, because only a restore has begun with it. */
-function listsJoiner(life: Life, { action }: Told): boolean {
-  const putsBack = /put (\S+) back/.exec(action)?.[1] ?? '';
-  const more =
-    edited(life.shape, { putsBack }) ?? edited(life.shape, { adds: putsBack.startsWith('cp') ? 'cp' : 'etcd' });
-  if (more === null || !allListed(more).includes(putsBack)) return false;
-  life.write(more);
-  return true;
 }
 
 /** Two members need a third one before either can restart. */

@@ -133,6 +133,21 @@ const found: readonly Found[] = [
     ],
   },
   {
+    what: 'the only restored member does not start, and another member is permanently lost',
+    shape: of('3'),
+    events: [
+      destroy('etcd-1'),
+      restores,
+      strikes({ is: 'drift', host: 'etcd-0', drift: 'remove kubelet drop-in' }),
+      strikes({ is: 'power-off', host: 'etcd-0', backMs: 10_000 }),
+    ],
+  },
+  {
+    what: 'the only restored control plane has lost etcd’s manifest, and another one is permanently lost',
+    shape: of('stacked-3+1'),
+    events: [destroy('cp-1'), restores, strikes({ is: 'drift', host: 'cp-0', drift: 'remove manifest' }), aMinute],
+  },
+  {
     what: 'all data is lost while the load balancer is to move',
     shape: of('stacked-3+1@services'),
     events: [givenAway('cp-1'), reset('cp-2'), givenAway('cp-0'), edits({ balancer: 'hosts' })],
