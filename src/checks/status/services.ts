@@ -96,8 +96,7 @@ export function stoppedServices({ view, plan, logs }: StatusInput, host: HostId)
 }
 
 /** Matches what bbolt says of a damaged file. containerd keeps its metadata in such files. */
-const DAMAGED_DATABASE =
-  /freelist|freepages|\bpage (?:type|expected|\d)|invalid (?:page|database)|checksum error|bolt/i;
+const DAMAGED_DATABASE = /freelist|freepages|\bpage (?:type|expected|\d)|invalid (?:page|database)|checksum error/i;
 
 function withoutState(host: HostId): string {
   return `containerd’s database is damaged. On ${host}, run systemctl stop containerd, move ${RUNTIME_DIRECTORY} away, and reboot the machine. Then run keelson apply, which brings the images back.`;

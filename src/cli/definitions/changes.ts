@@ -7,7 +7,10 @@ export const planCommand: CommandSpec = {
   details:
     'Writes nothing on any machine. A plan that is refused by a safety rule is exit code 5. Before the bootstrap it also shows the failed preflight checks, for which apply would refuse it: exit code 3. The same applies if the audit log does not fit on a disk. If steps wait for a file, or for a control plane, etcd member or load balancer that is down, the exit code is 1.',
   options: [
-    { flags: '--diff', description: 'show the differences of files, not only their sizes' },
+    {
+      flags: '--diff',
+      description: 'show the differences of files, not only their sizes, and the free text of add-ons',
+    },
     { flags: '--out <FILE>', description: 'also write the plan to a file, for keelson apply FILE', values: 'files' },
     html,
     { flags: '--detailed-exitcode', description: 'exit code 2 when there are changes, 0 when there are none' },
