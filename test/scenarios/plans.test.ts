@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { type HostId, hostId } from '../../src/model/ids.ts';
 import { makePlan } from '../../src/operations/run/run.ts';
 import { statusReport } from '../../src/operations/status/status.ts';
+import { FREE_TEXT } from '../../src/steps/lib/types.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { apply, planOf } from './sim/apply.ts';
 import { type Drift, driftNames, nodeDriftNames, spoil } from './sim/drift.ts';
@@ -44,7 +45,7 @@ async function planText(sim: SimCluster, on: Shape): Promise<string> {
               .join(', ')}`;
       const changes = s.changes.map(
         (c) =>
-          `     - ${c.summary}\n${linesOf(c.diff ?? [])
+          `     - ${c.summary}\n${linesOf(c[FREE_TEXT] ?? c.diff ?? [])
             .map((line) => `       ${line}\n`)
             .join('')}`,
       );

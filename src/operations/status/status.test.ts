@@ -348,10 +348,9 @@ const cases: readonly Case[] = [
       facts: { 'etcd-1': { units: new Map([['kubelet.service', unit('failed')]]) } },
     },
     says: [
-      'warning status.kubelet etcd-1: the kubelet on etcd-1 is failed: nothing would restart etcd there',
+      'error status.kubelet etcd-1: the kubelet on etcd-1 is failed: nothing would restart etcd there',
       'warning status.version-skew -: members run different versions of etcd: 3.6.9 on etcd-0 and 3.6.8 on etcd-1 and etcd-2',
     ],
-    healthy: true,
   },
   {
     when: 'the configuration asks for what cannot be done yet',

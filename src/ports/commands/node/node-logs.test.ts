@@ -69,6 +69,7 @@ it('gives the newest containers’ last lines, and the kubelet’s words by what
     'log|kube-apiserver|2|2026-11-21T23:00:02Z stderr F Error: no 2',
     'silent|kube-apiserver|39',
     'log|kube-apiserver|1|2026-11-21T23:00:01Z stderr F Error: no 1',
+    'now|140',
     'kubelet-is|active',
     'pods|E1121 pod_workers.go:1] "Error syncing pod, skipping" err="failed to \\"StartContainer\\" for \\"etcd\\""',
     'pods|E1121 log.go:32] "RunPodSandbox from runtime service failed"',
