@@ -5,6 +5,7 @@ import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
+import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
 import { kubeletNotMounted } from '../../state/etcd/missing-mount.ts';
 import { presentMembers } from '../../state/etcd/new-member.ts';
 import { factIfKnown, hasExited, isUp } from '../../state/fact.ts';
@@ -24,7 +25,9 @@ export const services: StatusCheck = (input) => {
   const { view, kubernetes } = input;
   if (!isBootstrapped(view.desired.cluster.phase)) return [];
   const joined = kubernetes?.made === false ? [] : view.desired.nodes.filter(({ host }) => isNode(view, host));
-  const hosts = new Set([...presentMembers(view), ...joined].map(({ host }) => host));
+  // A member that still runs as an installer’s service needs no kubelet.
+  const inPods = presentMembers(view).filter(({ host }) => !isEtcdSystemdUnit(view, host));
+  const hosts = new Set([...inPods, ...joined].map(({ host }) => host));
   return [...hosts].flatMap((host) => {
     const { units, traits } = view.facts.hosts.get(host) ?? {};
     const lacking = traits?.is === 'known' && isNode(view, host) ? (traits.value?.lacking ?? []) : [];
