@@ -10,7 +10,7 @@ import { isBootstrapped } from '../../../ports/vault.ts';
 import { lossOf } from '../../../state/etcd/lost-member.ts';
 import { memberHealth } from '../../../state/etcd/member-health.ts';
 import { memberLists } from '../../../state/etcd/member-lists.ts';
-import { holdsData, isMember, presentMembers } from '../../../state/etcd/new-member.ts';
+import { holdsData, isMember, presentMembers, voters } from '../../../state/etcd/new-member.ts';
 import { possibleVoters } from '../../../state/etcd/possible-voters.ts';
 import { restoredOn } from '../../../state/etcd/restored-on.ts';
 import { isBetween, isHalfRestored } from '../../../state/etcd/set-aside-data.ts';
@@ -76,7 +76,8 @@ function totalLoss(view: View, { members, gone, aside, former }: Losses): Findin
  */
 function withoutQuorum(view: View, losses: Losses): Finding[] {
   const { gone, aside, former } = losses;
-  const all = possibleVoters(view);
+  // A restore leaves one voter, and sets the data of the others aside.
+  const all = restoredOn(view) === undefined ? possibleVoters(view) : voters(view);
   const emptied = former.filter(({ host }) => isEmpty(view, host)).map(({ host }) => host);
   const able = all.filter(({ host }) => lossOf(view, host) !== 'data' && !emptied.includes(host));
   if (able.length >= quorumOf(all.length) && !membersMayHaveStarted(view)) return [];
