@@ -1,13 +1,15 @@
+import { stat } from 'node:fs/promises';
 import type { Context, OpenOptions } from '../operations/open/context.ts';
 import type { Target, TargetOptions } from '../operations/target.ts';
 import type { Session } from './session.ts';
 
-/** Converts the global flags into options for the operations. For `-f -` it reads standard input. That works only once, so a second call must pass `text`. */
+/** Converts the global flags into options for the operations. It reads standard input or a pipe at once. That works only once, so a second call must pass `text`. */
 export async function openOptions(session: Session, text?: string): Promise<TargetOptions> {
   const { file, vault, identity, kubeconfig, context } = session.options;
+  const read = text ?? (file === '-' ? await session.io.readStdin() : await textOfPipe(file));
   return {
     file,
-    ...(file === '-' ? { text: text ?? (await session.io.readStdin()) } : {}),
+    ...(read === undefined ? {} : { text: read }),
     ...(vault === undefined ? {} : { vault }),
     ...(identity === undefined ? {} : { identity }),
     ...(kubeconfig === undefined ? {} : { kubeconfig }),
@@ -19,6 +21,11 @@ export async function openOptions(session: Session, text?: string): Promise<Targ
         }
       : {}),
   };
+}
+
+async function textOfPipe(file: string): Promise<string | undefined> {
+  const isPipe = (await stat(file).catch(() => null))?.isFIFO() === true;
+  return isPipe ? (await import('../operations/open/read-text.ts')).readText(file) : undefined;
 }
 
 /** Opens the cluster for one command, and closes it when the command ends or fails. */

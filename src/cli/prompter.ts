@@ -41,7 +41,8 @@ export function terminalPrompter(
     terminal.input.on('pause', endSoon);
     try {
       const answer = await question({ ...terminal, signal: own.signal });
-      if (typeof answer === 'symbol') throw new KeelsonError('interrupted', 'interrupted at a question');
+      if (typeof answer === 'symbol')
+        throw new KeelsonError('interrupted', 'interrupted at a question', { action: 'Run the same command again.' });
       return answer as Exclude<T, symbol>;
     } finally {
       signal.removeEventListener('abort', end);

@@ -2,7 +2,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { readTextFile } from '../../files/read-text.ts';
 import { KeelsonError } from '../../model/errors.ts';
 
-/** Reads the configuration. Most commands read it twice, and a pipe is empty the second time. */
+/** Reads the configuration. A pipe is empty the second time, so the command line reads it once and passes the text on. */
 export async function readText(file: string): Promise<string> {
   const text = await readTextFile(file, 'config.unreadable');
   if (text === '' && (await stat(file)).isFIFO())
