@@ -2,6 +2,7 @@ import { readyServers } from '../../facts/ready-servers.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { joinWords } from '../../model/text.ts';
 import { usersCommand } from '../../ports/commands/users-command.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { desiredNode } from '../../state/cluster-view.ts';
@@ -9,6 +10,7 @@ import { AWAITED, isAgent } from '../../state/nodes/awaited-pods.ts';
 import { listed } from '../../state/nodes/leaving-pods.ts';
 import { annotate, cordon, uncordon } from '../kubernetes/node/cordon.ts';
 import type { Change } from '../lib/types.ts';
+import { addedPressures } from './added-pressures.ts';
 import { anyServer } from './any-server.ts';
 import { awaitAgents, awaitReplacements, readAwaited, recordWorkloads, updateAwaited } from './awaited-workloads.ts';
 import { type Drain, evictPods } from './evict-pods.ts';
@@ -58,7 +60,7 @@ export async function drainNode(
 
 /**
  * Returns a node to service after its disruption. Waits until the node's DaemonSet pods are ready again, uncordons the node, and then waits until the
- * replacements of the evicted pods are ready. If a wait times out, rejects with `drain.worse-off`, which stops the run.
+ * replacements of the evicted pods are ready. If a wait times out, or the node is newly under pressure, rejects with `drain.worse-off`, which stops the run.
  */
 export async function returnNode(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const { nodeReady, drain } = view.desired.config.spec.timeouts;
@@ -67,6 +69,7 @@ export async function returnNode(ctx: StepContext, view: View, on: HostId): Prom
   await awaitAgents(ctx, place, awaited?.filter(isAgent) ?? [], nodeReady);
   // Uncordons the node before waiting for the pods that replace the evicted ones, because some of these pods can run only on this node.
   await place.ask((call) => uncordon(ctx, call, place.node));
+  await stopAtPressure(ctx, view, on);
   if (awaited === null) return;
   await awaitReplacements(
     ctx,
@@ -75,6 +78,15 @@ export async function returnNode(ctx: StepContext, view: View, on: HostId): Prom
     drain,
   );
   await place.ask((call) => annotate(ctx, call, place.node, AWAITED, null));
+}
+
+async function stopAtPressure(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  const added = await addedPressures(ctx, view, on);
+  if (added.length === 0) return;
+  throw new KeelsonError('drain.worse-off', `${on} evicts pods since keelson has worked on it: ${joinWords(added)}`, {
+    host: on,
+    action: `Free that resource on ${on}, and on the other nodes, which may fare the same. Then run the same command again.`,
+  });
 }
 
 /** Returns the plan's entry for the user's shell command in `spec.upgrade.onDrainedNode`. The list is empty if the command will not run on this node. */

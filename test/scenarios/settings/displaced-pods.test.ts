@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { hostId } from '../../../src/model/ids.ts';
 import type { KubeObject } from '../../../src/model/kube-object.ts';
 import { control } from '../../../src/testing/sim/systemd.ts';
+import { machineOf } from '../busy/behind.ts';
 import { type Command, OLD, oldCluster } from '../busy/play.ts';
 import { agent, budget, deploy, lonePod, readyOn, replicaSet } from '../busy/workloads.ts';
 import { cordoned } from '../sim/reboot.ts';
@@ -141,6 +142,33 @@ it('a threshold that puts the first node under pressure is rolled back, and reac
     /^kubelet\.ends: .*worker-0 evicts pods .*insufficient memory.* runs again with its previous configuration/,
   );
   expect(WORKERS.map((name) => runningKubelet(sim, name)?.evictionHard)).toEqual([undefined, undefined, undefined]);
+});
+
+it('an upgrade stops at the first node that comes under pressure', async () => {
+  const { sim, run } = await inUse();
+  const store = storeOf(sim);
+  const versionOf = (name: string): string => Object(store.find(node(name))?.status).nodeInfo.kubeletVersion;
+  const onCall = (): void => {
+    const conditions = [
+      { type: 'Ready', status: 'True' },
+      { type: 'DiskPressure', status: 'True', message: 'kubelet has disk pressure' },
+    ];
+    if (versionOf('worker-0') !== OLD) store.mergePatch(node('worker-0'), { status: { conditions } });
+  };
+  expect(await run({ onCall })).toMatch(/^drain\.worse-off: .*worker-0 evicts pods .*disk pressure/);
+  expect([WORKERS.slice(1).map(versionOf), cordoned(sim)]).toEqual([[OLD, OLD], []]);
+});
+
+it('a write that a later node would refuse is found before any kubelet restarts', async () => {
+  const { sim, change } = await inUse();
+  const last = machineOf(sim, 'worker-1');
+  last.alter('/var/lib/kubelet', { type: 'symlink', owner: 'admin' });
+  expect(await change({ kubelet: { maxPods: 200 } })).toMatch(
+    /^host\.file-refused: .*\/var\/lib\/kubelet on worker-1, because it is a symbolic link that does not belong to root/,
+  );
+  expect(runningKubelet(sim, 'worker-0')?.maxPods).toBeUndefined();
+  last.alter('/var/lib/kubelet', { owner: 'root' });
+  expect(await change({ kubelet: { maxPods: 200 } })).toBe('done');
 });
 
 it('a label that moves to a node with a drain of its own evicts nothing before it has arrived', async () => {

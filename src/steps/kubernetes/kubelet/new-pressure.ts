@@ -1,17 +1,13 @@
-import { nodeFact } from '../../../facts/kube.ts';
 import type { View } from '../../../facts/types.ts';
-import { mustGet } from '../../../facts/upgrade/node-pods.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { joinWords } from '../../../model/text.ts';
 import type { StepContext } from '../../../ports/step-context.ts';
-import { desiredNode } from '../../../state/cluster-view.ts';
-import { anyServer } from '../../drain/any-server.ts';
+import { addedPressures } from '../../drain/added-pressures.ts';
 import { liveNode } from '../../drain/displaced-pods.ts';
 import { previousFiles, rollBack } from '../../lib/service.ts';
 import { waitUntil } from '../../lib/wait.ts';
-import { whichNode } from '../node/node-params.ts';
 import { kubeletUnit } from './restart-kubelet.ts';
 
 /** A kubelet compares its thresholds every 10 s, and reports its conditions as often. */
@@ -24,13 +20,10 @@ export async function rollBackAtPressure(
   on: HostId,
   written: readonly FileSpec[],
 ): Promise<void> {
-  const before = liveNode(view, on)?.pressures;
-  if (before === undefined) return;
-  const [ask, node] = [anyServer(ctx, view, on), whichNode(desiredNode(view, on).name)];
+  if (liveNode(view, on) === undefined) return;
   let added: readonly string[] = [];
   await waitUntil(ctx, { withinMs: REPORTED_MS, everyMs: 1_000, mayStop: false, tells: true }, async () => {
-    const got = await ask((call) => mustGet(ctx.kube, call, node));
-    added = (got === null ? [] : nodeFact(got).pressures).filter((one) => !before.includes(one));
+    added = await addedPressures(ctx, view, on);
     return added.length > 0 ? null : 'watching whether the new eviction thresholds put the node under pressure';
   });
   if (added.length === 0) return;
