@@ -22,6 +22,11 @@ export interface PodNetwork {
 /** The file in which flannel describes the pod network to the container runtime. */
 export const FLANNEL_FILE = '10-flannel.conflist';
 
+/** The CNI plug-ins that containerd calls for a pod of flannel. */
+export const FLANNEL_PLUGINS = ['bridge', 'flannel', 'host-local', 'loopback', 'portmap'].map(
+  (name) => `/opt/cni/bin/${name}`,
+);
+
 const OF_THE_USER: PodNetwork = { isInstalled: true, isFlannel: false, modules: [] };
 
 const podNetworks: Readonly<Record<ClusterConfig['spec']['network']['cni']['kind'], PodNetwork>> = {

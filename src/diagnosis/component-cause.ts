@@ -213,11 +213,10 @@ function startProblem(
   component: string,
   ignored: string | null = null,
 ): { reason: string; said: string } | null {
-  for (const line of [...pods].reverse().map(plainQuotes)) {
-    const found = startIn(line, component);
-    if (found !== null && found.reason !== ignored) return found;
-  }
-  return null;
+  const starts = pods.toReversed().flatMap((line) => startIn(plainQuotes(line), component) ?? []);
+  const found = starts.find(({ reason }) => reason !== ignored) ?? null;
+  // A container that was started after a failed pull has got its image.
+  return found !== null && found !== starts[0] && IMAGE_REASONS.test(found.reason) ? null : found;
 }
 
 function startIn(line: string, component: string): { reason: string; said: string } | null {

@@ -64,6 +64,14 @@ describe('a component that does not come up', () => {
     expect(action).toContain('spec.controlPlane.imageRepository');
   });
 
+  it('is not blamed on a pull that has succeeded since', () => {
+    const start = `pods|${kubelet}"failed to \\"StartContainer\\" for \\"kube-apiserver\\" with`;
+    const pull = `${start} ErrImagePull: \\"not found\\""`;
+    const message = (...lines: string[]) => told(WAITED, ['runs|etcd', 'kubelet-is|active', ...lines]).message;
+    expect(message(pull)).toContain('cannot get the image');
+    expect(message(pull, `${start} CrashLoopBackOff: \\"back-off 20s\\""`)).not.toContain('image');
+  });
+
   it('is the sandbox of all pods, where that is the image that is missing', () => {
     const { message } = told(WAITED, [
       'kubelet-is|active',

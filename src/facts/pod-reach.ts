@@ -1,11 +1,13 @@
 import { parse, YAMLParseError } from 'yaml';
 import type { Node } from '../desired/nodes.ts';
 import { paths } from '../desired/paths.ts';
+import { FLANNEL_PLUGINS } from '../desired/pod-network.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { parseIp } from '../model/ip.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import type { PodShape } from '../model/kube-shapes.ts';
+import { hasMark } from '../model/mark.ts';
 import { memoize } from '../model/memoize.ts';
 import { runRead } from '../ports/answer.ts';
 import { dnsProblem, podReach } from '../ports/commands/node/service-reach.ts';
@@ -13,7 +15,7 @@ import type { ReadHost } from '../ports/host.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { keyValues } from './probe.ts';
-import type { KubeNodeFact, View } from './types.ts';
+import type { FilesFact, KubeNodeFact, View } from './types.ts';
 
 /** The network test results for one node. They come from a test pod, or from the machine, which uses the same routes and Service rules as its pods. */
 export interface PodReach {
@@ -23,6 +25,14 @@ export interface PodReach {
   dns: { address: string; problem: string | null } | null;
   /** For each other node that was tested, whether its CoreDNS pod has answered. The key is the node's name. */
   peers: ReadonlyMap<string, boolean>;
+  /** The CNI plug-ins and containerd's shim, if the machine lacks them. No pod starts without them. */
+  missingPlugins?: readonly string[];
+  /** The MTU of the pod network on this node; absent if no other node was tested. */
+  mtu?: number;
+  /** The size of the largest packet that has reached another node, by the node's name. Set only if it is below the MTU. */
+  narrow?: ReadonlyMap<string, number>;
+  /** The running pods whose host ports have no rule. Tested only from the machine. */
+  lostHostPorts?: readonly { namespace: string; pod: string; ports: readonly string[] }[];
   /** Why the API server cannot reach the kubelet. Absent if it can, or if this was not tested. */
   kubeletProblem?: string;
   /**
@@ -113,6 +123,14 @@ function dnsServersIn(
   );
 }
 
+/** Returns the path of containerd's shim, if keelson has installed containerd from a bundle. */
+function shimsOf({ software }: View['desired'], files: FilesFact | false): readonly string[] {
+  if (software.source !== 'bundle' || !files || !hasMark(files.text.get(paths.containerdUnit))) return [];
+  return software.bundle.manifest.files.flatMap(({ name, install }) =>
+    name.startsWith('containerd-shim') ? install : [],
+  );
+}
+
 const settingsOf = memoize((text) => (parse(text) ?? {}) as { clusterDNS?: readonly string[]; resolvConf?: string });
 
 async function testOn(
@@ -127,17 +145,35 @@ async function testOn(
   const { clusterDNS = [], resolvConf = '' } = settingsOf(config);
   // DNS is not tested from the machine when CoreDNS has no ready pods, because `keelson status` reports that in another finding.
   const isAsked = servers.size > 0 || pod !== undefined;
-  const own = clusterDNS.filter((address) => isAsked && parseIp(address) !== null).slice(0, 1);
+  const address = clusterDNS.find((one) => isAsked && parseIp(one) !== null);
   const peers = [...servers].filter(([name]) => name !== node.name).slice(0, PEERS);
   const name = `kubernetes.default.svc.${desired.config.spec.network.dnsDomain}`;
-  const addresses = [...own, ...peers.map(([, ip]) => ip)];
-  const { stdout } = await runRead(host, podReach(resolvConf, name, addresses, pod), signal);
-  const said = keyValues(stdout);
-  const answers = new Map((said.get('answer') ?? []).map((line) => line.split('|') as [string, string]));
-  const [address] = own;
+  const plugins = [
+    ...(desired.podNetwork.isFlannel ? FLANNEL_PLUGINS : []),
+    ...shimsOf(desired, files?.is === 'known' && files.value),
+  ];
+  const needs = { name, dns: address, peers: peers.map(([, ip]) => ip), resolvConf, plugins, pod };
+  const said = keyValues((await runRead(host, podReach(needs), signal)).stdout);
+  const fields = (key: string): string[][] => (said.get(key) ?? []).map((line) => line.split('|'));
+  const answers = new Map(fields('answer') as [string, string][]);
+  const sizes = peers.flatMap(([peer, ip]) => {
+    const [, mtu, largest] =
+      fields('mtu')
+        .find(([to]) => to === ip)
+        ?.map(Number) ?? [];
+    return mtu && largest ? [{ peer, mtu, largest }] : [];
+  });
   return {
     missingResolver: said.has('resolver') ? resolvConf : null,
     dns: address === undefined ? null : { address, problem: dnsProblem(answers.get(address) ?? '') },
     peers: new Map(peers.map(([peer, ip]) => [peer, (answers.get(ip) ?? '') !== ''])),
+    missingPlugins: said.get('plugin') ?? [],
+    ...(sizes[0] && { mtu: sizes[0].mtu }),
+    narrow: new Map(sizes.flatMap(({ peer, mtu, largest }) => (largest < mtu ? [[peer, largest] as const] : []))),
+    lostHostPorts: fields('hostPort').map(([namespace = '', pod = '', ports = '']) => ({
+      namespace,
+      pod,
+      ports: ports.split(','),
+    })),
   };
 }

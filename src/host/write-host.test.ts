@@ -4,6 +4,7 @@ import {
   chmodSync,
   chownSync,
   existsSync,
+  lchownSync,
   lstatSync,
   mkdirSync,
   mkdtempSync,
@@ -17,15 +18,16 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { memoryFolder } from '../../test/memory-folder.ts';
 import type { FileSpec } from '../model/file.ts';
 import type { RunId, StepId } from '../model/ids.ts';
 import { Secret } from '../model/secret.ts';
+import { runRead } from '../ports/answer.ts';
 import type { Clock } from '../ports/clock.ts';
 import { script, writeCommand } from '../ports/command.ts';
-import { inspectArtefacts } from '../ports/commands/files/files.ts';
+import { inspectArtefacts, refusedPaths } from '../ports/commands/files/files.ts';
 import type { Artefact, CommandResult, WriteHost } from '../ports/host.ts';
 import type { Connection } from './connection.ts';
 import { type Fenced, fenced } from './fence.ts';
@@ -265,6 +267,26 @@ describe.runIf(isRoot).each(['dash', 'bash'])('writing through %s', (shell) => {
       expect(statSync(join(folder, 'a'))).toMatchObject({ mode: 0o100644, gid: 0 });
     });
 
+    /** Replaces a directory by a relative link to a new one. */
+    function linked(name: string, to: string): { link: string; target: string } {
+      const [link, target] = [join(folder, name), join(folder, to)];
+      rmSync(link, { recursive: true, force: true });
+      mkdirSync(target, { recursive: true });
+      symlinkSync(to, link);
+      return { link, target };
+    }
+
+    const foreseen = async (...names: string[]): Promise<string> =>
+      (await runRead(host, refusedPaths(names.map((name) => join(folder, name))), never)).stdout;
+
+    test('writes below a link that root owns', async () => {
+      const { target } = linked('kubelet', 'data/kubelet');
+      symlinkSync(join(folder, 'kubelet'), join(folder, 'absolute'));
+      expect(await foreseen('kubelet/pki/a', 'absolute/b')).toBe('');
+      await host.putFiles([file('kubelet/pki/a'), file('absolute/b')], never);
+      expect(['pki/a', 'b'].map((name) => readFileSync(join(target, name), 'utf8'))).toEqual(['text\n', 'text\n']);
+    });
+
     test.each<[string, () => void]>([
       ['a symbolic link', () => symlinkSync('/etc/passwd', join(folder, 'd/t'))],
       ['a dangling symbolic link', () => symlinkSync('/nonexistent', join(folder, 'd/t'))],
@@ -278,14 +300,21 @@ describe.runIf(isRoot).each(['dash', 'bash'])('writing through %s', (shell) => {
       ],
       ['below a directory of somebody else', () => chownSync(join(folder, 'd'), 1000, 0)],
       ['below a directory that everybody may write to', () => chmodSync(join(folder, 'd'), 0o777)],
+      ['below a link of somebody else', () => lchownSync(linked('d', 'real').link, 1000, 0)],
+      ['below a link to a directory of somebody else', () => chownSync(linked('d', 'real').target, 1000, 0)],
+      ['below a link to a directory that everybody may write to', () => chmodSync(linked('d', 'real').target, 0o777)],
       [
-        'below a symbolic link',
+        'below a link into a directory of somebody else',
+        () => chownSync(dirname(linked('d', 'home/real').target), 1000, 0),
+      ],
+      [
+        'below a link to a link of somebody else',
         () => {
-          rmSync(join(folder, 'd'), { recursive: true });
-          mkdirSync(join(folder, 'real'));
-          symlinkSync(join(folder, 'real'), join(folder, 'd'));
+          linked('d', 'between');
+          lchownSync(linked('between', 'real').link, 1000, 0);
         },
       ],
+      ['below a link that leads nowhere', () => rmSync(linked('d', 'real').target, { recursive: true })],
       [
         'below a file',
         () => {
@@ -293,10 +322,12 @@ describe.runIf(isRoot).each(['dash', 'bash'])('writing through %s', (shell) => {
           writeFileSync(join(folder, 'd'), '');
         },
       ],
-    ])('refuses a target that is %s, and writes none of the files', async (_what, prepare) => {
+    ])('refuses a target that is %s, and writes none of the files', async (what, prepare) => {
       mkdirSync(join(folder, 'd'));
       prepare();
       const files = [file('first'), file('d/t')];
+      // Steps correct the owner of a file themselves.
+      expect(await foreseen('first', 'd/t')).toMatch(what === 'a file of somebody else' ? /^$/ : /^refused\|[^\n]+\n$/);
       await expect(host.putFiles(files, never)).rejects.toMatchObject({ code: 'host.file-refused' });
       expect(existsSync(join(folder, 'first'))).toBe(false);
       expect(leftovers()).toEqual([]);

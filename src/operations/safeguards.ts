@@ -15,6 +15,7 @@ import { drainsForKubelet, newThresholds, nodeKubeletConfig } from '../steps/kub
 import { kubeProxyConfig } from '../steps/kubernetes/node/kube-proxy-config.ts';
 import { nodeDrain } from '../steps/kubernetes/node/node-drain.ts';
 import { drainsForSettings, nodeReassigned } from '../steps/kubernetes/node/node-reassigned.ts';
+import { WRITES } from '../steps/lib/types.ts';
 import { oldNetworkRemoved } from '../steps/network/old-objects.ts';
 import { networkChangeBegun, networkChangeEnded } from '../steps/network/replacement.ts';
 import { machineRebooted } from '../steps/reboot/machine-rebooted.ts';
@@ -22,7 +23,7 @@ import { movesRecorded } from '../steps/relocation/moves-recorded.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
 import { etcdPatched } from '../steps/upgrade/etcd-patch.ts';
 
-type Step = Pick<PlannedStep, 'kind' | 'on' | 'risk'>;
+type Step = Pick<PlannedStep, 'kind' | 'on' | 'risk'> & Partial<Pick<PlannedStep, 'changes'>>;
 
 const is = (step: Step, ...kinds: readonly { kind: string }[]): boolean => kinds.some(({ kind }) => kind === step.kind);
 
@@ -48,6 +49,8 @@ export const safeguards = {
   /** The check that a static pod which is to restart has only one manifest. */
   oneManifest: (step) =>
     step.risk !== 'safe' && is(step, controlPlaneComponent, controlPlaneUpgraded, etcdMemberRun, etcdPatched),
+  /** The check that the machine will not refuse to write a file. */
+  safePaths: ({ changes = [] }) => changes.some((change) => WRITES in change),
   /** The check that nothing on the old pod network is needed to install the new one. */
   outage: (step) => is(step, oldNetworkRemoved),
   /** The check that the machines at new addresses are no copies. */

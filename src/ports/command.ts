@@ -8,6 +8,7 @@ export type BuilderName =
   // reading
   | 'machine'
   | 'inspect-files'
+  | 'refused-paths'
   | 'read-files'
   | 'read-texts'
   | 'whole-files'

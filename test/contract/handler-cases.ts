@@ -25,6 +25,7 @@ import {
   publicKeys,
   readFiles,
   readTexts,
+  refusedPaths,
   removePaths,
   wholeFiles,
 } from '../../src/ports/commands/files/files.ts';
@@ -385,6 +386,14 @@ export const contractCases = {
   'cri-plugins': { play: async (s) => (await s.run(criPlugins(SOCKET))).stdout },
   'etcd-manifest': { play: manifests },
   'etcd-damage': { play: async (s) => (await s.run(etcdDamage('/var/lib/etcd'))).stdout },
+  'refused-paths': {
+    play: async (s) => {
+      await s.write(`${D}/file`, 'text\n');
+      await s.write(`${D}/directory/file`, 'text\n');
+      const files = ['file', 'file/below', 'directory', 'directory/new/file'].map((name) => `${D}/${name}`);
+      return (await s.run(refusedPaths(files))).stdout;
+    },
+  },
   'missing-mounts': { play: async (s) => (await s.run(missingMounts('/var/lib/etcd'))).stdout },
   'etcd-process': { play: async (s) => ask(s, etcdProcessProbe) },
   'lock-state': {
@@ -447,7 +456,9 @@ export const contractCases = {
   },
   // Nobody answers at these addresses.
   'service-reach': { play: async (s) => (await s.run(serviceReach('127.0.0.9', '127.0.0.9', 'a.b'))).stdout },
-  'pod-reach': { play: async (s) => (await s.run(podReach(`${D}/absent`, 'a.b', ['127.0.0.9']))).stdout },
+  'pod-reach': {
+    play: async (s) => (await s.run(podReach({ name: 'a.b', dns: '127.0.0.9', resolvConf: `${D}/absent` }))).stdout,
+  },
   survey: { play: async (s) => (await s.run(survey())).stdout.split('\n').filter((line) => line.startsWith('job=')) },
   traits: {
     play: async (s) => (await s.run(traits('', '', ['/etc', `${D}/absent`]))).stdout.match(/^(?:lacks|kms|hosts)=.*/gm),

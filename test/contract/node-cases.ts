@@ -18,6 +18,7 @@ import {
 import { withProgramsOf } from '../../src/ports/commands/upgrade/other-version.ts';
 import { kubeadmInitConfig, kubeadmJoinConfig } from '../../src/render/kubeadm-cluster.ts';
 import { manifestCommand, manifestImage } from '../../src/render/manifest.ts';
+import { withPatches } from '../../src/render/patches.ts';
 import type { ContractCase } from './handler-cases.ts';
 import type { ContractSubject } from './handler-subject.ts';
 
@@ -163,7 +164,14 @@ export const nodeCases = {
           ),
         );
       }
-      return printed;
+      const config = initConfig(s.address, []).replace(
+        /^kind: InitConfiguration$/m,
+        '$&\npatches:\n  directory: /none',
+      );
+      const patch = { name: 'corednsdeployment.yaml', content: 'spec:\n  minReadySeconds: 7\n' };
+      const { stdout } = await s.run(kubeadmObjects('coredns', withPatches(config, [patch])));
+      const patched = parseAllDocuments(stdout).map((one) => [one.errors.length, one.toJS()?.spec?.minReadySeconds]);
+      return { printed, patched: patched.filter(([errors, seconds]) => errors > 0 || seconds !== undefined) };
     },
   },
   'kubeadm-certificates': {

@@ -40,7 +40,7 @@ describe('a machine with uutils', () => {
     await machine.exec(['systemd-run', '--unit=pod0123abcd', 'unshare', '--net', 'sh', '-c', server]);
     const name = 'kubernetes.default.svc.cluster.local';
     const arrived = async (): Promise<string> => {
-      await machine.exec([...podReach('', name, ['127.0.0.1'], '0123abcd').argv], { allowFailure: true });
+      await machine.exec([...podReach({ name, dns: '127.0.0.1', pod: '0123abcd' }).argv], { allowFailure: true });
       return (await machine.exec(['base64', '-w0', '/run/query'], { allowFailure: true })).stdout;
     };
     await expect.poll(arrived).toBe(Buffer.from(dnsQuestion(name).slice(2)).toString('base64'));

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { stamped } from '../../src/desired/network.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
+import { FREE_TEXT } from '../../src/steps/lib/types.ts';
 import { addonsApplied } from '../../src/steps/objects/addons-applied.ts';
 import { leftToOthers } from '../../src/steps/objects/foreign-objects.ts';
 import { podNetwork } from '../../src/steps/objects/pod-network.ts';
@@ -295,9 +296,10 @@ describe('the plan', () => {
         line: line[0],
       });
     await addon(keyed('first')).apply();
-    const check = JSON.stringify(await addon(keyed('second')).check());
-    expect(check).toContain('line: s');
-    expect(check).not.toMatch(/first|second/);
+    const check = await addon(keyed('second')).check();
+    const onTerminal = JSON.stringify(check.is === 'needed' && check.changes.map((change) => change[FREE_TEXT]));
+    expect(onTerminal).toContain('line: s');
+    expect(JSON.stringify([check, onTerminal])).not.toMatch(/first|second/);
   });
 
   it('names who gets a role by a file, and what the API server refuses', async () => {

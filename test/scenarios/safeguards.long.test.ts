@@ -148,6 +148,16 @@ const dangers: Record<Safeguard, Danger> = {
     code: 'status.manifest-copy',
     stops: ['apply', 'rotate'],
   },
+  safePaths: {
+    shape: small,
+    arrange: (sim) => {
+      sim.machines.get(hostId('worker-0'))?.alter('/var/lib/kubelet', { owner: 'admin' });
+      return having(small, { kubelet: { maxPods: 50 } });
+    },
+    steps: ['node-kubelet-config'],
+    code: 'host.file-refused',
+    stops: ['apply'],
+  },
   outage: {
     shape: small,
     arrange: (sim) => {

@@ -42,6 +42,7 @@ const LEFT_OUT: Readonly<Record<string, readonly Name[]>> = {
     'loadBalancer',
     'nodeNetworks',
     'objectsLost',
+    'incomplete',
     'formerNetwork',
     'heldRuntime',
     'uncompacted',

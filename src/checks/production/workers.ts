@@ -78,11 +78,12 @@ function enough({ nodes }: LiveUse): Verdict {
   const [worst] = workers
     .map((node) => ({ name: node.name, ...without(node) }))
     .toSorted((a, b) => Math.max(b.cpu, b.memory) - Math.max(a.cpu, a.memory));
+  const isWaiting = nodes.some(({ troubles }) => troubles.includes('NotReady'));
   if (worst === undefined || workers.length < 2)
     return {
       is: 'missing',
-      found: `${workers.length === 0 ? 'no node takes' : 'one node takes'} ordinary pods`,
-      next: 'hosts: add machines with roles: [worker]',
+      found: `${workers.length === 0 ? 'no node takes' : 'one node takes'} ordinary pods${isWaiting ? ' now' : ''}`,
+      next: isWaiting ? 'first make all nodes Ready' : 'hosts: add machines with roles: [worker]',
     };
   const { name, cpu, memory } = worst;
   const found = `without ${name}, pods request ${memory} % of the remaining memory, and ${cpu} % of the remaining CPUs`;

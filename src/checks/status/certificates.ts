@@ -242,7 +242,7 @@ export const certificatesDamaged: StatusCheck = ({ view, plan }) => {
     const meaning = 'open connections still work, but new connections to its member, or its next start, will fail';
     return [
       ...ofFaults(own, finding(code, 'error', `${unusable(host, own)}; ${meaning}`, details)),
-      ...ofFaults(clients, finding(code, 'warning', unusable(host, clients), details)),
+      ...ofFaults(clients, finding(code, 'error', unusable(host, clients), details)),
     ];
   });
 };

@@ -24,6 +24,7 @@ import { dnsService } from './dns-service.ts';
 import { drift } from './drift.ts';
 import { formerNetwork } from './former-network.ts';
 import { clusterId, founding, mounts, olderKeelson, refusals, replaceable, unopened, vault } from './identity.ts';
+import { incomplete } from './incomplete.ts';
 import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
 import { login } from './login.ts';
@@ -123,6 +124,7 @@ export const statusChecks = {
   controlPlaneCertificates,
   certificatesServed,
   services,
+  incomplete,
   reboots,
   heldRuntime: ({ view }) => heldRuntime(view, 'info'),
   rotations,

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { hostId } from '../../model/ids.ts';
 import { statusReport } from '../../operations/status/status.ts';
 import { balancerFact } from '../../testing/views/facts.ts';
 import { runningCluster } from '../../testing/views/nodes.ts';
@@ -62,9 +63,7 @@ it.each<[string, Facts, readonly string[]]>([
   [
     'haproxy is stopped where nobody looks',
     { 'cp-1': { ...idle, units: units('haproxy.service') } },
-    [
-      'warning status.load-balancer cp-1: haproxy.service on cp-1 does not run: this machine cannot hold the virtual IP',
-    ],
+    ['error status.load-balancer cp-1: haproxy.service on cp-1 does not run: this machine cannot hold the virtual IP'],
   ],
 ])('%s', (_when, facts, expected) => expect(report(facts).told).toEqual(expected));
 
@@ -91,5 +90,16 @@ it('of the user’s own load balancer says only whether the API answers there', 
 it('tells of a machine that nobody has listed, and that has the address as well', () => {
   expect(report({}, {}, ['3a:99:05:71:aa:b0']).told).toEqual([
     'error status.virtual-ip -: a machine that cluster.yaml does not list (MAC 3a:99:05:71:aa:b0) has the virtual IP 10.77.0.100, which is also on cp-0',
+  ]);
+});
+
+it('names a listed worker that has the virtual IP too, and not its MAC address', () => {
+  const { view, preflight } = scene(runningCluster({ spec: OWN, facts: well }));
+  const node = view.facts.hosts.get(hostId('worker-0'))?.node;
+  if (node?.is === 'known') Object.assign(node.value ?? {}, { addresses: new Set(['10.77.0.30', '10.77.0.100']) });
+  const strangers = ['02:00:00:00:00:07'];
+  const { findings } = statusReport({ view, result: madePlan() }, preflight, new Date(AT), { strangers });
+  expect(findings).toMatchObject([
+    { code: 'status.virtual-ip', host: 'worker-0', message: expect.stringMatching(/^worker-0 has the virtual IP/) },
   ]);
 });

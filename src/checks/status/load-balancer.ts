@@ -45,14 +45,32 @@ export const loadBalancer: StatusCheck = ({ view, kubernetes, strangers, logs })
   if (kubernetes?.made !== true || kubernetes.reached === null) return [];
   const { endpoint, reached } = kubernetes;
   // Unknown MAC addresses that answer for the virtual IP are reported only if all machines were read. Otherwise one may belong to an unread machine.
-  const unlisted = reached.allAsked ? strangers : [];
+  const usurpers = otherListedHolders(view);
+  const unlisted = reached.allAsked && usurpers.length === 0 ? strangers : [];
   const on = [...holdersOf(view.desired), ...view.desired.controlPlanes.keys()];
   return [
     ...unlisted.map((mac): Symptom => ({ ...strangerFinding(mac, reached), isOwn: true })),
+    ...(reached.holders.length === 0 ? [] : usurpers).map(
+      (host): Symptom => ({ ...usurperFinding(host, reached), isOwn: true }),
+    ),
     ...endpointFindings(endpoint, reached).map((found) => ({ ...found, on })),
     ...balancerFindings(view, logs),
   ];
 };
+
+/** Returns the nodes that have the virtual IP, although they do not belong to the load balancer. */
+function otherListedHolders({ desired, facts }: View): readonly HostId[] {
+  const { nodes, loadBalancer } = desired;
+  const holders = holdersOf(desired);
+  const has = (host: HostId) => factIfKnown(facts, host, 'node')?.addresses?.has(loadBalancer?.virtualIp ?? '');
+  return nodes.map(({ host }) => host).filter((host) => !holders.includes(host) && has(host));
+}
+
+function usurperFinding(host: HostId, { virtualIp, holders }: EndpointReport): Finding {
+  const message = `${host} has the virtual IP ${virtualIp}, which is also on ${joinWords(holders)}, although it does not belong to the load balancer`;
+  const action = `On ${host}, run ip address flush to ${virtualIp}, and remove the address from whatever has set it there.`;
+  return finding('status.virtual-ip', 'error', message, { host, action });
+}
 
 function strangerFinding(mac: string, { virtualIp, holders }: EndpointReport): Finding {
   const message = `a machine that cluster.yaml does not list (MAC ${mac}) has the virtual IP ${virtualIp}, which is also on ${joinWords(holders)}`;
@@ -92,6 +110,6 @@ function balancerFindings({ desired, facts }: View, logs: StatusInput['logs']): 
     if (idle.length === 0) return [];
     const [error] = idle.flatMap((name) => logs.get(host)?.errors.get(name) ?? []);
     const message = `${joinWords(idle)} on ${host} ${idle.length === 1 ? 'does' : 'do'} not run: ${error === undefined ? 'this machine cannot hold the virtual IP' : sanitizedLine(error)}`;
-    return [finding('status.load-balancer', 'warning', message, { host })];
+    return [finding('status.load-balancer', 'error', message, { host })];
   });
 }

@@ -18,5 +18,5 @@ export const metrics: StatusCheck = ({ view }) =>
       joinWords(stopped.map(({ socket }) => socket)),
     ];
     const message = `${id} does not serve the metrics of ${sources}, because systemd has stopped ${sockets}`;
-    return [finding('status.metrics-closed', 'warning', message, { host: id })];
+    return [finding('status.metrics-closed', 'error', message, { host: id })];
   });

@@ -10,6 +10,7 @@ import { finding } from '../../model/finding.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
 import { minorOf } from '../../model/version.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
+import { isAdopted } from '../../state/adoption/adopted.ts';
 import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
 import { liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
 import { notJoined } from '../../state/etcd/new-member.ts';
@@ -54,7 +55,7 @@ export const apiServers = ofCluster(({ view, logs }, { servers: all }) => {
   const servers = all.flatMap((server) => {
     const { host } = server;
     // A machine that is not a control plane yet is skipped here. It is reported as a missing node.
-    if (nodeStateOf(view, host)?.kubeconfigs.has('admin') === false) return [];
+    if (server.ready !== true && nodeStateOf(view, host)?.kubeconfigs.has('admin') === false) return [];
     const cause = logs.get(host)?.causes.get('kube-apiserver');
     const isSeen = view.facts.hosts.get(host)?.machine.is === 'known';
     return { ...server, isSeen, exits: cause && causeFinding('status.api-server', cause, host) };
@@ -145,7 +146,9 @@ export const kubeconfigs = ofCluster(({ view, plan }, kubernetes) =>
     const state = nodeStateOf(view, host);
     const joined = kubernetes.nodes.some((node) => node.name === name && node.kubeletVersion !== null);
     if (state === null || !joined || !state.kubeletConfigured || state.kubeadmPids.length > 0) return [];
-    const own = role === 'control-plane' ? componentKubeconfigs : [];
+    // The owner of an adopted cluster may have removed admin.conf on purpose.
+    const own =
+      role === 'control-plane' ? [...componentKubeconfigs, ...(isAdopted(view) ? [] : (['admin'] as const))] : [];
     const missing = ['kubelet' as const, ...own].filter((file) => !state.kubeconfigs.has(file));
     if (missing.length === 0) return [];
     const files = joinWords(missing.map((file) => `${file}.conf`));

@@ -5,11 +5,13 @@ import { type PodReach, TIMED_OUT } from '../../facts/pod-reach.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { plainText } from '../../model/text.ts';
 import { desiredNode } from '../../state/cluster-view.ts';
 import { RESTART_FLANNEL } from '../../state/network/flannel-address.ts';
 import type { Symptom } from '../causes.ts';
 import { joinWords, sanitizedLine } from '../text.ts';
 import { dnsHosts, ofCluster } from './nodes.ts';
+import { narrowPaths } from './packet-sizes.ts';
 
 type Tested = readonly (readonly [HostId, PodReach])[];
 
@@ -21,7 +23,8 @@ export const podReach = ofCluster(({ view, reach }) => {
   );
   const failing = tested.flatMap(([host, { dns }]) => (dns?.problem ? [host] : []));
   return [
-    ...resolvers.map((found): Symptom => ({ ...found, isOwn: true })),
+    ...[...resolvers, ...noPlugins(view, tested)].map((found): Symptom => ({ ...found, isOwn: true })),
+    ...[...narrowPaths(view, reach), ...lostHostPorts(tested)].map((found): Symptom => ({ ...found, isOwn: true })),
     ...unreachedKubelets(view, tested).map((found): Symptom => ({ ...found, part: 'sight' })),
     ...brokenPaths(view, tested),
     ...silentDns(view, tested).map(
@@ -34,7 +37,7 @@ export const podReach = ofCluster(({ view, reach }) => {
 export function networkFindings(view: View, reach: ReadonlyMap<HostId, PodReach>): readonly Finding[] {
   const cutOff = brokenPaths(view, [...reach]);
   // The DNS Service forwards to pods on other nodes, so broken node-to-node traffic also explains failed DNS lookups.
-  return cutOff.length > 0 ? cutOff : silentDns(view, [...reach]);
+  return [...(cutOff.length > 0 ? cutOff : silentDns(view, [...reach])), ...narrowPaths(view, reach)];
 }
 
 function noResolver(host: HostId, file: string): Finding {
@@ -46,6 +49,29 @@ function noResolver(host: HostId, file: string): Finding {
       host,
       action: `Start the service that writes the file, such as systemd-resolved. Or set spec.kubelet.resolvConf to a file that every node has, such as /etc/resolv.conf, and run keelson apply.`,
     },
+  );
+}
+
+function noPlugins(view: View, tested: Tested): readonly Finding[] {
+  return tested.flatMap(([host, { missingPlugins = [] }]) => {
+    if (missingPlugins.length === 0) return [];
+    const flannel = `kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${desiredNode(view, host).name}`;
+    const action =
+      view.desired.software.source === 'bundle'
+        ? 'Run keelson apply, which puts back what is missing.'
+        : `On ${host}, install the package kubernetes-cni again, or whichever has the CNI plug-ins. A new flannel pod puts back its own: ${flannel}`;
+    const message = `no new pod starts on ${host}: it lacks ${joinWords(missingPlugins.map(sanitizedLine))}`;
+    return finding('node.network', 'error', message, { host, action });
+  });
+}
+
+function lostHostPorts(tested: Tested): readonly Finding[] {
+  return tested.flatMap(([host, { lostHostPorts: pods = [] }]) =>
+    pods.map(({ namespace, pod, ports }) => {
+      const message = `the pod ${namespace}/${pod} gets no traffic from host port ${joinWords(ports)} of ${host}: its NAT rules are gone, as after a reload of the firewall`;
+      const action = `Only the start of a pod writes these rules. Delete the pod, so that its controller creates a new one: kubectl -n ${namespace} delete pod ${pod}`;
+      return finding('node.network', 'error', plainText(message), { host, action: plainText(action) });
+    }),
   );
 }
 

@@ -129,7 +129,7 @@ describe('a load balancer that runs as static pods', () => {
   it('is told of when one of them does not run', () => {
     const { told: found } = told({ keepalived: turned(false, 30) }, { spec: OWN });
     expect(found).toEqual([
-      'warning status.load-balancer cp-1: keepalived on cp-1 is not ready: its kubelet does not say why',
+      'error status.load-balancer cp-1: keepalived on cp-1 is not ready: its kubelet does not say why',
     ]);
   });
   it('is nobody’s business where it is the user’s', () => {

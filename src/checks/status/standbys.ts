@@ -42,9 +42,9 @@ export const standbys = ofCluster((input, kubernetes) => {
       const message = `${pod} on ${host} is not ready: ${trouble?.why ?? problem}`;
       const log = `Look at /var/log/pods/kube-system_${pod}-* on ${host}, and at its kubelet’s log: journalctl -u kubelet.`;
       const details = { host, action: trouble === undefined ? log : podAdvice(trouble) };
-      return BALANCERS.includes(pod)
-        ? [finding('status.load-balancer', 'warning', message, details)]
-        : [finding('status.component', 'error', message, details)];
+      return [
+        finding(BALANCERS.includes(pod) ? 'status.load-balancer' : 'status.component', 'error', message, details),
+      ];
     });
   });
 });

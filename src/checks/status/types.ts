@@ -145,7 +145,7 @@ export interface WorkloadReport {
   kind: string;
   namespace: string;
   name: string;
-  /** Set if the workload is an add-on. The cluster still works when an add-on is down. */
+  /** Set if the workload is an add-on. */
   addon?: true;
   /** The number of pods that should exist. */
   wanted: number;

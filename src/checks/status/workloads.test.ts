@@ -110,3 +110,14 @@ it('gives the reason of the pod that keeps a node from being Ready', () => {
   // What the API shows of a silent node's pods is old.
   expect(notReady(true)?.message).toBe('node worker-0 is not Ready: cni plugin not initialized');
 });
+
+it('CoreDNS that no node takes is an effect of the nodes that are not Ready', () => {
+  const kube = kubeFacts({ cluster: { workloads: [dns(0)] }, nodes: { 'worker-0': { ready: false } } });
+  const { view, preflight } = scene({ ...runningCluster({ kube }), spec: SPEC });
+  const troubles = [{ ...trouble('kube-system/coredns-1'), node: '', why: 'FailedScheduling: untolerated taint' }];
+  const { findings } = statusReport({ view, result: madePlan() }, preflight, new Date(AT), { troubles });
+  expect(findings).toMatchObject([
+    { code: 'status.node-not-ready', effects: 'DNS lookups fail' },
+    { code: 'status.workload', cause: { code: 'status.node-not-ready' } },
+  ]);
+});

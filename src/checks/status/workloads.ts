@@ -47,7 +47,9 @@ export const workloads: StatusCheck = ({ view, troubles, kubernetes }) =>
                   view,
                   own.map(({ node }) => node),
                 );
-          return { ...failure(workload, own), part: partOf(workload), on };
+          // Pods that no node has taken may wait for any of them.
+          const isUnscheduled = own.length > 0 && own.every(({ node }) => node === '');
+          return { ...failure(workload, own), part: partOf(workload), ...(!isUnscheduled && { on }) };
         }),
       ];
 
@@ -59,7 +61,7 @@ function failure(workload: WorkloadReport, [first, ...others]: readonly PodTroub
       : `none of the ${wanted} pods of ${sanitizedLine(name)} is ready`;
   const what = kind === 'Deployment' ? none : `${sanitizedLine(name)} is ready on ${ready} of ${wanted} nodes`;
   if (first === undefined)
-    return finding('status.workload', severityOf(workload), what, {
+    return finding('status.workload', 'error', what, {
       action: `Look at its pods: kubectl -n ${namespace} get pods -o wide, and kubectl describe of those that are not ready.`,
     });
   const alike = joinWords(
@@ -67,7 +69,7 @@ function failure(workload: WorkloadReport, [first, ...others]: readonly PodTroub
     3,
   );
   const message = `${what}. The pod ${sanitizedLine(first.pod)}: ${first.why}${alike && `; alike with ${alike}`}`;
-  return finding('status.workload', severityOf(workload), message, { action: podAdvice(first) });
+  return finding('status.workload', 'error', message, { action: podAdvice(first) });
 }
 
 function partOf({ name, addon }: WorkloadReport): Part {
@@ -75,6 +77,7 @@ function partOf({ name, addon }: WorkloadReport): Part {
   return name === 'coredns' ? 'dns' : name === 'kube-proxy' ? 'services' : 'pod-network';
 }
 
+/** An add-on that lacks some of its pods still works. */
 function severityOf({ addon }: WorkloadReport): Finding['severity'] {
   return addon === true ? 'warning' : 'error';
 }

@@ -196,3 +196,9 @@ function ofEtcdFree([first, second, third, fourth, ...rest]: readonly string[]):
   if (second !== 'containers') return !KEPT_OF_POD.has(second);
   return third === ITEM && fourth !== undefined && !KEPT_OF_CONTAINER.has(fourth);
 }
+
+/** Whether a patch is for an object of the cluster, and not for a file of a machine. */
+export function isOfCluster(file: PatchFile): boolean {
+  const target = parsePatchName(file.name)?.target;
+  return target === 'corednsdeployment' || target === 'kubeproxydaemonset';
+}

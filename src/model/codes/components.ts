@@ -293,7 +293,7 @@ export const componentCodes = {
   },
   'drain.worse-off': {
     exit: 1,
-    when: 'A node was upgraded, rebooted or given new settings, and pods that were ready before are not ready again: a DaemonSet’s pod on that node, or the replacement of an evicted pod. keelson has stopped before the next node.',
+    when: 'A node was upgraded, rebooted or given new settings, and pods that were ready before are not ready again: a DaemonSet’s pod on that node, or the replacement of an evicted pod. Or the node has come under pressure. keelson has stopped before the next node.',
     action:
       'Run kubectl describe pod, and repair the pods that the message names. Then run the same command again: it first waits for these pods. To continue without them, first remove the annotation: kubectl annotate node NODE keelson.dev/awaited-',
   },

@@ -73,7 +73,7 @@ export const machineCodes = {
   },
   'host.file-refused': {
     exit: 5,
-    when: 'keelson refuses to write a file on a machine, because the path is unsafe. The file or a parent directory is a symbolic link, is not owned by root, or is writable by everybody.',
+    when: 'keelson refuses to write a file on a machine, because the path is unsafe. The file is a symbolic link, or a directory or link above it is not owned by root, or is writable by everybody. A link to a directory works if root owns the link and its target.',
     action:
       'Look at the path that the message names, and correct or remove it by hand. Then run the same command again.',
   },

@@ -202,6 +202,11 @@ export const statusCodes = {
     action:
       'On the machine, read /var/log/pods/kube-system_kube-controller-manager-* or kube-system_kube-scheduler-*, and the log of the kubelet.',
   },
+  'status.incomplete': {
+    exit: 3,
+    when: 'Something that keelson has installed has lost a file, a program, a timer or an object that it needs. It may still run, but would not start again.',
+    action: 'Run keelson apply, which puts back what is missing. Then find out who removed it.',
+  },
   'status.manifest-missing': {
     exit: 3,
     when: 'A control plane lacks the manifest of one of its static pods.',
@@ -315,7 +320,7 @@ export const statusCodes = {
   },
   'status.workload': {
     exit: 3,
-    when: 'A basic part of the cluster is missing or not fully ready: kube-proxy, CoreDNS, the pod network, or the ClusterRoleBinding for administrators. For an add-on, this is only a warning.',
+    when: 'A part of the cluster is missing or not fully ready: kube-proxy, CoreDNS, the pod network, an add-on, or the ClusterRoleBinding for administrators. An add-on’s Deployment that still has a ready pod gives only a warning.',
     action:
       'Run kubectl -n kube-system get pods -o wide, and then kubectl -n kube-system describe pod POD for each pod that is not ready.',
   },

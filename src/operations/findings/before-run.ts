@@ -8,6 +8,7 @@ import { findBelowThresholds } from './eviction-findings.ts';
 import { findSecondManifests } from './manifest-findings.ts';
 import { findBeforeOutage } from './network-findings.ts';
 import { findAtOldAddresses } from './old-addresses.ts';
+import { findRefusedPaths } from './path-findings.ts';
 import { asWarning, type CheckedPlan, checkUpgrade } from './upgrade-findings.ts';
 
 /** Runs the checks that the plan's steps need, for `check`, dry runs and runs alike. The preflight checks follow later, because they take seconds. */
@@ -24,9 +25,10 @@ export async function checkSteps(
   const copies = await findAtOldAddresses(made, ports, signal);
   const space = await findAuditSpace(made, ports, signal);
   const evictions = await findBelowThresholds(made, ports, signal);
-  // An audit log needs days to fill a disk, and a second manifest may do no harm, so they delay no emergency.
+  const refused = await findRefusedPaths(made, ports, signal);
+  // These delay no emergency: an audit log needs days to fill a disk, a second manifest may do no harm, and a refused write concerns one machine.
   const isUrgent = made.view.desired.renewal !== undefined || isAfterTheft(intent);
-  const lesser = [...space, ...findSecondManifests(made)];
+  const lesser = [...space, ...findSecondManifests(made), ...refused];
   const rest = isUrgent ? lesser.map(asWarning) : lesser;
   return { ...checked, found: [...checked.found, ...drains, ...outage, ...copies, ...evictions, ...rest] };
 }

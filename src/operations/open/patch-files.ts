@@ -1,6 +1,12 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type PatchFile, parsePatchName, patchProblems, syntaxProblems } from '../../config/fields/kubeadm-patches.ts';
+import {
+  isOfCluster,
+  type PatchFile,
+  parsePatchName,
+  patchProblems,
+  syntaxProblems,
+} from '../../config/fields/kubeadm-patches.ts';
 import { kubeletProblems, patchFieldProblems } from '../../config/kubelet/problems.ts';
 import type { KubeletProblem } from '../../config/kubelet/values.ts';
 import { ownKubeletFields } from '../../config/node-layers.ts';
@@ -119,10 +125,10 @@ function takesMetricsPort(file: PatchFile): string | null {
 }
 
 function notOfMachine(file: PatchFile, node: Node): string | null {
-  const target = targetOf(file);
-  if (target === 'corednsdeployment' || target === 'kubeproxydaemonset')
-    return 'is for the whole cluster: it belongs in the directory of spec.kubeadm.patches';
-  return target === undefined || concerns(file, node) ? null : `is for a control plane, and ${node.name} is a worker`;
+  if (isOfCluster(file)) return 'is for the whole cluster: it belongs in the directory of spec.kubeadm.patches';
+  return targetOf(file) === undefined || concerns(file, node)
+    ? null
+    : `is for a control plane, and ${node.name} is a worker`;
 }
 
 /** Whether a patch applies to the machine. A worker runs none of kubeadm's static pods. */

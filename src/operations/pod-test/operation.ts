@@ -19,7 +19,7 @@ export interface TestedNode {
   starts: boolean | null;
   /** Whether the DNS server that pods use could resolve `kubernetes.default`. */
   dns: boolean | null;
-  /** Whether the CoreDNS pods on up to two other nodes have answered. */
+  /** Whether the CoreDNS pods on up to two other nodes have answered, also to packets of the full MTU. */
   otherNodes: boolean | null;
 }
 
@@ -174,6 +174,6 @@ function testedNode(host: HostId, pod: TestPod | undefined, reach: PodReach | un
     host,
     starts: pod === undefined || pod.is === 'untested' ? null : pod.is === 'started',
     dns: reach?.dns ? reach.dns.problem === null : null,
-    otherNodes: answers.length === 0 ? null : !answers.includes(false),
+    otherNodes: answers.length === 0 ? null : !answers.includes(false) && !reach?.narrow?.size,
   };
 }

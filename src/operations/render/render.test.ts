@@ -185,3 +185,11 @@ it('shows the settings of a node’s group, and gives other nodes none', async (
   expect(wanted.nodes[0]).toMatchObject({ name: 'cp-0', role: 'control-plane', taints: [] });
   expect(wanted.nodes).toHaveLength(2);
 });
+
+it('lists the timers that it does not render', async () => {
+  const of = desired(text.replace('caKeyPlacement: first-host', 'autoRenew: true'));
+  const { files } = await renderFiles({ desired: of, bundleKubeadm: null, directory: folder, force: false }, signal);
+  expect(files.filter(({ path }) => path.endsWith('.timer'))).toMatchObject(
+    ['etcd-0', 'etcd-1', 'etcd-2'].map((host) => ({ host, file: null, note: expect.stringContaining('renewal') })),
+  );
+});

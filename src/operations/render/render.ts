@@ -4,6 +4,9 @@ import { addonEntries, isAddonName } from '../../config/fields/addons.ts';
 import { addonManifests, asCopy } from '../../desired/addons.ts';
 import { CERTIFICATE_MODE, etcdCa } from '../../desired/certificates.ts';
 import { desire } from '../../desired/desire.ts';
+import { encryptionFile } from '../../desired/encryption.ts';
+import { jobsOn } from '../../desired/installed.ts';
+import { ownTimer } from '../../desired/own-timers.ts';
 import { paths } from '../../desired/paths.ts';
 import type { Desired, DesiredHost } from '../../desired/types.ts';
 import { askManifest, manifestOf } from '../../facts/manifests.ts';
@@ -144,6 +147,7 @@ async function filesOf(
     ...(node === undefined && host !== undefined ? kubeletFiles(view, on) : []),
     ...renderedBalancer(view, on),
     ...metricsFiles(desired, on),
+    ...filesOfApply(desired, on),
   ];
   const shared = new Set<string>([etcdCa.certPath, etcdCa.keyPath]);
   const kubelet =
@@ -165,6 +169,19 @@ async function filesOf(
           await manifestFile(host, desired, bundleKubeadm, signal),
         ]),
   ];
+}
+
+/** Lists the files that need the vault's keys or the running cluster, without their content. */
+function filesOfApply(desired: Desired, on: HostId): Rendered[] {
+  const listed = (path: string, mode: string, note: string): Rendered => ({ path, mode, content: null, note });
+  const jobs = jobsOn(desired, on).flatMap((name) => {
+    const { timerPath, servicePath } = ownTimer(name);
+    const note = `the timer for ${name}, whose script and settings apply writes to ${name === 'backup' ? paths.backupFolder : paths.upkeepFolder}`;
+    return [listed(timerPath, '644', note), listed(servicePath, '644', 'written with its timer')];
+  });
+  const encrypts = desired.config.spec.encryption !== undefined && desired.controlPlanes.has(on);
+  const keys = encryptionFile(desired.encryption) ?? `${paths.pkiDirectory}/encryption-SERIAL-DIGEST.yaml`;
+  return [...jobs, ...(encrypts ? [listed(keys, '600', 'the encryption keys: made by apply, never rendered')] : [])];
 }
 
 /** Renders a machine's files for the package repository. If the signing key was not fetched, its file gets a note instead of content. */

@@ -27,6 +27,7 @@ const PASSING: ReadonlySet<ErrorCode> = new Set([
   'status.api-server-unknown',
   'status.endpoint',
   'status.virtual-ip',
+  'status.load-balancer',
   'status.component',
   'status.no-lease-holder',
   'status.node-not-ready',

@@ -626,7 +626,7 @@ describe('certificates', async () => {
     const found = told(made).filter((text) => text.includes('certificate-damaged'));
     expect(found).toEqual([
       'error status.certificate-damaged etcd-0: server.crt and peer.crt on etcd-0 cannot be used: it is not signed by this cluster’s CA; ca.crt on etcd-0 cannot be used: it is another CA’s; open connections still work, but new connections to its member, or its next start, will fail',
-      'warning status.certificate-damaged etcd-0: healthcheck-client.crt and apiserver-etcd-client.crt on etcd-0 cannot be used: it is not signed by this cluster’s CA',
+      'error status.certificate-damaged etcd-0: healthcheck-client.crt and apiserver-etcd-client.crt on etcd-0 cannot be used: it is not signed by this cluster’s CA',
     ]);
   });
 

@@ -8,8 +8,8 @@ import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 
 /**
- * Makes root the owner of kubeadm's directories. If the PKI directory is a symbolic link, turns it into a real directory. keelson needs this because it never
- * writes a key through a link, or where another user could replace the key.
+ * Makes root the owner of kubeadm's directories. If the PKI directory is a symbolic link, turns it into a real directory. keelson never writes a key where
+ * another user could replace it.
  */
 export const directoriesConverted = defineStep({
   kind: 'directories-converted',

@@ -8,7 +8,7 @@ import { isBootstrapped } from '../../ports/vault.ts';
 import { lossOf } from '../../state/etcd/lost-member.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { diffLines } from './diff.ts';
-import type { Change, Risk, StepVerdict } from './types.ts';
+import { type Change, type Risk, type StepVerdict, WRITES } from './types.ts';
 
 export function verdictFor(changes: readonly Change[], risk?: Risk): StepVerdict {
   if (changes.length === 0) return { is: 'satisfied' };
@@ -32,6 +32,10 @@ export function restartRisk(view: View, on: HostId): Risk {
 
 /** Returns the changes that make a text file match `spec`. */
 export function fileChanges(files: FilesFact, spec: FileSpec): Change[] {
+  return differences(files, spec).map((change) => ({ ...change, [WRITES]: spec.path }));
+}
+
+function differences(files: FilesFact, spec: FileSpec): Change[] {
   const fact = files.at.get(spec.path);
   const text = spec.content instanceof Secret ? undefined : spec.content;
   if (fact === undefined || fact.is === 'absent') {
@@ -65,5 +69,6 @@ export function attributeChanges(files: FilesFact, path: string, mode: string): 
 export function folderChanges(files: FilesFact, path: string, mode: string): Change[] {
   const fact = files.at.get(path);
   if (fact === undefined || fact.is === 'absent') return [{ summary: `create directory ${path} (${mode})` }];
-  return attributeChanges(files, path, mode);
+  // A link has no mode of its own, and its target is the user's.
+  return fact.is === 'symlink' ? [] : attributeChanges(files, path, mode);
 }

@@ -9,8 +9,9 @@ import { noParams } from './params.ts';
 export type Risk = 'safe' | 'disruptive' | 'destructive';
 
 /** One difference between the current and the wanted state. */
-/** This key is a symbol so that JSON and YAML leave it out: no file and no digest of a plan has it. */
+// These keys are symbols so that JSON and YAML leave them out: no file and no digest of a plan has them.
 export const FREE_TEXT = Symbol('free text');
+export const WRITES = Symbol('written file');
 
 export interface Change {
   /** For example `create /etc/keelson/host.json (0600)` or `restart kubelet`. */
@@ -19,6 +20,8 @@ export interface Change {
   diff?: readonly string[];
   /** For an object of an add-on or a chart, `diff` has only structural values, and this diff has all. Only a terminal and `--diff` show it. */
   [FREE_TEXT]?: readonly string[];
+  /** The file that the change writes on the step's machine. keelson checks before the run that the write will not be refused. */
+  [WRITES]?: string;
   /** Set if the change grants or revokes permissions. A plan lists these changes first. */
   rights?: true;
 }

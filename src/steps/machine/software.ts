@@ -24,7 +24,7 @@ import { fileChanges, restartRisk, verdictFor } from '../lib/compare.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { containerdService, previousFiles, restartService } from '../lib/service.ts';
-import { type Change, defineStep } from '../lib/types.ts';
+import { type Change, defineStep, WRITES } from '../lib/types.ts';
 import { foreignSoftware } from './foreign-software.ts';
 
 function bundleOf(view: View): Bundle {
@@ -94,6 +94,7 @@ function placesPrograms(kind: string, what: string, takes: (program: string) => 
       const check = verdictFor(
         missing.map((f) => ({
           summary: `place ${f.install} (${f.name} ${f.version}, ${Math.ceil(f.sizeBytes / 1e6)} MB)`,
+          [WRITES]: f.install,
         })),
         missing.some((f) => f.name !== STARTED_BY_NOBODY) ? restartRisk(view, on) : 'safe',
       );

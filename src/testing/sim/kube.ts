@@ -137,6 +137,8 @@ export class SimKube {
   #issued = 0;
   /** The nodes that the pod network no longer connects with other nodes. */
   readonly withoutPodRoutes = new Set<string>();
+  /** The size above which the network drops the packets of a node's pods, by node. */
+  readonly largestPackets = new Map<string, number>();
   /** Whether Services have stopped working on all nodes, as after a kube-proxy has written wrong rules. */
   areServicesBroken = false;
 

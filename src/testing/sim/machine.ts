@@ -126,6 +126,10 @@ export class SimMachine {
   otherContainers: readonly string[] = [];
   /** The destinations, each as `ADDRESS:PORT`, to which a firewall drops the test connections of `check`. */
   dropped: readonly string[] = [];
+  /** The MTU of the pod network on this machine. */
+  podMtu = 1450;
+  /** The pods whose host ports have lost their rules, each as `NAMESPACE|POD|PORTS`. */
+  lostHostPorts: readonly string[] = [];
   /** Whether the machine can pull images from a registry. */
   registry = true;
   /** keelson's record of the large files that it has installed: hash, size, inode and times, by path. */

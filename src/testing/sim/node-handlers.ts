@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto';
+import { parse } from 'yaml';
 import { paths } from '../../desired/paths.ts';
 import { SURVIVOR_COPY } from '../../desired/survivor.ts';
 import { urlHost } from '../../model/ip.ts';
 import type { BuilderName } from '../../ports/command.ts';
+import { embeddedPatches } from '../../render/patches.ts';
 import { args, base64, fail, type Handler, ok, seconds, stdin, text } from './handler.ts';
 import { readKubeadmConfig } from './kubeadm-config.ts';
 import { besideInit } from './kubeadm-inert.ts';
@@ -10,6 +12,7 @@ import { madeByInit } from './kubeadm-objects.ts';
 import { issueLeaf, kubeconfigs, LEAVES, nameOf, PKI } from './kubeadm-phases.ts';
 import { authorityIn, KUBELET_CERTIFICATE, KUBELET_CONFIG } from './kubelet.ts';
 import { bridgeSysctls, type SimMachine } from './machine.ts';
+import { jsonPatched, mergePatched } from './merge-patch.ts';
 import { ofFiles } from './read-handlers.ts';
 import { surveyOf } from './survey.ts';
 import { REFUSED, unitOf } from './systemd.ts';
@@ -157,19 +160,28 @@ export const nodeHandlers = {
     return ok(!api || kube.areServicesBroken ? '' : `api=ok\n${dns ? `dns=${DNS_ANSWER}\n` : ''}`);
   },
   'pod-reach': (m, c, world) => {
-    const [resolvConf = '', , , ...addresses] = args(c);
+    const [resolvConf = '', from, , plugins = '', dns = '', ...peers] = args(c);
     const store = world.kube.reach(m, 'any');
     const pods = store?.all('Pod') ?? [];
+    const podAt = (ip: string) => pods.find(({ status }) => (status as { podIP?: string } | undefined)?.podIP === ip);
     const answers = (address: string): boolean => {
-      const pod = pods.find(({ status }) => (status as { podIP?: string } | undefined)?.podIP === address);
+      const pod = podAt(address);
       if (pod === undefined) return address === '10.96.0.10' && (store === null || world.kube.servicesOn(m).dns);
       const ends = [m.id, (pod.spec as { nodeName: string }).nodeName];
       return !ends.some((node) => world.kube.withoutPodRoutes.has(node));
     };
+    const largestTo = (address: string): number => {
+      const { nodeName = '' } = (podAt(address)?.spec ?? {}) as { nodeName?: string };
+      return Math.min(m.podMtu, ...[m.id, nodeName].map((node) => world.kube.largestPackets.get(node) ?? m.podMtu));
+    };
     return ok(
       text([
         ...(resolvConf === '' || m.files.has(resolvConf) ? [] : ['resolver=missing']),
-        ...addresses.map((address) => `answer=${address}|${answers(address) ? DNS_ANSWER : ''}`),
+        // Most simulated bundles have no plug-ins, so only one that keelson has placed can be missing.
+        ...plugins.split(' ').flatMap((path) => (m.stamps.has(path) && !m.files.has(path) ? [`plugin=${path}`] : [])),
+        ...[dns, ...peers].filter(Boolean).map((address) => `answer=${address}|${answers(address) ? DNS_ANSWER : ''}`),
+        ...peers.filter(answers).map((address) => `mtu=${address}|${m.podMtu}|${largestTo(address)}`),
+        ...(from === '' ? m.lostHostPorts.map((line) => `hostPort=${line}`) : []),
       ]),
     );
   },
@@ -205,7 +217,9 @@ export const nodeHandlers = {
     if (args(c)[0] === 'kubelet') return ok(config.text('KubeletConfiguration'));
     const server = config.of('ClusterConfiguration')?.controlPlaneEndpoint ?? `${urlHost(m.address)}:6443`;
     const objects = [...madeByInit(config, m, world.wallMs(), server), ...besideInit(true)];
-    return ok(objects.map((object) => `---\n${JSON.stringify(object)}\n`).join(''));
+    const patches = embeddedPatches(stdin(c)).map((patch) => parse(patch) as unknown);
+    const patched = objects.map((one) => (one.kind === 'Deployment' ? patches.reduce(withPatch, one) : one));
+    return ok(patched.map((object) => `---\n${JSON.stringify(object)}\n`).join(''));
   },
   'set-server': setField('server'),
   'set-authorities': setField('certificate-authority-data'),
@@ -226,6 +240,11 @@ export const nodeHandlers = {
     return ok();
   },
 } satisfies Partial<Record<BuilderName, Handler>>;
+
+/** Applies a JSON patch, or any other one as a merge patch. */
+function withPatch(object: unknown, patch: unknown): unknown {
+  return Array.isArray(patch) ? jsonPatched(object, patch) : mergePatched(object, patch);
+}
 
 function kubeconfigLines(name: string, content = ''): string[] {
   const cas = authorityIn(content);

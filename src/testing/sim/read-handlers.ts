@@ -20,6 +20,7 @@ import { componentManifest } from './kubeadm-phases.ts';
 import type { SimMachine } from './machine.ts';
 import { fstabLineOf } from './mounts.ts';
 import { openPorts } from './open-ports.ts';
+import { refusalOf } from './safe-paths.ts';
 import { dropInsOf, execStartOf, fragmentOf, loadedText, needsReload, unitOf } from './systemd.ts';
 import { etcdTagOf, imagesOfKubeadm, refusedByKubeadm } from './versions.ts';
 
@@ -250,6 +251,8 @@ export const readHandlers = {
     const isDamaged = data !== undefined && etcd.corruption.isUnreadable(data.memberId);
     return ok(isDamaged && new RegExp(args(c)[0] ?? '').test(lastLine) ? `${lastLine}\n` : '');
   },
+  'refused-paths': (m, c) =>
+    ok(text(args(c).flatMap((file) => refusalOf(m, file)?.join('|').replace(/^/, 'refused|') ?? []))),
   'missing-mounts': (m, c) => {
     const line = m.unmounted === args(c)[0] ? fstabLineOf(m) : 0;
     return ok(line === 0 ? '' : `boot|${line}|${m.unmounted}\n`);

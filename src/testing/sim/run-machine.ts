@@ -11,6 +11,7 @@ import { asTransient, handle } from './handlers.ts';
 import { separateHolders } from './keepalived.ts';
 import type { SimMachine, SimTransient } from './machine.ts';
 import type { InProcess } from './ports.ts';
+import { refusalOf } from './safe-paths.ts';
 
 /** The exit code of a command whose `flock` has timed out. */
 const BUSY = 75;
@@ -189,6 +190,11 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
     run,
     putFiles: (files) =>
       fenced(`put ${files.map((f) => f.path).join(',')}`, (portion) => {
+        const refusal = files.map(({ path }) => refusalOf(machine, path)).find((one) => one !== null);
+        if (refusal !== undefined)
+          throw new KeelsonError('host.file-refused', `${refusal.join(` on ${id} `)}: nothing is written`, {
+            host: id,
+          });
         // Files are written in order, each atomically and durably. So after a power cut only the first few files exist, and each of them is complete.
         const done = files.slice(0, Math.ceil(files.length * portion)).map((file) => {
           const content = file.content instanceof Secret ? Secret.valueOf(file.content) : file.content;

@@ -1,8 +1,10 @@
-import { controlPlaneCertificateFiles } from '../../desired/cluster-keys.ts';
-import type { KubeClusterFact, KubeNodeFact, KubeServerFact, NodeFact, View } from '../../facts/types.ts';
+import { etcdCa } from '../../desired/certificates.ts';
+import { clusterKeyFiles, controlPlaneCertificateFiles } from '../../desired/cluster-keys.ts';
+import { paths } from '../../desired/paths.ts';
+import type { FilesFact, KubeClusterFact, KubeNodeFact, KubeServerFact, NodeFact, View } from '../../facts/types.ts';
 import { hostId } from '../../model/ids.ts';
 import { goodLeaf, placed } from './certificates.ts';
-import { nodeFact } from './facts.ts';
+import { file, filesFact, nodeFact } from './facts.ts';
 import { answering, listed } from './members.ts';
 import { AT, known, openVault, runsEtcd, type Scene } from './scene.ts';
 
@@ -105,12 +107,22 @@ export const controlPlaneNode = joinedNode({
   manifests: new Set(['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler']),
 });
 
+const controlPlaneLeaves = () =>
+  placed(goodLeaf, Object.fromEntries(controlPlaneCertificateFiles.map(({ certPath }) => [certPath, goodLeaf])));
+
+/** Returns a node's files, with those that `status` looks for only on a machine that the vault knows. */
+export function installedFiles(role: 'control-plane' | 'worker'): FilesFact {
+  const files = role === 'worker' ? filesFact() : controlPlaneLeaves();
+  const keys = [...clusterKeyFiles.flatMap((pair) => [pair.public, pair.key]), etcdCa.keyPath];
+  const more = [paths.nodeKubeletConfig, paths.kubeletFlags, paths.kubernetesCa, ...(role === 'worker' ? [] : keys)];
+  return { ...files, at: new Map([...files.at, ...more.map((path) => [path, file()] as const)]) };
+}
+
 type Facts = NonNullable<Scene['facts']>;
 
 /** Returns the scene of a healthy, running cluster, with the given overrides. */
 export function runningCluster({ facts = {}, ...change }: Scene = {}): Scene {
-  const leaves = Object.fromEntries(controlPlaneCertificateFiles.map(({ certPath }) => [certPath, goodLeaf]));
-  const runs = runsEtcd({ files: placed(goodLeaf, leaves) });
+  const runs = runsEtcd({ files: controlPlaneLeaves() });
   const list = CONTROL_PLANES.map((name, n) => listed(n, { name, ...urls(n) }));
   const own: Facts = Object.fromEntries(
     CLUSTER_HOSTS.map(({ name, role }) => [

@@ -191,3 +191,13 @@ it('the API server’s binding for kubelets comes back in the versions whose kub
   const versions = ['v1.32.13', 'v1.33.11', 'v1.33.12', 'v1.34.7', 'v1.35.5', 'v1.36.0', 'v1.37.0'];
   expect(versions.filter(bindsKubeletClient)).toEqual(['v1.33.12', 'v1.35.5', 'v1.37.0']);
 });
+
+it('CoreDNS comes back with the patch of cluster.yaml', async () => {
+  const sim = await runningCluster(shape, 1);
+  const [store] = sim.kube.stores();
+  const plain = having(shape, {});
+  const patch = { name: 'corednsdeployment+merge.yaml', content: 'spec:\n  minReadySeconds: 7\n' };
+  store?.remove(DNS);
+  expect(await applied(sim, shape, { ...plain, files: { ...plain.files, patches: { 'cp-0': [patch] } } })).toBe('done');
+  expect(store?.find(DNS)).toMatchObject({ spec: { minReadySeconds: 7 } });
+});

@@ -155,7 +155,7 @@ it('production counts a line of cluster.yaml only after apply, and status names 
   if (machine !== undefined) control(machine, 'stop', 'keelson-metrics-etcd.socket', 0);
   const { findings } = await read(readStatus);
   expect(findings.filter(({ code }) => code === 'status.metrics-closed')).toMatchObject([
-    { severity: 'warning', message: expect.stringContaining('cp-0 does not serve the metrics of etcd') },
+    { severity: 'error', message: expect.stringContaining('cp-0 does not serve the metrics of etcd') },
   ]);
   expect([await applyOnce(sim, wanted), served(sim)['cp-0']]).toEqual(['done', expect.stringContaining('etcd')]);
 });

@@ -9,6 +9,7 @@ import { readStatus } from '../../../src/operations/status/status.ts';
 import type { KubeApi } from '../../../src/ports/kube-api.ts';
 import { TEST_LABEL, testPod } from '../../../src/render/test-pod.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { machineOf } from '../busy/behind.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { targetIn } from '../sim/target.ts';
 import { shapeOf, subjectOf } from '../sim/world.ts';
@@ -88,6 +89,38 @@ it('status names a kubelet that the API server does not reach', async () => {
   expect(await statusOf(sim)).toMatchObject({
     healthy: false,
     found: [['worker-2', expect.stringMatching(/^kubectl logs and exec fail on worker-2, .*tls: internal error$/)]],
+  });
+});
+
+it('status and the pod test name the size above which packets between nodes are lost', async () => {
+  const sim = await clusterWith();
+  sim.kube.largestPackets.set('worker-1', 1350);
+  const message =
+    'large packets from pods on worker-1 do not reach cp-0 and worker-0: 1350 bytes arrive, but not the MTU of 1450';
+  expect(await statusOf(sim)).toMatchObject({ healthy: false, found: [['worker-1', message]] });
+  expect(await podTestOf(sim, ['worker-1'])).toMatchObject({
+    passed: false,
+    nodes: [{ starts: true, dns: true, otherNodes: false }],
+    findings: [{ message }],
+  });
+});
+
+it('status warns of nodes with different MTUs', async () => {
+  const sim = await clusterWith();
+  machineOf(sim, 'worker-1').podMtu = 1350;
+  expect(await statusOf(sim)).toMatchObject({
+    healthy: true,
+    found: [[undefined, expect.stringMatching(/: 1450 on cp-0, worker-0 and worker-2; 1350 on worker-1$/)]],
+  });
+});
+
+it('status names a pod whose host ports have lost their rules', async () => {
+  const sim = await clusterWith();
+  machineOf(sim, 'worker-1').lostHostPorts = ['ingress|edge-x7|80,443'];
+  expect(await statusOf(sim)).toEqual({
+    healthy: false,
+    found: [['worker-1', expect.stringContaining('ingress/edge-x7 gets no traffic from host port 80 and 443')]],
+    action: expect.stringMatching(/kubectl -n ingress delete pod edge-x7$/),
   });
 });
 

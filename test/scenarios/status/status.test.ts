@@ -152,8 +152,8 @@ describe('status', () => {
   it.each<{ drift: Drift | NodeDrift; severity: string; path: string }>([
     { drift: 'remove peer.crt', severity: 'error', path: 'peer.crt' },
     { drift: 'spoil server.crt', severity: 'error', path: 'server.crt' },
-    { drift: 'spoil healthcheck-client.crt', severity: 'warning', path: 'healthcheck-client.crt' },
-    { drift: 'remove apiserver-etcd-client.crt', severity: 'warning', path: 'apiserver-etcd-client.crt' },
+    { drift: 'spoil healthcheck-client.crt', severity: 'error', path: 'healthcheck-client.crt' },
+    { drift: 'remove apiserver-etcd-client.crt', severity: 'error', path: 'apiserver-etcd-client.crt' },
     { drift: 'remove apiserver.crt', severity: 'error', path: 'apiserver.crt' },
   ])('nor is a control plane with one, until apply has run: $drift', async (found) => {
     const of = shapeOf('stacked-3+1', 'preinstalled');

@@ -9,6 +9,11 @@ export function inspectFiles(paths: readonly string[]): ReadCommand {
   return readCommand('inspect-files', script(text, paths), { timeoutMs: 30_000 });
 }
 
+/** Prints `refused|PATH|WHY` where a write of these files would be refused. The owner of a file itself does not count, because steps correct it first. */
+export function refusedPaths(files: readonly string[]): ReadCommand {
+  return readCommand('refused-paths', script(shellFile(import.meta.url, './refused-paths.sh'), files.toSorted()));
+}
+
 /**
  * The file `stamps` lists the large files that keelson has placed on the machine. The command prints two kinds of line:
  * - First `stamp|PATH|SHA256|SIZE|INODE|MTIME|CTIME` for each listed file, with the values from when keelson placed it.

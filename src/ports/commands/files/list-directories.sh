@@ -4,7 +4,7 @@
 . ../lib/but-absent.sh
 # A line reports that `find` has failed, because the pipeline would hide its exit code.
 list() {
-  { find "$@" -ignore_readdir_race -mindepth 1 -maxdepth 2 -printf '%y|%m|%u|%p\n' || echo failed; } |
+  { find -H "$@" -ignore_readdir_race -mindepth 1 -maxdepth 2 -printf '%y|%m|%u|%p\n' || echo failed; } |
     awk '$0 == "failed" { exit 1 } { print } NR == 2000 { exit }'
 }
 but_absent list "$@"

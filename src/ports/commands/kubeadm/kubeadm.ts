@@ -1,6 +1,7 @@
 import { urlHost } from '../../../model/ip.ts';
 import type { Secret } from '../../../model/secret.ts';
 import { shellFile } from '../../../model/shell-file.ts';
+import { embeddedPatches } from '../../../render/patches.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
 
 /** The timeout of a kubeadm command. It is longer than all of kubeadm's own `timeouts` together, so that kubeadm itself can report why it is stuck. */
@@ -87,7 +88,10 @@ export function kubeadmKubeconfigs(names: readonly string[], config: string, tru
 /** Prints the objects of an add-on, or the KubeletConfiguration, as `kubeadm init` would create them. It needs no API server. */
 export function kubeadmObjects(what: 'coredns' | 'kube-proxy' | 'kubelet', config: string): ReadCommand {
   const text = shellFile(import.meta.url, './kubeadm-objects.sh');
-  return readCommand('kubeadm-objects', script(text, [what]), { stdin: config, timeoutMs: 60_000 });
+  return readCommand('kubeadm-objects', script(text, [what, embeddedPatches(config).length > 0 ? 'patched' : '']), {
+    stdin: config,
+    timeoutMs: 60_000,
+  });
 }
 
 /** Replaces the server in kubeconfigs, and keeps all their other settings. */

@@ -12,14 +12,38 @@ export function serviceReach(api: string, dns: string, name: string): ReadComman
   return readCommand('service-reach', script(text, [api, dns, question(name)]), { timeoutMs: 15_000 });
 }
 
+export interface PodNeeds {
+  /** The name to look up. */
+  name: string;
+  /** The DNS address that pods get. */
+  dns?: string | undefined;
+  /** The addresses of DNS pods on other nodes. */
+  peers?: readonly string[];
+  resolvConf?: string;
+  /** The paths of the programs that containerd calls to start a pod. */
+  plugins?: readonly string[];
+  /** The uid of a pod, from whose network namespace the queries are sent. Without it, they are sent from the host network. */
+  pod?: string | undefined;
+}
+
 /**
- * Asks DNS servers for a name, all at once. Prints `answer=ADDRESS|HEX` for each, where HEX is as for {@link serviceReach}, or empty. Prints
- * `resolver=missing` if `resolvConf` names a file that does not exist. `pod` is the uid of a pod, from whose network namespace the queries are sent. Without
- * `pod`, they are sent from the host network.
+ * Asks DNS servers for a name, all at once, and looks for what else pods need. Prints:
+ * - `answer=ADDRESS|HEX` for each server, where HEX is as for {@link serviceReach}, or empty
+ * - `mtu=ADDRESS|MTU|BYTES` for each peer that answers, where BYTES is the largest packet that has arrived
+ * - `resolver=missing` if `resolvConf` does not exist, and `plugin=PATH` for each plug-in that is missing
+ * - without `pod`, `hostPort=NAMESPACE|POD|PORTS` for each running pod whose host ports have no rule
  */
-export function podReach(resolvConf: string, name: string, servers: readonly string[], pod = ''): ReadCommand {
+export function podReach({
+  name,
+  dns = '',
+  peers = [],
+  resolvConf = '',
+  plugins = [],
+  pod = '',
+}: PodNeeds): ReadCommand {
   const text = shellFile(import.meta.url, './pod-reach.sh');
-  return readCommand('pod-reach', script(text, [resolvConf, pod, question(name), ...servers]), { timeoutMs: 15_000 });
+  const args = [resolvConf, pod, question(name), plugins.join(' '), dns, ...peers];
+  return readCommand('pod-reach', script(text, args), { timeoutMs: 20_000 });
 }
 
 /** Returns the DNS query for a name, with each byte escaped as `\xNN`. */

@@ -1,6 +1,8 @@
 import { parseAllDocuments } from 'yaml';
+import { isOfCluster } from '../../../config/fields/kubeadm-patches.ts';
 import { nodeKubeletSettings } from '../../../desired/hardening.ts';
 import { API_SERVER_PORT, kubeadmClusterOf, withExistingEtcd } from '../../../desired/kubeadm-cluster.ts';
+import { paths } from '../../../desired/paths.ts';
 import type { Installed } from '../../../facts/kube-installed.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
@@ -13,6 +15,7 @@ import { asV1beta4 } from '../../../render/cluster-configuration.ts';
 import { parsedFields } from '../../../render/fields.ts';
 import { clusterConfiguration, kubeadmInitConfig } from '../../../render/kubeadm-cluster.ts';
 import { KUBEADM_RBAC } from '../../../render/kubeadm-rbac.ts';
+import { withPatches } from '../../../render/patches.ts';
 import { yamlText } from '../../../render/yaml.ts';
 import { desiredNode, liveCluster } from '../../../state/cluster-view.ts';
 import { effectOf, type LostObject, lostObjects, nameOfObject } from '../../../state/control-plane/lost-objects.ts';
@@ -125,13 +128,15 @@ function settingsOf(view: View): Readonly<Record<string, unknown>> {
 }
 
 function configOf(view: View, on: HostId): string {
-  const { config, criSocket } = view.desired;
+  const { config, criSocket, files } = view.desired;
   const { spec } = config;
   const [node, runtime] = [desiredNode(view, on), factOf(view, on, 'runtime')];
-  return kubeadmInitConfig(
+  // The node's own patches are left out, because the objects are those of all nodes.
+  const patches = (files.patches[on] ?? []).filter(isOfCluster);
+  const patched = patches.length > 0 && { patchesDirectory: paths.patchDirectory };
+  const text = kubeadmInitConfig(
     {
-      // The node has no patches here, because the objects are those of all nodes.
-      node: { nodeName: node.name, criSocket, labels: {}, kubeletExtraArgs: [], ignorePreflightErrors: [] },
+      node: { nodeName: node.name, criSocket, labels: {}, kubeletExtraArgs: [], ignorePreflightErrors: [], ...patched },
       advertiseAddress: node.address,
       bindPort: spec.controlPlane?.apiServerPort ?? API_SERVER_PORT,
       cluster: kubeadmClusterOf(config, view.desired),
@@ -141,6 +146,7 @@ function configOf(view: View, on: HostId): string {
     },
     settingsOf(view),
   );
+  return withPatches(text, patches);
 }
 
 function joinKubeconfig(view: View): string {

@@ -20,7 +20,7 @@ import { workersBehind } from '../../../state/software/workers-behind.ts';
 import { blockedRestart, mustKeepPods } from '../../drain/displaced-pods.ts';
 import { restartRisk, verdictFor } from '../../lib/compare.ts';
 import { placeFiles } from '../../lib/place-files.ts';
-import { defineStep } from '../../lib/types.ts';
+import { defineStep, WRITES } from '../../lib/types.ts';
 import { restartKubelet } from './restart-kubelet.ts';
 
 const { certPath, keyPath } = KUBELET_SERVING;
@@ -42,7 +42,7 @@ export const kubeletServing = defineStep({
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, 'vault'],
   judge: (_params, view, on) => {
     const why = problemOf(view, on);
-    const issued = why === null ? [] : [{ summary: `issue ${certPath}: ${why}` }];
+    const issued = why === null ? [] : [{ summary: `issue ${certPath}: ${why}`, [WRITES]: certPath }];
     const unit = factOf(view, on, 'units').get(KUBELET);
     const isUnread = unit !== undefined && isUp(unit) && newerThan(factOf(view, on, 'files'), certPath, unit.startedAt);
     if (!needsRestart(view, on) || (why === null && !isUnread)) return verdictFor(issued);
