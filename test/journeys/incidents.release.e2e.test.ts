@@ -1,10 +1,11 @@
 import { readFileSync, renameSync } from 'node:fs';
 import { expect, vi } from 'vitest';
 import { CONTROL_PLANES, createHaNodes } from '../e2e/ha-cluster.ts';
-import type { ClusterYaml, TestCluster } from '../e2e/harness.ts';
+import type { TestCluster } from '../e2e/harness.ts';
 import { kubectl } from '../e2e/nodes.ts';
 import { exchangeAll } from '../e2e/other-times.ts';
-import { type Case, journey } from './journey.ts';
+import { AGREED, APPLY, type Incident, incident, sh } from './incident.ts';
+import { journey } from './journey.ts';
 import { becomesHealthy } from './settled.ts';
 
 // Each case breaks the cluster, expects the cause in the first line of `status`, and does what the advice says.
@@ -20,50 +21,12 @@ function create(): Promise<TestCluster> {
   });
 }
 
-async function sh(cluster: TestCluster, on: string, script: string): Promise<void> {
-  await cluster.machine(on).exec(['sh', '-ec', `export KUBECONFIG=/etc/kubernetes/admin.conf\n${script}`]);
-}
-
 /** Runs a script while the machine's etcd is stopped. The kubelet only pauses: a new one would wait for minutes for the API server beside it. */
 function withoutEtcd(cluster: TestCluster, on: string, script: string): Promise<void> {
   const stop = `pkill -STOP -x kubelet; pkill -KILL -x etcd; while pgrep -x etcd; do sleep 0.1; done`;
   return sh(cluster, on, `${stop}\ncd /var/lib/etcd/member\n${script}\npkill -CONT -x kubelet`);
 }
 
-interface Incident {
-  name: string;
-  strike: (cluster: TestCluster) => Promise<unknown>;
-  /** The finding that the first line has. */
-  cause: { code: string; host?: string; message: RegExp };
-  advice: RegExp;
-  /** Does what the advice says. By default, that is the command of keelson or kubectl that `advice` has matched. */
-  follow?: (cluster: TestCluster, command: string) => Promise<unknown>;
-}
-
-function incident({ name, strike, cause: { code, host, message }, advice, follow }: Incident): Case {
-  const run = async (cluster: TestCluster): Promise<void> => {
-    await strike(cluster);
-    const named = async (): Promise<ClusterYaml> => {
-      const [first] = JSON.parse((await cluster.keelson(['status', '-o', 'json'])).stdout).findings;
-      const expected = { code, host, message: expect.stringMatching(message), action: expect.stringMatching(advice) };
-      expect({ host: undefined, ...first }).toMatchObject(expected);
-      return first;
-    };
-    const { action } = await vi.waitFor(named, { timeout: 180_000, interval: 3_000 }).catch(async (error) => {
-      throw new Error(`${error.message}\n${(await cluster.keelson(['status', '-v'])).stdout}`);
-    });
-    const [command = ''] = advice.exec(action) ?? [];
-    if (follow !== undefined) await follow(cluster, command);
-    else if (command.startsWith('kubectl')) await sh(cluster, 'cp-0', command);
-    else
-      return void (await cluster.keelsonEnds(0, [...command.split(' ').slice(1), ...AGREED], { timeoutMs: 600_000 }));
-    await becomesHealthy(cluster);
-  };
-  return { name, run };
-}
-
-const AGREED = ['--yes'];
-const APPLY = /keelson apply/;
 const OVERWRITE = 'dd if=/dev/urandom conv=notrunc status=none';
 const boot = (cluster: TestCluster, names: readonly string[]) =>
   Promise.all(names.map((name) => cluster.machine(name).boot()));
