@@ -28,7 +28,7 @@ import { runRead } from '../ports/answer.ts';
 import type { Clock } from '../ports/clock.ts';
 import { script, writeCommand } from '../ports/command.ts';
 import { inspectArtefacts, refusedPaths } from '../ports/commands/files/files.ts';
-import type { Artefact, CommandResult, WriteHost } from '../ports/host.ts';
+import type { Artefact, CommandResult, ReadHost, WriteHost } from '../ports/host.ts';
 import type { Connection } from './connection.ts';
 import { type Fenced, fenced } from './fence.ts';
 import { type LocalConnection, localConnection, testHost } from './testing/local-connection.ts';
@@ -72,7 +72,7 @@ describe.runIf(isRoot).each(['dash', 'bash'])('writing through %s', (shell) => {
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   function bind(fence: number): WriteHost {
-    const read = { id: testHost, runAll: () => Promise.resolve([]) };
+    const read: ReadHost = { id: testHost, runAll: (commands, signal) => connection.run('main', commands, signal) };
     return createWriteHost(read, connection, { run, step, fence }, state, clock);
   }
 
