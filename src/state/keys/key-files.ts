@@ -94,13 +94,17 @@ export function oldKubeconfigs(view: View, on: HostId): readonly KubeconfigName[
   );
 }
 
-/** Returns the components that must restart because a rotation changes this machine's keys. These components read the keys only at startup. */
+/** Returns the components that must restart because a rotation or a repair changes this machine's keys. These components read the keys only at startup. */
 export function readersOfChangedKeys(view: View, on: HostId): readonly Component[] {
   const { text, publicKeys } = factOf(view, on, 'files');
   const files = clusterKeyFiles.find(({ name }) => name === 'service-account');
   const wanted = view.desired.clusterKeys.get('service-account');
-  if (!isRotated(view, on) || files === undefined || wanted === undefined) return [];
-  if (publicKeys.get(files.key) !== publicKeySha256(wanted)) return ['kube-apiserver', 'kube-controller-manager'];
+  if (files === undefined || wanted === undefined) return [];
+  const present = publicKeys.get(files.key);
+  // A key that is lost or unreadable was never loaded, so its repair needs no restart.
+  const mayBeLoaded = isRotated(view, on) || Boolean(present);
+  if (mayBeLoaded && present !== publicKeySha256(wanted)) return ['kube-apiserver', 'kube-controller-manager'];
+  if (!isRotated(view, on)) return [];
   return text.get(files.public) === wanted && !getsOtherKubeletCas(view, on) ? [] : ['kube-apiserver'];
 }
 

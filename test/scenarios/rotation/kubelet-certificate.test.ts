@@ -83,10 +83,15 @@ it('status names a control plane that signs tokens with another key, and apply r
   const files = sim.machines.get('cp-2' as HostId)?.files;
   const other = files?.get('/etc/kubernetes/pki/front-proxy-ca.key');
   if (other !== undefined) files?.set('/etc/kubernetes/pki/sa.key', other);
+  sim.powerOff('cp-2' as HostId);
+  sim.powerOn('cp-2' as HostId);
+  await sim.clock.advance(60_000);
+  const loadedKeys = () => new Set([...sim.kube.tokenKeys().values()].map((keys) => JSON.stringify(keys))).size;
+  expect(loadedKeys()).toBe(2);
   expect((await status()).findings[0]).toMatchObject({
     host: 'cp-2',
     message: expect.stringContaining('sa.key on cp-2 differs from that on cp-0 and cp-1'),
   });
   expect(describeApplied(await sim.clock.drive(apply(sim.process(), shape)))).toBe('done');
-  expect((await status()).healthy).toBe(true);
+  expect([(await status()).healthy, loadedKeys()]).toEqual([true, 1]);
 });
