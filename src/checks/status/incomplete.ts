@@ -1,5 +1,6 @@
 import { isAddonName } from '../../config/fields/addons.ts';
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
+import { programOf } from '../../desired/bundle.ts';
 import { basicsOn, extrasOn, type Installed } from '../../desired/installed.ts';
 import { paths } from '../../desired/paths.ts';
 import { appliedInventory } from '../../facts/inventory.ts';
@@ -63,12 +64,21 @@ function onMachine({ view, plan }: StatusInput, host: HostId): readonly Symptom[
 /** The programs that tell their versions. The machine is only asked whether it has the others. */
 const TOOLS = ['kubelet', 'kubeadm', 'containerd', 'runc'];
 
-function lostParts({ facts }: View, host: HostId, { signs, files = [], programs = [], timer }: Installed): string[] {
+function lostParts(
+  { desired, facts }: View,
+  host: HostId,
+  { signs, files = [], programs = [], timer }: Installed,
+): string[] {
   const [present, tools] = [factIfKnown(facts, host, 'files'), factIfKnown(facts, host, 'tools')];
   if (present === undefined || signs?.some((path) => fileExists(present, path)) === false) return [];
   const absent = factIfKnown(facts, host, 'machine')?.absentPrograms ?? [];
-  const isGone = (program: string): boolean =>
-    TOOLS.includes(program) ? tools?.has(program) === false : absent.includes(program);
+  const { software } = desired;
+  const isGone = (program: string): boolean => {
+    if (!TOOLS.includes(program) || tools === undefined) return absent.includes(program);
+    // containerd's configuration names the bundle's runc, so the distribution's cannot stand in for it.
+    const own = program === 'runc' && software.source === 'bundle' && programOf(software.bundle.manifest, program);
+    return own ? tools.get(program)?.path !== own.install : !tools.has(program);
+  };
   const lost = [
     ...files.filter((path) => !fileExists(present, path)),
     ...programs.filter(isGone).map((program) => `the program ${program}`),

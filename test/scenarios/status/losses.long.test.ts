@@ -112,6 +112,8 @@ it.each(Object.entries(SHAPES))(
     const running = new SimCluster(options);
     const [first = expect.unreachable()] = running.machines.values();
     for (const name of ['age', 'haproxy', 'keepalived']) installByHand(first, name, running.clock.now().getTime());
+    // Docker and podman bring a runc, which must not hide the loss of the bundle's.
+    installByHand(first, 'runc', running.clock.now().getTime());
     const before = [...running.machines].flatMap(([host, { files }]) =>
       [...files.keys()].map((path) => `${host} ${path}`),
     );
