@@ -1,4 +1,6 @@
 import { staticPodComponents } from '../../desired/components.ts';
+import { KUBELET } from '../../desired/units.ts';
+import { kubeletExit } from '../../diagnosis/component-cause.ts';
 import { machineProbe } from '../../facts/machine.ts';
 import { askFact } from '../../facts/probe.ts';
 import type { View } from '../../facts/types.ts';
@@ -11,10 +13,12 @@ import { reboot } from '../../ports/commands/node/reboot.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { isLeader } from '../../state/etcd/quorum.ts';
+import { factIfKnown, hasExited } from '../../state/fact.ts';
 import { isInMaintenance } from '../../state/nodes/cordoned.ts';
 import { nextBoot } from '../../state/nodes/next-boot.ts';
 import { balancerServices, machineFacts, notBack } from '../../state/nodes/reboot.ts';
 import { returnNode, usersCommandChanges } from '../drain/drain-node.ts';
+import { readNodeLogs } from '../kubernetes/kubeadm/run-kubeadm.ts';
 import { textParams } from '../lib/params.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep, type StepVerdict } from '../lib/types.ts';
@@ -163,10 +167,19 @@ async function works(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const { hostReturn } = view.desired.config.spec.timeouts;
   const wait = { within: hostReturn, everyMs: POLL_MS, mayStop: false, tells: true };
   const late = await waitUntil(ctx, wait, async () => {
-    const why = notBack(await refreshView(ctx, view, on), on);
-    return why === null ? null : `waiting: ${why}`;
+    const now = await refreshView(ctx, view, on);
+    const why = notBack(now, on);
+    if (why === null) return null;
+    const exits = hasExited(factIfKnown(now.facts, on, 'units')?.get(KUBELET));
+    return `waiting: ${(exits ? await whyKubeletExits(ctx) : null) ?? why}`;
   });
   if (late !== null) throw notReturned(on, `${late.replace(/^waiting: /, '')}, ${hostReturn} after its boot`);
+}
+
+async function whyKubeletExits(ctx: StepContext): Promise<string | null> {
+  const logs = await readNodeLogs(ctx, (text) => text);
+  if (logs === null || logs.complaints.length === 0) return null;
+  return `its kubelet exits after each start: ${sanitizedLine(kubeletExit(logs))}`;
 }
 
 function notReturned(on: HostId, why: string): KeelsonError {

@@ -1,4 +1,6 @@
+import { posix } from 'node:path';
 import type { Node } from '../../desired/nodes.ts';
+import { paths } from '../../desired/paths.ts';
 import { readEtcd } from '../../facts/etcd.ts';
 import { readKube } from '../../facts/kube.ts';
 import { machineProbe } from '../../facts/machine.ts';
@@ -8,10 +10,14 @@ import { imagesProbe } from '../../facts/software.ts';
 import type { Fact, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { sanitizedLine } from '../../model/text.ts';
+import { tryKubelet } from '../../ports/commands/upgrade/other-version.ts';
 import type { StepContext } from '../../ports/step-context.ts';
+import { hasForeignKubelet } from '../../state/adoption/adopted.ts';
 import { unhealthyInstances } from '../../state/control-plane/component-health.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { notJoined } from '../../state/etcd/new-member.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { drainNode } from '../drain/drain-node.ts';
 import { resignLeadership } from '../etcd/leadership.ts';
 
@@ -37,7 +43,20 @@ export async function prepareReboot(ctx: StepContext, view: View, on: HostId): P
     await resignLeadership(ctx, now, on);
   };
   if (!view.desired.nodes.some(({ host }) => host === on)) return check();
+  await tryKubeletFlags(ctx, view, on);
   await drainNode(ctx, view, on, { purpose: 'reboot', evicts: nodeToDrain(view, on) !== undefined, check });
+}
+
+/** Rejects if the kubelet would refuse its flags at its next start. Somebody may have edited them while it ran. */
+async function tryKubeletFlags(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  const path = factIfKnown(view.facts, on, 'tools')?.get('kubelet')?.path;
+  if (path === undefined || hasForeignKubelet(view, on)) return;
+  const { stdout, stderr } = await ctx.host.run(tryKubelet(posix.dirname(path), []), ctx.signal);
+  const refused = /failed to parse kubelet flag: ([^\n]*?)"?$/m.exec(`${stdout}\n${stderr}`)?.[1];
+  if (refused === undefined) return;
+  const message = `the kubelet on ${on} would not start after a reboot: ${sanitizedLine(refused)}`;
+  const action = `On ${on}, correct that flag in /etc/default/kubelet, /etc/sysconfig/kubelet, ${paths.kubeletFlags} or a drop-in of kubelet.service. Then run the same command again.`;
+  throw new KeelsonError('check.next-boot', message, { host: on, action });
 }
 
 /** Returns the view with fresh facts about etcd, Kubernetes, and this machine's system, systemd units and images. */

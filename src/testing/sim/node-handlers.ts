@@ -15,8 +15,9 @@ import { bridgeSysctls, type SimMachine } from './machine.ts';
 import { jsonPatched, mergePatched } from './merge-patch.ts';
 import { ofFiles } from './read-handlers.ts';
 import { surveyOf } from './survey.ts';
-import { REFUSED, unitOf } from './systemd.ts';
+import { extraFlags, REFUSED, unitOf } from './systemd.ts';
 import { traitsOf } from './traits.ts';
+import { refusedByKubelet } from './versions.ts';
 
 /** The length and the header of a DNS response with one address. */
 const DNS_ANSWER = '002d4b4c81800001000100000000';
@@ -70,6 +71,8 @@ export const nodeHandlers = {
   'node-words': (m, _c, world) => {
     const ends = [KUBELET_CONFIG, paths.kubeletConfig].some((path) => REFUSED.test(m.files.get(path)?.content ?? ''));
     const said = 'E0101 00:00:00.000000 1 run.go:72] "command failed" err="imageGCHighThresholdPercent is too high"';
+    const flag = refusedByKubelet(m.program('kubelet')?.version ?? '0.0.0', extraFlags(m));
+    const ofFlag = `E0101 00:00:00.000000 1 run.go:72] "command failed" err="failed to parse kubelet flag: unknown flag: --${flag}"`;
     const etcd = world.etcd.restartsOfEnded(m.id);
     const ofEtcd = m.readOnly
       ? 'cannot access data directory: open /var/lib/etcd/.touch: read-only file system'
@@ -79,6 +82,7 @@ export const nodeHandlers = {
         ...(etcd === null ? ['runs|etcd'] : [`log|etcd|${etcd}|${ofEtcd}`]),
         `kubelet-is|${unitOf(m, 'kubelet.service').state}`,
         ...(ends ? [`kubelet|${said}`] : []),
+        ...(flag === null ? [] : [`kubelet|${ofFlag}`]),
       ]),
     );
   },

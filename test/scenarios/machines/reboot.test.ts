@@ -52,6 +52,33 @@ it('reboots only the machines whose distribution asks for it, and then none', as
   expect(describeApplied(await reboot(sim, shape, asked))).toBe('nothing-to-do');
 });
 
+describe('a flag that the running kubelet has not read yet', () => {
+  const add = (sim: SimCluster) =>
+    sim.machines
+      .get(hostId('worker-0'))
+      ?.putFile('/etc/default/kubelet', 'KUBELET_EXTRA_ARGS=--pod-infra-container-image=pause\n', '644', 0);
+
+  it('is refused before the drain', async () => {
+    const sim = await runningCluster(shape, 1);
+    const boots = watchBoots(sim);
+    add(sim);
+    expect(describeApplied(await reboot(sim, shape, named('worker-0')))).toMatch(
+      /^check\.next-boot: the kubelet on worker-0 would not start after a reboot: unknown flag: --pod-infra-container-image$/,
+    );
+    expect([boots(), cordoned(sim)]).toEqual([[], []]);
+    sim.machines.get(hostId('worker-0'))?.remove('/etc/default/kubelet');
+    expect(describeApplied(await reboot(sim, shape, named('worker-0')))).toBe('done');
+  });
+
+  it('is quoted if it comes after that test', async () => {
+    const sim = await runningCluster(shape, 1);
+    const onCall = () => void (cordoned(sim).length > 0 && add(sim));
+    expect(describeApplied(await reboot(sim, shape, named('worker-0'), { onCall }))).toMatch(
+      /^reboot\.not-back: .*its kubelet exits after each start: .*--pod-infra-container-image/,
+    );
+  });
+});
+
 it('touches no other machine when a member does not come back, and goes on when it is there', async () => {
   const sim = await runningCluster(shape, 1);
   const boots = watchBoots(sim);
