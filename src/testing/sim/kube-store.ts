@@ -245,6 +245,8 @@ export class KubeStore {
     if (old === undefined) return { is: 'absent' };
     if (uid !== undefined && uid !== old.metadata.uid)
       return { is: 'conflict', message: `the UID in the precondition (${uid}) is not that of the object` };
+    // Only the finalizers of Nodes are simulated. A test removes them, and keelson's next deletion then succeeds.
+    if (ref.kind === 'Node' && Array.isArray(old.metadata.finalizers)) return { is: 'ok', pending: true };
     this.#drop(ref, propagation !== 'Orphan');
     return { is: 'ok', pending: false };
   }
