@@ -10,7 +10,7 @@ import { kubeletNotMounted } from '../../state/etcd/missing-mount.ts';
 import { presentMembers } from '../../state/etcd/new-member.ts';
 import { factIfKnown, hasExited, isUp } from '../../state/fact.ts';
 import { hasLostKubeletCertificate } from '../../state/keys/lost-kubelet-certificate.ts';
-import { wrongNodeName } from '../../state/nodes/kubelet-flags.ts';
+import { KUBELET_FLAG_FILES, wrongNodeName } from '../../state/nodes/kubelet-flags.ts';
 import { lackedFiles, nextBoot, notEnabled } from '../../state/nodes/next-boot.ts';
 import { containerdLacks, unfitContainerd } from '../../state/software/containerd-needs.ts';
 import type { Symptom } from '../causes.ts';
@@ -121,6 +121,10 @@ const KUBELET_ADVICE: readonly (readonly [RegExp, string])[] = [
   [
     /CRI |runtime\.v1|\.sock/,
     'After a boot the kubelet may start before containerd: then run keelson status again in a minute. Otherwise repair the container runtime: journalctl -u containerd shows why it does not serve the kubelet.',
+  ],
+  [
+    /failed to parse kubelet flag/,
+    `On the machine, correct that flag in ${KUBELET_FLAG_FILES}. Then run systemctl restart kubelet.`,
   ],
   [/^/, 'Correct what the kubelet’s error names, such as a field of spec.kubelet, then run keelson apply.'],
 ];

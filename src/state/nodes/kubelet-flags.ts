@@ -119,3 +119,6 @@ export function wrongNodeName(view: View, on: HostId): string | null {
   const hasFlag = unit.argv.some((arg) => arg.startsWith('--hostname-override'));
   return startedWithout && !hasFlag ? hostname : null;
 }
+
+/** Where somebody may have added a flag for a kubelet, in the words of an advice. */
+export const KUBELET_FLAG_FILES = `/etc/default/kubelet, /etc/sysconfig/kubelet, ${paths.kubeletFlags} or a drop-in of kubelet.service`;

@@ -1,6 +1,5 @@
 import { posix } from 'node:path';
 import type { Node } from '../../desired/nodes.ts';
-import { paths } from '../../desired/paths.ts';
 import { readEtcd } from '../../facts/etcd.ts';
 import { readKube } from '../../facts/kube.ts';
 import { machineProbe } from '../../facts/machine.ts';
@@ -18,6 +17,7 @@ import { unhealthyInstances } from '../../state/control-plane/component-health.t
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { notJoined } from '../../state/etcd/new-member.ts';
 import { factIfKnown } from '../../state/fact.ts';
+import { KUBELET_FLAG_FILES } from '../../state/nodes/kubelet-flags.ts';
 import { drainNode } from '../drain/drain-node.ts';
 import { resignLeadership } from '../etcd/leadership.ts';
 
@@ -55,7 +55,7 @@ async function tryKubeletFlags(ctx: StepContext, view: View, on: HostId): Promis
   const refused = /failed to parse kubelet flag: ([^\n]*?)"?$/m.exec(`${stdout}\n${stderr}`)?.[1];
   if (refused === undefined) return;
   const message = `the kubelet on ${on} would not start after a reboot: ${sanitizedLine(refused)}`;
-  const action = `On ${on}, correct that flag in /etc/default/kubelet, /etc/sysconfig/kubelet, ${paths.kubeletFlags} or a drop-in of kubelet.service. Then run the same command again.`;
+  const action = `On ${on}, correct that flag in ${KUBELET_FLAG_FILES}. Then run the same command again.`;
   throw new KeelsonError('check.next-boot', message, { host: on, action });
 }
 
