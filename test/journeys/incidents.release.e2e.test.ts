@@ -58,6 +58,32 @@ for n in $(seq 100); do
   kubectl delete configmap large || break
 done`;
 
+const OTHER_TOKEN_KEY = `cd /etc/kubernetes/pki
+openssl genrsa -out sa.key 2048; openssl rsa -in sa.key -pubout -out sa.pub
+pkill -KILL -x kube-apiserver`;
+
+const otherTokenKey: Incident = {
+  name: 'an API server has loaded another service account key',
+  strike: async (cluster) => {
+    await sh(cluster, 'cp-2', OTHER_TOKEN_KEY);
+    await expect.poll(() => answerToToken(cluster), { timeout: 120_000 }).toBe('401');
+  },
+  cause: { code: 'status.certificate-damaged', host: 'cp-2', message: /sa\.key on cp-2 differs/ },
+  advice: APPLY,
+  follow: async (cluster) => {
+    await cluster.keelsonEnds(0, ['apply', ...AGREED], { timeoutMs: 600_000 });
+    expect(await answerToToken(cluster)).toBe('200');
+  },
+};
+
+/** Returns the HTTP status with which the API server on cp-2 answers a token that cp-0 has signed. */
+async function answerToToken(cluster: TestCluster): Promise<string> {
+  const signer = cluster.machine('cp-0');
+  const token = await kubectl(signer, '--server', `https://${signer.address}:6443`, 'create', 'token', 'default');
+  const ask = `curl -sk --noproxy '*' -o /dev/null -w '%{http_code}' -H "Authorization: Bearer $0" https://127.0.0.1:6443/api || true`;
+  return (await cluster.machine('cp-2').exec(['sh', '-c', ask, token.trim()])).stdout;
+}
+
 const twoAreDown: Incident = {
   name: 'two of three control planes are down',
   strike: (cluster) => Promise.all(['cp-1', 'cp-2'].map((name) => cluster.machine(name).powerOff())),
@@ -278,7 +304,7 @@ async function stopAndStart(cluster: TestCluster): Promise<void> {
 
 journey(create, [
   { name: 'the cluster is made', needed: true, run: (cluster) => cluster.install() },
-  ...incidents.map(incident),
+  ...[...incidents, otherTokenKey].map(incident),
   { name: 'the whole cluster stops and starts as the guide says', run: stopAndStart },
   incident(twoNeverReturn),
 ]);

@@ -86,6 +86,12 @@ const incidents: readonly Incident[] = [
     advice: APPLY,
   },
   {
+    name: 'the bundle’s runc is gone, and the distribution’s is there',
+    strike: (cluster) => sh(cluster, 'worker-0', 'mv /usr/local/sbin/runc /usr/sbin/runc'),
+    cause: { code: 'status.incomplete', host: 'worker-0', message: /has lost the program runc/ },
+    advice: APPLY,
+  },
+  {
     name: 'a key that the control plane needs at its next start is gone',
     strike: (cluster) => sh(cluster, 'cp-0', 'rm /etc/kubernetes/pki/sa.key'),
     cause: { code: 'status.incomplete', host: 'cp-0', message: /has lost \/etc\/kubernetes\/pki\/sa\.key/ },
@@ -125,6 +131,16 @@ const lastDnsPod: Case = {
   },
 };
 
+const unreadFlag: Case = {
+  name: 'a reboot is refused if the kubelet would not accept its flags',
+  run: async (cluster) => {
+    await sh(cluster, 'worker-0', 'echo KUBELET_EXTRA_ARGS=--network-plugin=cni >/etc/default/kubelet');
+    await endsWith(cluster, ['reboot', 'worker-0', '--yes'], 'check.next-boot', 'unknown flag: --network-plugin');
+    await sh(cluster, 'worker-0', 'rm /etc/default/kubelet');
+    await cluster.keelsonEnds(0, ['reboot', 'worker-0', '--yes'], { timeoutMs: 600_000 });
+  },
+};
+
 const thresholds: Case = {
   name: 'an eviction threshold above the free disk space is refused, and one above the free memory is rolled back',
   run: async (cluster) => {
@@ -141,4 +157,4 @@ const thresholds: Case = {
   },
 };
 
-journey(create, [linkedKubelet, ...incidents.map(incident), lastDnsPod, thresholds, incident(slowDisk)]);
+journey(create, [linkedKubelet, ...incidents.map(incident), lastDnsPod, unreadFlag, thresholds, incident(slowDisk)]);
