@@ -75,6 +75,16 @@ it('a kubelet.conf that names a certificate in another place has not lost it', a
   expect(files.has(KUBELET_CERTIFICATE)).toBe(false);
 });
 
+it('apply gives a worker its lost ca.crt back', async () => {
+  const shape = shapeOf('stacked-1+1', 'preinstalled');
+  const sim = await runningCluster(shape, 1);
+  const files = sim.machines.get('worker-0' as HostId)?.files ?? expect.unreachable();
+  const { content } = files.get('/etc/kubernetes/pki/ca.crt') ?? expect.unreachable();
+  files.delete('/etc/kubernetes/pki/ca.crt');
+  expect(describeApplied(await sim.clock.drive(apply(sim.process(), shape)))).toBe('done');
+  expect(files.get('/etc/kubernetes/pki/ca.crt')?.content).toBe(content);
+});
+
 it('status names a control plane that signs tokens with another key, and apply replaces it', async () => {
   const shape = shapeOf('stacked-3+1', 'preinstalled');
   const sim = await runningCluster(shape, 1);

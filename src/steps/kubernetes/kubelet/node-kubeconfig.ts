@@ -5,10 +5,11 @@ import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { urlHost } from '../../../model/ip.ts';
 import { kubeletKubeconfig } from '../../../render/kubelet-kubeconfig.ts';
+import { isAdopted } from '../../../state/adoption/adopted.ts';
 import { kubeletServerOn } from '../../../state/adoption/holds.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
 import { desiredNode, liveNodeNamed } from '../../../state/cluster-view.ts';
-import { factOf } from '../../../state/fact.ts';
+import { factOf, fileExists } from '../../../state/fact.ts';
 import { isNodeGone } from '../../../state/nodes/known-machine.ts';
 import { verdictFor } from '../../lib/compare.ts';
 import { defineStep } from '../../lib/types.ts';
@@ -17,19 +18,37 @@ const PATH = paths.kubeletKubeconfig;
 
 /**
  * Recreates a node's missing kubelet.conf. kubeadm could recreate it only with another join, and refuses that join while the node is Ready. keelson can write
- * the file itself, because the kubelet's certificate is stored in a separate file, and kubelet.conf only refers to it.
+ * the file itself, because the kubelet's certificate is stored in a separate file, and kubelet.conf only refers to it. A worker also gets a lost ca.crt back.
  */
 export const nodeKubeconfig = defineStep({
   kind: 'node-kubeconfig',
   risk: 'safe',
   attempts: 2,
   title: (_params, on) => `give the kubelet of ${on} its kubeconfig back`,
-  reads: (_params, on) => [{ on, fact: 'node' }, 'kube', 'vault'],
-  judge: (_params, view, on) => verdictFor(kubeconfigLost(view, on) ? [{ summary: `create ${PATH} (600)` }] : []),
+  reads: (_params, on) => [{ on, fact: 'node' }, { on, fact: 'files' }, 'kube', 'vault'],
+  judge: (_params, view, on) => {
+    const verdict = verdictFor(lostFiles(view, on).map(({ path, mode }) => ({ summary: `create ${path} (${mode})` })));
+    const isCaAlone = verdict.is === 'needed' && !kubeconfigLost(view, on);
+    return isCaAlone ? { ...verdict, title: `give the kubelet of ${on} the cluster’s CA back` } : verdict;
+  },
   apply: async (_params, ctx, view, on) => {
-    await ctx.host.putFiles([kubeconfigOf(view, on)], ctx.signal);
+    await ctx.host.putFiles(lostFiles(view, on), ctx.signal);
   },
 });
+
+function lostFiles(view: View, on: HostId): readonly FileSpec[] {
+  const ca = { path: paths.kubernetesCa, content: view.desired.clusterKeys.get('kubernetes-ca') ?? '', mode: '644' };
+  return [...(kubeconfigLost(view, on) ? [kubeconfigOf(view, on)] : []), ...(caLost(view, on, ca.content) ? [ca] : [])];
+}
+
+/** Whether a worker lacks ca.crt, although its kubelet.conf trusts these CAs. An adopted worker may keep the file elsewhere. */
+function caLost(view: View, on: HostId, cas: string): boolean {
+  if (view.desired.controlPlanes.has(on) || isAdopted(view) || !wasEverComplete(view)) return false;
+  const state = factOf(view, on, 'node');
+  if (state === null || state.kubeadmPids.length > 0 || state.kubeconfigAuthorities?.get('kubelet') !== cas)
+    return false;
+  return !fileExists(factOf(view, on, 'files'), paths.kubernetesCa);
+}
 
 /**
  * Whether only the kubelet's kubeconfig is missing: the kubelet has a certificate, and the node exists in the cluster, or existed until somebody deleted it.
