@@ -110,6 +110,18 @@ it.each([
 });
 
 it.each([
+  ['{"level":"info","msg":"successfully sent database snapshot to client"}', undefined],
+  ['{"level":"fatal","msg":"failed to save Raft hard state"}', expect.stringContaining('failed to save Raft')],
+])('the last line of a member that has run for long is quoted only if it is fatal: %s', (last, message) => {
+  const lines = [
+    `log|etcd|0|${ago(900, '{"level":"info","msg":"Running: "}')}`,
+    `log|etcd|0|${ago(30, last)}`,
+    `silent|etcd|30\nnow|${NOON}`,
+  ];
+  expect(causeIn(nodeLogsIn(lines.join('\n')), 'cp-0', '', ['etcd'])?.message).toEqual(message);
+});
+
+it.each([
   [20, '1.7s'],
   [500, undefined],
 ])('only a recent warning of etcd says that its disk is slow: %i s ago', (seconds, took) => {

@@ -1,5 +1,5 @@
 import { STATIC_PODS } from '../ports/commands/node/node-logs.ts';
-import { exitReason, pullWords } from './exit-reason.ts';
+import { exitReason, pullWords, statedReason } from './exit-reason.ts';
 import type { NodeLogs } from './node-logs.ts';
 
 /** Why a component of the control plane does not start on a machine, with advice. */
@@ -134,6 +134,9 @@ function componentCause(words: NodeLogs, component: Component, host: string): Ca
       action: `Fix what the container runtime names (mounts are in ${FIELDS[component]}), ${AGAIN}.`,
     };
   const ended = runs ? previous : newest;
+  // The last lines of a container that has run for long are no cause, unless it has said why it exits.
+  const ranLong = !runs && (words.ageOf.get(component) ?? 0) - (words.silentFor.get(component) ?? 0) >= STAYS_UP_S;
+  if (ranLong && statedReason(ended?.lines ?? []) === null) return null;
   const said = !hasLogged || ended === undefined || wasStopped(ended.lines) ? '' : exitReason(ended.lines);
   if (said === '') return null;
   return {

@@ -11,13 +11,20 @@ const REASONS = [
   /^((?:flag provided but not defined: |invalid (?:boolean )?value ).+)$/,
 ] as const;
 
-/** Returns the reason that a program logged before it exited, or its last line if no line contains a reason. Empty when there is no log. */
-export function exitReason(lines: readonly string[]): string {
-  const said = lines.map((line) => line.trim()).filter((line) => line !== '');
-  for (const line of [...said].reverse()) {
+/** Returns the reason that a program logged before it exited; null if it has logged none, as after a kill or a power cut. */
+export function statedReason(lines: readonly string[]): string | null {
+  for (const line of lines.map((one) => one.trim()).reverse()) {
     const reason = fatal(line) ?? REASONS.map((form) => form.exec(line)?.[1]).find((found) => found !== undefined);
     if (reason !== undefined) return bounded(reason.replace(/\\+"/g, '"'));
   }
+  return null;
+}
+
+/** Returns the reason that a program logged before it exited, or its last line if no line contains a reason. Empty when there is no log. */
+export function exitReason(lines: readonly string[]): string {
+  const stated = statedReason(lines);
+  if (stated !== null) return stated;
+  const said = lines.map((line) => line.trim()).filter((line) => line !== '');
   // The last error line is preferred to the very last line, because many programs log a few more lines while they shut down.
   // A container's log also mixes standard output and standard error in any order.
   const last =
