@@ -4,7 +4,7 @@ import type { KubeWorkloadFact } from '../../facts/types.ts';
 import { statusReport } from '../../operations/status/status.ts';
 import { kubeFacts, runningCluster } from '../../testing/views/nodes.ts';
 import { madePlan } from '../../testing/views/plan.ts';
-import { AT, scene } from '../../testing/views/scene.ts';
+import { AT, scene, unit } from '../../testing/views/scene.ts';
 
 const proxy = (ready: number): KubeWorkloadFact => ({
   kind: 'DaemonSet',
@@ -109,6 +109,19 @@ it('gives the reason of the pod that keeps a node from being Ready', () => {
   });
   // What the API shows of a silent node's pods is old.
   expect(notReady(true)?.message).toBe('node worker-0 is not Ready: cni plugin not initialized');
+});
+
+it('a DaemonSet that lacks a pod is an effect of a stopped kubelet, whose node still seems Ready', () => {
+  const kube = kubeFacts({ cluster: { workloads: [proxy(3)] } });
+  const { view, preflight } = scene({
+    ...runningCluster({ kube, facts: { 'worker-0': { units: new Map([['kubelet.service', unit('inactive')]]) } } }),
+    spec: SPEC,
+  });
+  const { findings } = statusReport({ view, result: madePlan() }, preflight, new Date(AT));
+  expect(findings.slice(0, 2)).toMatchObject([
+    { code: 'status.kubelet', host: 'worker-0' },
+    { code: 'status.workload', cause: { code: 'status.kubelet' } },
+  ]);
 });
 
 it('CoreDNS that no node takes is an effect of the nodes that are not Ready', () => {

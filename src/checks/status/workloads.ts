@@ -47,9 +47,9 @@ export const workloads: StatusCheck = ({ view, troubles, kubernetes }) =>
                   view,
                   own.map(({ node }) => node),
                 );
-          // Pods that no node has taken may wait for any of them.
-          const isUnscheduled = own.length > 0 && own.every(({ node }) => node === '');
-          return { ...failure(workload, own), part: partOf(workload), ...(!isUnscheduled && { on }) };
+          // Pods that no node has taken may wait for any of them. A DaemonSet whose pods name no trouble may lack its pod on any of them.
+          const isAnywhere = own.length > 0 ? own.every(({ node }) => node === '') : workload.kind === 'DaemonSet';
+          return { ...failure(workload, own), part: partOf(workload), ...(!isAnywhere && { on }) };
         }),
       ];
 
