@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { moveToAnotherNetwork } from '../../../lab/relocation.ts';
 import { survivesOutage } from '../../e2e/in-use/index.ts';
 import { kubectl } from '../../e2e/nodes.ts';
@@ -28,7 +28,9 @@ export const moveCases: readonly Case[] = [
         expect(await hasMark(cluster, 'after-backup')).toBe(true);
 
         await cluster.machine('worker-0').boot();
-        await statusAdvises(cluster, 'change.address', 'Run keelson apply');
+        // Its services start first, and the control plane needs nearly a minute to miss its kubelet.
+        const named = () => statusAdvises(cluster, 'change.address', 'Run keelson apply');
+        await vi.waitFor(named, { timeout: 180_000, interval: 3_000 });
         await cluster.keelsonEnds(0, APPLY);
         await settled(cluster);
 
