@@ -8,7 +8,7 @@ import type { KubeKind, KubeObject } from '../model/kube-object.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall, KubeSelection } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
-import { amountsOf, bindingNames, READERS, RIGHTS } from '../render/rights.ts';
+import { amountsOf, bindingNames, pullSecretsOf, READERS, RIGHTS } from '../render/rights.ts';
 import { AT_A_TIME, askFor, foundIn } from './kube-applied.ts';
 import { isKeelsons } from './kube-owners.ts';
 import { keyOf } from './kube-refs.ts';
@@ -36,6 +36,8 @@ const queries: readonly { kind: KubeKind; select: KubeSelection }[] = [
 
 const LIMIT_RANGE = { apiVersion: 'v1', kind: 'LimitRange' };
 
+const READ_BY_NAME = ['Namespace', 'ServiceAccount'];
+
 type Rights = Pick<KubeClusterFact, 'rights' | 'otherDefaults'>;
 
 /** Reads the role bindings, namespaces, quotas and limit ranges that keelson manages. Returns null when the API server does not list them. */
@@ -59,18 +61,21 @@ export async function readRights({ rights, addons }: Desired, kube: KubeApi, cal
     if (listed.is !== 'ok') return null;
     for (const one of listed.objects.filter(kind === LIMIT_RANGE ? isOwnRange : isOwn)) {
       const object = { ...one, ...kind };
-      const key = keyOf(object);
-      const wanted = sent.get(key);
-      const kept = wanted === undefined || isAsSent(wanted, object);
-      found.set(key, { object, digest: kept ? (object.metadata.annotations?.[APPLIED] ?? '') : '' });
+      found.set(keyOf(object), factOf(object, sent.get(keyOf(object))));
     }
   }
   // A configured namespace may exist without keelson's label, so namespaces that the lists have missed are read by name.
-  const unlisted = rights.filter(({ object }) => object.kind === 'Namespace' && !found.has(keyOf(object)));
+  // ServiceAccounts are read only by name, because keelson deletes none.
+  const unlisted = rights.filter(({ object }) => READ_BY_NAME.includes(object.kind) && !found.has(keyOf(object)));
   const answers = await askFor(unlisted, kube, call);
   if (answers.some(({ got }) => got.is === 'refused')) return null;
-  for (const one of foundIn(answers)) found.set(keyOf(one.sent), { object: one.found, digest: '' });
+  for (const one of foundIn(answers)) found.set(keyOf(one.sent), factOf(one.found, one.sent));
   return { rights: found, ...(otherDefaults.size === 0 ? {} : { otherDefaults }) };
+}
+
+function factOf(object: KubeObject, wanted: KubeObject | undefined): KubeRightFact {
+  const kept = wanted === undefined || isAsSent(wanted, object);
+  return { object, digest: kept ? (object.metadata.annotations?.[APPLIED] ?? '') : '' };
 }
 
 /**
@@ -109,6 +114,8 @@ function isOwn({ metadata }: KubeObject): boolean {
 function isAsSent(sent: KubeObject, found: KubeObject): boolean {
   if (sent.kind === 'Namespace')
     return Object.entries(sent.metadata.labels ?? {}).every(([name, value]) => found.metadata.labels?.[name] === value);
+  if (sent.kind === 'ServiceAccount')
+    return sent.imagePullSecrets === undefined || pullSecretsOf(sent).join() === pullSecretsOf(found).join();
   if (sent.kind === 'ResourceQuota' || sent.kind === 'LimitRange') {
     const has = amountsOf(found);
     // Strings cannot be compared, because the API server rewrites `0.5` as `500m`.

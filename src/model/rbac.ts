@@ -30,7 +30,10 @@ export function grantsIn(object: KubeObject): readonly Grant[] {
 }
 
 /** Returns `User dora`, `Group ops` or `ServiceAccount shop/ci`. */
-export function subjectText({ subject: { kind, name, namespace }, ...grant }: Grant): string {
+export function subjectText({
+  subject: { kind, name, namespace },
+  ...grant
+}: Pick<Grant, 'subject' | 'namespace'>): string {
   return kind === 'ServiceAccount' ? `${kind} ${namespace ?? grant.namespace}/${name}` : `${kind} ${name}`;
 }
 

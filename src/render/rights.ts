@@ -1,12 +1,13 @@
 import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import { quantityText } from '../model/quantity.ts';
+import type { RbacSubject } from '../model/rbac.ts';
 
 type Spec = ClusterConfig['spec'];
 type Access = NonNullable<Spec['access']>;
 type Namespace = NonNullable<Spec['namespaces']>[number];
 
-/** The label on the namespaces, role bindings and quotas that keelson creates. Its value is the object's namespace, or `cluster`. */
+/** The label on the namespaces, ServiceAccounts, role bindings and quotas that keelson creates. Its value is the object's namespace, or `cluster`. */
 export const RIGHTS = 'keelson.dev/rights';
 
 /** The label with a namespace's Pod Security level. */
@@ -54,10 +55,7 @@ function readers(accounts: readonly string[] = []): readonly KubeObject[] {
     { nonResourceURLs: ['/metrics', '/metrics/*'], verbs: ['get'] },
     { apiGroups: [''], resources: ['nodes/metrics'], verbs: ['get'] },
   ];
-  const subjects = accounts.map((account) => {
-    const [namespace, name] = account.split('/');
-    return { kind: 'ServiceAccount', name, namespace };
-  });
+  const subjects = accounts.map((account) => subjectOf(`serviceaccount:${account}`));
   const common = { apiVersion: `${RBAC}/v1`, metadata: metadata(READERS) };
   return [
     { ...common, kind: 'ClusterRole', rules },
@@ -71,7 +69,28 @@ function readers(accounts: readonly string[] = []): readonly KubeObject[] {
 }
 
 function inside(namespace: Namespace): readonly KubeObject[] {
-  return [...bindings(namespace, namespace.name), ...limits(namespace)];
+  return [...serviceAccounts(namespace), ...bindings(namespace, namespace.name), ...limits(namespace)];
+}
+
+function serviceAccounts({ name: namespace, serviceAccounts: accounts = [] }: Namespace): readonly KubeObject[] {
+  return accounts.map(({ name, imagePullSecrets }) => ({
+    apiVersion: 'v1',
+    kind: 'ServiceAccount',
+    metadata: metadata(name, namespace),
+    ...(imagePullSecrets && { imagePullSecrets: imagePullSecrets.map((secret) => ({ name: secret })) }),
+  }));
+}
+
+/** Returns the names of a ServiceAccount's pull secrets. */
+export function pullSecretsOf(account: KubeObject | undefined): readonly string[] {
+  return ((account?.imagePullSecrets ?? []) as readonly { name: string }[]).map(({ name }) => name);
+}
+
+/** Returns the RBAC subject for a name in `admins`, `editors` or `viewers`. */
+export function subjectOf(text: string): RbacSubject & { apiGroup?: string } {
+  const [, namespace, name] = /^serviceaccount:(.+)\/(.+)$/.exec(text) ?? [];
+  if (namespace !== undefined && name !== undefined) return { kind: 'ServiceAccount', name, namespace };
+  return { apiGroup: RBAC, kind: text.startsWith('group:') ? 'Group' : 'User', name: text };
 }
 
 function bindings(of: Access | Namespace, namespace?: string): readonly KubeObject[] {
@@ -84,11 +103,7 @@ function bindings(of: Access | Namespace, namespace?: string): readonly KubeObje
       kind: isInside ? 'RoleBinding' : 'ClusterRoleBinding',
       metadata: metadata(bindingName(role.list), namespace),
       roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: isInside ? role.inside : role.everywhere },
-      subjects: names.map((name) => ({
-        apiGroup: RBAC,
-        kind: name.startsWith('group:') ? 'Group' : 'User',
-        name,
-      })),
+      subjects: names.map(subjectOf),
     };
   });
 }

@@ -8,7 +8,7 @@ import { rightsGiven } from '../../src/steps/objects/rights-given.ts';
 import { STACKED } from '../../src/testing/views/nodes.ts';
 import { scene } from '../../src/testing/views/scene.ts';
 import { binding, clusterRole } from '../scenarios/sim/having.ts';
-import { useControlPlane } from './control-plane.ts';
+import { ok, useControlPlane } from './control-plane.ts';
 import { objectStep } from './object-steps.ts';
 import { patchAs } from './requests.ts';
 import { clientOf, issue } from './servers.ts';
@@ -82,4 +82,36 @@ it('revoking takes permissions away and gives those that replace them, and the l
   await objectStep(plane, rightsRevoked, {}).apply();
   await expect.poll(() => allowed(users, 'get', 'shop')).toEqual([]);
   await objectStep(plane, rightsGiven, {}).apply();
+});
+
+it('a ServiceAccount gets its pull secrets and its role, loses the role, and stays', async () => {
+  const ref = (name: string) => ({ apiVersion: 'v1', kind: 'ServiceAccount', namespace: 'store', name });
+  const secretsOf = async (name: string) => ok(await plane.api.get(plane.call, ref(name))).object.imagePullSecrets;
+  const step = (secrets: object, more: object = {}) =>
+    objectStep(plane, rightsGiven, {
+      namespaces: [
+        { name: 'store', serviceAccounts: [{ name: 'deployer' }, { name: 'default', ...secrets }], ...more },
+      ],
+    });
+  const users = ['system:serviceaccount:store:deployer', 'system:serviceaccount:store:default'];
+  const first = step({ imagePullSecrets: ['login'] }, { editors: ['serviceaccount:store/deployer'] });
+  expect(await first.plan()).toEqual([
+    'create namespace store with Pod Security baseline',
+    'create ServiceAccount store/deployer',
+    'create ServiceAccount store/default with the pull secrets login',
+    'editors in store: add store/deployer',
+  ]);
+  await first.apply();
+  await expect.poll(() => allowed(users, 'delete', 'store')).toEqual([users[0]]);
+
+  const account = ok(await plane.api.get(plane.call, ref('default'))).object;
+  await patchAs(plane, 'kubectl-patch', account, { imagePullSecrets: [{ name: 'other' }] });
+  expect(await first.plan()).toEqual(['pull secrets of ServiceAccount store/default: other -> login']);
+  await first.apply();
+  expect(await secretsOf('default')).toEqual([{ name: 'login' }]);
+
+  await step({}).apply();
+  await expect.poll(() => allowed(users, 'delete', 'store')).toEqual([]);
+  await objectStep(plane, rightsGiven, {}).apply();
+  expect([await secretsOf('default'), await secretsOf('deployer')]).toEqual([undefined, undefined]);
 });

@@ -93,7 +93,9 @@ export async function startApiServer(processes: Processes, flags: Flags = {}): P
     '--service-account-key-file=sa.key',
     '--service-account-signing-key-file=sa.key',
     '--service-account-issuer=https://kubernetes',
-    '--authorization-mode=RBAC',
+    ...(flags['kube-apiserver']?.some((flag) => flag.startsWith('--authorization-config='))
+      ? []
+      : ['--authorization-mode=RBAC']),
     '--allow-privileged',
     // Services have loopback addresses, so a server in the test can stand behind one without kube-proxy.
     '--service-cluster-ip-range=127.0.0.0/16',

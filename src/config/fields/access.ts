@@ -4,6 +4,7 @@ import {
   dnsLabel,
   issuerTerm,
   issuerUrl,
+  objectName,
   operatorPath,
   processors,
   subject,
@@ -72,7 +73,7 @@ export const Access = z
   })
   .meta({
     description:
-      'Role bindings (RBAC) for the whole cluster. A plain name is a person or program with a certificate of `keelson kubeconfig --user`; `group:NAME` and `login:NAME` come from OIDC. A name that is removed loses its permissions with the next apply.',
+      'Role bindings (RBAC) for the whole cluster. A plain name is a person or program with a certificate of `keelson kubeconfig --user`; `group:NAME` and `login:NAME` come from OIDC; `serviceaccount:NAMESPACE/NAME` is a ServiceAccount. A name that is removed loses its permissions with the next apply.',
   });
 
 const room = byteQuantity({ min: '1Mi', max: '8000T' });
@@ -90,6 +91,21 @@ const Quota = z
     description: 'What the namespace may use. A container that requests no CPU or memory is counted as 100m and 128Mi.',
   });
 
+const ServiceAccount = z.strictObject({
+  name: objectName.meta({
+    description: 'Name of the ServiceAccount. Pods that name none have `default`.',
+    examples: ['checkout'],
+  }),
+  imagePullSecrets: z
+    .array(objectName)
+    .min(1)
+    .optional()
+    .meta({
+      description: 'Secrets of this namespace with which its new pods pull their images. keelson does not create them.',
+      examples: [['registry-login']],
+    }),
+});
+
 /** A namespace with its access permissions and its resource quota. */
 export const Namespace = z.strictObject({
   name: dnsLabel.meta({
@@ -99,6 +115,10 @@ export const Namespace = z.strictObject({
   admins: subjects('The namespace’s administrators, who may also grant permissions: the role `admin`.', ['shop-lead']),
   editors: subjects('Who may change what runs in it: the role `edit`.', ['ci-shop']),
   viewers: subjects('Who may see everything in it but Secrets: the role `view`.', ['auditor']),
+  serviceAccounts: z.array(ServiceAccount).optional().meta({
+    description:
+      'The identities of its pods. `apply` makes them, and never deletes one. To give one a role, list it as `serviceaccount:NAMESPACE/NAME`.',
+  }),
   quota: Quota.optional(),
   podSecurity: z
     .enum(['privileged', 'baseline', 'restricted'])

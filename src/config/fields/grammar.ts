@@ -82,6 +82,14 @@ export const shellLine = text(
   4000,
 );
 
+/** The name of a Kubernetes object, such as a Secret. */
+export const objectName = text(
+  new RegExp(`^${LABEL}(?:\\.${LABEL})*$`),
+  'is not the name of an object',
+  'use lower-case letters, digits, dashes and dots, with a letter or digit first and last',
+  253,
+);
+
 export const serviceAccount = text(
   new RegExp(`^${LABEL}/${LABEL}(?:\\.${LABEL})*$`),
   'is not a ServiceAccount',
@@ -598,11 +606,11 @@ export const personPattern = /^[A-Za-z0-9](?:[A-Za-z0-9._@-]{0,62}[A-Za-z0-9])?$
  */
 export const subject = text(
   new RegExp(
-    `${personPattern.source}|^(?:group|login):[^\\s\\p{C}](?:[^\\p{C}\\p{Zl}\\p{Zp}]{0,200}[^\\s\\p{C}])?$`,
+    `${personPattern.source}|^serviceaccount:${LABEL}/${LABEL}(?:\\.${LABEL})*$|^(?:group|login):[^\\s\\p{C}](?:[^\\p{C}\\p{Zl}\\p{Zp}]{0,200}[^\\s\\p{C}])?$`,
     'u',
   ),
   'is not a name',
-  'write the name in a certificate (letters and digits, with . _ @ - between them), group:NAME or login:NAME',
+  'write the name in a certificate (letters and digits, with . _ @ - between them), group:NAME, login:NAME or serviceaccount:NAMESPACE/NAME',
 );
 
 /** The URL of an OpenID Connect issuer. API servers require exactly the same text in each token. */

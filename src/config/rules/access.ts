@@ -91,3 +91,17 @@ export const namespaceNames: ConfigRule = (draft) => {
       })),
   ];
 };
+
+export const serviceAccountNames: ConfigRule = (draft) =>
+  (draft.spec?.namespaces ?? []).flatMap((namespace, index) => {
+    const all = (namespace?.serviceAccounts ?? []).map((account, n) => ({
+      path: ['spec', 'namespaces', index, 'serviceAccounts', n] as Path,
+      name: account?.name,
+    }));
+    return repeated(all, ({ name }) => name).map(({ item, first }) => ({
+      code: 'config.duplicate-name' as const,
+      path: [...item.path, 'name'],
+      message: `${quote(item.name)} is also the name of ${formatPath(first.path)}`,
+      action: 'write one entry for each ServiceAccount',
+    }));
+  });

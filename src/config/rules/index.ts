@@ -1,4 +1,4 @@
-import { loginArguments, loginNeeded, namespaceNames } from './access.ts';
+import { loginArguments, loginNeeded, namespaceNames, serviceAccountNames } from './access.ts';
 import { addons } from './addons.ts';
 import { oneAddressFamily } from './address-family.ts';
 import { bindAddress, hostArguments, metricsUrls, nodeSubnetArguments } from './argument-places.ts';
@@ -87,4 +87,5 @@ export const rules: readonly ConfigRule[] = [
   loginNeeded,
   loginArguments,
   namespaceNames,
+  serviceAccountNames,
 ];

@@ -2,6 +2,7 @@ import { chartManifests } from '../../desired/charts.ts';
 import type { Desired } from '../../desired/types.ts';
 import type { LiveGrant } from '../../facts/live-grants.ts';
 import { grantedBy, subjectText } from '../../model/rbac.ts';
+import { subjectOf } from '../../render/rights.ts';
 
 /**
  * The system namespace. A pod in it is highly privileged: it can use the ServiceAccounts of Kubernetes' controllers, and mount the disk of a control plane.
@@ -14,7 +15,7 @@ const USUAL = new Set(['system:masters', 'kubeadm:cluster-admins', 'system:kube-
 /**
  * Returns `grants` without these RBAC grants:
  * - Kubernetes' built-in grants
- * - grants to the users and groups in `access.admins`
+ * - grants to the names in `access.admins`
  * - grants that come from the manifests of the pod network or of add-ons
  */
 export function ordinaryGrants(desired: Desired, grants: readonly LiveGrant[]): readonly LiveGrant[] {
@@ -23,9 +24,7 @@ export function ordinaryGrants(desired: Desired, grants: readonly LiveGrant[]): 
     ...desired.addons.flatMap(({ manifests }) => manifests),
     ...chartManifests(desired.releases),
   ]);
-  const admins = new Set(
-    desired.config.spec.access?.admins?.map((name) => `${name.startsWith('group:') ? 'Group' : 'User'} ${name}`),
-  );
+  const admins = new Set(desired.config.spec.access?.admins?.map((name) => subjectText({ subject: subjectOf(name) })));
   return grants.filter((grant) => !isBuiltIn(grant) && !isOfFile(grant) && !admins.has(subjectText(grant)));
 }
 

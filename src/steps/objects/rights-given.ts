@@ -7,7 +7,7 @@ import { canonicalJson } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { readQuantity } from '../../model/quantity.ts';
 import type { KubeApplied } from '../../ports/kube-api.ts';
-import { amountsOf, POD_SECURITY, READERS } from '../../render/rights.ts';
+import { amountsOf, POD_SECURITY, pullSecretsOf, READERS } from '../../render/rights.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { verdictFor } from '../lib/compare.ts';
@@ -18,7 +18,7 @@ import { createWithBaseline, getsBaseline, privilegedPodsWarning } from './pod-s
 
 /**
  * Grants permissions to the people that cluster.yaml lists, and revokes the permissions of people that it no longer lists. The step deletes only objects that
- * keelson has created, and never deletes a namespace.
+ * keelson has created, and never deletes a namespace or a ServiceAccount.
  */
 export const rightsGiven = defineStep({
   kind: 'rights-given',
@@ -107,6 +107,7 @@ function changeOf(view: View, before: KubeObject | undefined, after: KubeObject 
     const level = getsBaseline(view, object) ? 'baseline' : metadata.labels?.[POD_SECURITY];
     return `create namespace ${metadata.name}${level === undefined ? '' : ` with Pod Security ${level}`}`;
   }
+  if (kind === 'ServiceAccount') return accountText(before, object);
   if (kind === 'ClusterRole') return `${after === undefined ? 'remove' : 'write'} the role that reads metrics`;
   if (kind === 'LimitRange' || kind === 'ResourceQuota') {
     const amounts = after === undefined ? 'none' : amountsText(before, after, changeFactOf(view, after)?.dryRun);
@@ -120,6 +121,14 @@ function changeOf(view: View, before: KubeObject | undefined, after: KubeObject 
   ];
   const who = metadata.name === READERS ? 'readers of metrics' : `${metadata.name.replace('keelson:', '')} ${where}`;
   return `${who}: ${changes.length === 0 ? 'write them again' : changes.join('; ')}`;
+}
+
+function accountText(before: KubeObject | undefined, after: KubeObject): string {
+  const account = `ServiceAccount ${after.metadata.namespace}/${after.metadata.name}`;
+  const [old, now] = [pullSecretsOf(before).join(', '), pullSecretsOf(after).join(', ')];
+  if (before === undefined) return `create ${account}${now === '' ? '' : ` with the pull secrets ${now}`}`;
+  if (now === '') return `write ${account} without pull secrets of cluster.yaml`;
+  return old === now ? `write ${account} again` : `pull secrets of ${account}: ${old || 'none'} -> ${now}`;
 }
 
 function peopleOf(object: KubeObject | undefined): readonly string[] {
