@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { openOptions } from './open.ts';
 import { run } from './testing/run.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'keelson-open-'));
@@ -27,3 +28,8 @@ it.each([['validate'], ['render', join(folder, 'out')], ['runs']])(
     expect(code).toBe(0);
   },
 );
+
+it('adopt does not take a missing cluster.yaml for an empty one', async () => {
+  const session = { options: { file: join(folder, 'missing.yaml') }, io: {} };
+  expect(await openOptions(session as never, '')).not.toHaveProperty('text');
+});

@@ -6,7 +6,7 @@ import type { Session } from './session.ts';
 /** Converts the global flags into options for the operations. It reads standard input or a pipe at once. That works only once, so a second call must pass `text`. */
 export async function openOptions(session: Session, text?: string): Promise<TargetOptions> {
   const { file, vault, identity, kubeconfig, context } = session.options;
-  const read = text ?? (file === '-' ? await session.io.readStdin() : await textOfPipe(file));
+  const read = (await isStream(file)) ? (text ?? (await textOfStream(session, file))) : undefined;
   return {
     file,
     ...(read === undefined ? {} : { text: read }),
@@ -23,9 +23,12 @@ export async function openOptions(session: Session, text?: string): Promise<Targ
   };
 }
 
-async function textOfPipe(file: string): Promise<string | undefined> {
-  const isPipe = (await stat(file).catch(() => null))?.isFIFO() === true;
-  return isPipe ? (await import('../operations/open/read-text.ts')).readText(file) : undefined;
+async function isStream(file: string): Promise<boolean> {
+  return file === '-' || (await stat(file).catch(() => null))?.isFIFO() === true;
+}
+
+async function textOfStream({ io }: Session, file: string): Promise<string> {
+  return file === '-' ? io.readStdin() : (await import('../operations/open/read-text.ts')).readText(file);
 }
 
 /** Opens the cluster for one command, and closes it when the command ends or fails. */
