@@ -4,9 +4,9 @@
 # if the machine cannot tell.
 
 # The boot is the start of the first process, because a machine that is a container has the boot time of its host.
-# The kernel rounds its boot time down, so a second is added.
+# The kernel rounds its boot time down, so a second is added. Another half makes printf round up.
 read_boot_time() {
-  booted=$(awk '/^btime / { at = $2 } /^1 \(/ { sub(/.*\) /, ""); at += $20 / 100 + 1 } END { printf "%.0f", at }' \
+  booted=$(awk '/^btime / { at = $2 } /^1 \(/ { sub(/.*\) /, ""); at += $20 / 100 + 1.5 } END { printf "%.0f", at }' \
     /proc/stat /proc/1/stat)
 }
 
