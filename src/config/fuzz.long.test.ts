@@ -121,6 +121,8 @@ function withValue(path: Path, value: unknown): string {
     spec.controlPlane = { endpoint: 'api.example.com:8443', loadBalancer };
   }
   if (path.includes('access')) spec.access = { login: { issuer: 'https://login.example.com', client: 'kubernetes' } };
+  if (path.includes('serviceAccounts'))
+    Object.assign(spec, { namespaces: [{ name: 'shop', serviceAccounts: [{ name: 'checkout' }] }] });
   if (path.includes('group')) spec.groups = { gpu: {} };
   if (path.includes('cloudProvider')) spec.cloudProvider = { external: true };
   if (path.includes('secondaryAddress'))
