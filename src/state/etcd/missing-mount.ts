@@ -1,10 +1,11 @@
+import { paths } from '../../desired/paths.ts';
 import type { MissingMount } from '../../facts/mounts.ts';
 import type { View } from '../../facts/types.ts';
 import { advise, ifDiskLost, type Move, mount, run, runAgain, runOn } from '../../model/advice.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { sanitizedLine } from '../../model/text.ts';
-import { factIfKnown } from '../fact.ts';
+import { factIfKnown, fileExists } from '../fact.ts';
 
 /** Returns the mounts that belong at or above etcd's data directory, and are missing. A line with `noauto` is out of use if etcd has worked without it. */
 function missingOn({ facts }: View, host: HostId): readonly MissingMount[] {
@@ -38,7 +39,7 @@ export function notMounted(view: View, host: HostId): readonly Finding[] {
 
 /** Names the missing mounts of a node without a member, whose kubelet has no files without them. A join would put new ones on the disk below. */
 export function kubeletNotMounted(view: View, host: HostId): readonly Finding[] {
-  if (view.desired.hosts.has(host) || factIfKnown(view.facts, host, 'node')?.kubeletConfigured !== false) return [];
+  if (view.desired.hosts.has(host) || !lacksKubeletFiles(view, host)) return [];
   return missingOn(view, host)
     .filter(({ atBoot }) => atBoot)
     .map((missing) =>
@@ -47,6 +48,13 @@ export function kubeletNotMounted(view: View, host: HostId): readonly Finding[] 
         ...advise`${mount(host, sanitizedLine(missing.path))}, and ${run('apply')}. ${ifDiskLost(host)}, ${giveUp(host, missing)}, and ${run('apply')}.`,
       }),
     );
+}
+
+/** An upgrade that is running when the disk goes writes the kubelet's configuration again, but not its flags. */
+function lacksKubeletFiles(view: View, host: HostId): boolean {
+  const [node, files] = [factIfKnown(view.facts, host, 'node'), factIfKnown(view.facts, host, 'files')];
+  if (node?.kubeletConfigured !== true) return node?.kubeletConfigured === false;
+  return files !== undefined && !fileExists(files, paths.kubeletFlags);
 }
 
 /** Names the missing mounts of a member that has data without them. A boot would hide this data. */
