@@ -10,7 +10,7 @@ import { dutiesOf } from './upkeep.ts';
 
 /** Something that keelson has set up on a machine, with what it cannot work without. test/scenarios/status/losses.long.test.ts keeps the lists complete. */
 export interface Installed {
-  /** What follows if a part of it is lost. */
+  /** The effect of losing a part of it. */
   effect: string;
   files?: readonly string[];
   programs?: readonly string[];

@@ -6,7 +6,7 @@ import { endsWith } from './dead-ends/advice.ts';
 import { APPLY, type Incident, incident, sh } from './incident.ts';
 import { type Case, journey } from './journey.ts';
 
-// With each of these faults the nodes stay Ready, or would until keelson acts.
+// The nodes stay Ready with each of these faults, or would until keelson acts.
 
 const create = () =>
   createNodes({

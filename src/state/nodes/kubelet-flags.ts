@@ -120,5 +120,5 @@ export function wrongNodeName(view: View, on: HostId): string | null {
   return startedWithout && !hasFlag ? hostname : null;
 }
 
-/** Where somebody may have added a flag for a kubelet, in the words of an advice. */
+/** The files that can add flags for a kubelet, as advice lists them. */
 export const KUBELET_FLAG_FILES = `/etc/default/kubelet, /etc/sysconfig/kubelet, ${paths.kubeletFlags} or a drop-in of kubelet.service`;
