@@ -2,23 +2,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { go, toolchainFor } from './go.ts';
+import { go, goProblem } from './go.ts';
 import { graphOf, requirementsOf } from './go-graph.ts';
 import { graphPrograms } from './graph-programs.ts';
 
-test('any Go from 1.21 on builds, with a toolchain that it fetches where it is too old itself', () => {
-  for (const version of ['1.21.0', '1.24.4', '1.26rc1'])
-    expect(toolchainFor(`go version go${version} linux/amd64`)).toMatch(/^go1\.\d+\.\d+\+auto$/);
-  expect(toolchainFor('go version go1.40.0 linux/amd64')).toBe('auto');
-  expect(() => toolchainFor('go version go1.19.8 linux/amd64')).toThrow('the PATH has 1.19.8');
-  expect(() => toolchainFor('')).toThrow('the PATH has none');
-});
-
 /** Puts a `go` into the PATH whose first build fails with this message. */
-function goThatFailsOnce(message: string): void {
+function goThatFailsOnce(message: string, version = 'go1.27.0'): void {
   const directory = mkdtempSync(join(tmpdir(), 'keelson-go-'));
   const script = `#!/bin/sh
-[ "$1" != version ] || exec echo go version go1.26.8 linux/amd64
+[ "$1" != version ] || exec echo go version ${version} linux/amd64
 mkdir "$0.failed" 2>/dev/null || exec echo built
 echo '${message}' >&2
 exit 1
@@ -30,6 +22,16 @@ exit 1
     rmSync(directory, { recursive: true });
   });
 }
+
+test.each([
+  ['go1.27.0', null],
+  ['go1.40rc1', null],
+  ['go1.26.8', 'Go 1.27 or newer is needed, and the PATH has 1.26.8'],
+  ['unknown', 'Go 1.27 or newer is needed, and the PATH has none'],
+])('the lab needs Go 1.27: %s', async (version, problem) => {
+  goThatFailsOnce('', version);
+  expect(await goProblem()).toBe(problem);
+});
 
 test('an interrupted download is tried again', async () => {
   goThatFailsOnce('a.go:3:2: example.com/a@v1.0.0: Get "https://proxy.example/a.zip": net/http: TLS handshake timeout');

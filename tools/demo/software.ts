@@ -17,7 +17,7 @@ export async function softwareFor(demo: Demo, given: string): Promise<Choice> {
   const [choice, problem] = await Promise.all([chooseSoftware(given), goProblem()]);
   if (problem === null) return choice;
   if (needsGo(demo, 'releases')) throw new Error(`This demo compiles cert-manager. ${problem}.`);
-  if (given === '') return { software: 'releases', why: 'no Go 1.21 or newer is on the PATH', mayCompile: false };
+  if (given === '') return { software: 'releases', why: 'no Go 1.27 or newer is on the PATH', mayCompile: false };
   if (needsGo(demo, choice.software)) throw new Error(`${problem}. SOFTWARE=releases needs no Go.`);
   return choice;
 }
