@@ -1,6 +1,5 @@
 # All work is done by the scripts in tools/; this file installs what they need first.
-# Beyond make: npm, git, Go (for the lab's machines) and, on Linux, nothing else. Node may be as old as 20: the packages
-# bring a Node of their own.
+# Beyond make: npm, git, Go (for the lab's machines) and, on Linux, nothing else. The packages bring a Node of their own.
 
 .DEFAULT_GOAL := help
 # Nothing here is done by two at once.

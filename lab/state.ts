@@ -13,8 +13,7 @@ export interface DiskSpec {
 }
 
 export type Software =
-  | { readonly kind: 'bare' }
-  | { readonly kind: 'images' | 'preinstalled'; readonly bundle: string };
+  { readonly kind: 'bare' } | { readonly kind: 'images' | 'preinstalled'; readonly bundle: string };
 
 export interface MachineRecord {
   readonly name: string;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /**
  * fast-check with the same cases in every run, so that a change is judged by its own faults. `SEED=random` tries other cases, and a number repeats those of a

@@ -13,8 +13,8 @@ import { runCommand } from './lib/run-command.ts';
 //   npm run image -- [--out FOLDER]
 
 const SUITE = 'trixie';
-/** ssh for machines, kubectl for an EtcdCluster, curl for backups in S3. */
-const PACKAGES = ['ca-certificates', 'curl', 'kubectl', 'libnss-wrapper', 'openssh-client'];
+/** ssh for machines, kubectl for an EtcdCluster, curl for backups in S3, libatomic for Node. */
+const PACKAGES = ['ca-certificates', 'curl', 'kubectl', 'libatomic1', 'libnss-wrapper', 'openssh-client'];
 /** What a container gets from its engine, or never reads. */
 const LEFT_OUT = [
   'dev',

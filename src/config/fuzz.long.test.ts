@@ -310,13 +310,13 @@ describe('hostile strings', () => {
     expect(hostile.flatMap((h) => [h, `a${h}`]).filter((value) => breaks.test(value) && accepts(value))).toEqual([]);
   });
 
-  it('whatever they are made of', () => {
+  it('whatever they are made of', async () => {
     const piece = fc.oneof(
       fc.constantFrom(...hostile.slice(0, -1)),
       fc.constantFrom('a', '/', '.', ':', '1', 'h', 'v1.36.3', '10.77.0.9', 'etcd', '~/', '@', ',', '-', '_'),
       fc.string({ unit: 'binary', maxLength: 3 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...grammarFields), fc.array(piece, { maxLength: 4 }), (path, pieces) => {
         const value = pieces.join('');
         if (isAccepted(withText(path, value))) expect(isDangerous(path, value)).toBe(false);
@@ -360,11 +360,11 @@ describe('any text', () => {
     }
   };
 
-  it('is answered, with problems on one line each', () => {
-    fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 200 }), check), { numRuns: 400 });
+  it('is answered, with problems on one line each', async () => {
+    await fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 200 }), check), { numRuns: 400 });
   });
 
-  it('that looks like YAML is answered', () => {
+  it('that looks like YAML is answered', async () => {
     const token = fc.constantFrom(
       'a',
       ':',
@@ -404,19 +404,19 @@ describe('any text', () => {
       'kubelet: ',
       'toString: ',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(token, { maxLength: 60 }), (tokens) => check(tokens.join(''))),
       { numRuns: 400 },
     );
   });
 
-  it('that is a damaged configuration is answered', () => {
+  it('that is a damaged configuration is answered', async () => {
     const cut = fc.record({
       at: fc.nat(baseText.length),
       remove: fc.nat(20),
       insert: fc.string({ unit: 'binary', maxLength: 6 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(cut, { minLength: 1, maxLength: 3 }), (cuts) => {
         check(
           cuts.reduce((text, { at, remove, insert }) => text.slice(0, at) + insert + text.slice(at + remove), baseText),
@@ -433,9 +433,9 @@ describe('any text', () => {
     check('{"toString": 1, "hasOwnProperty": 2, "metadata": {"valueOf": 3, "name": {"valueOf": 4, "toJSON": 5}}}');
   });
 
-  it('of any JSON value in any place is answered', () => {
+  it('of any JSON value in any place is answered', async () => {
     const places = [[], ['spec'], ...fields.map((path) => path.slice(0, -1)), ...fields];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...places), fc.jsonValue({ maxDepth: 4 }), (path, value) => {
         let root: unknown = value;
         for (const part of [...path].reverse()) root = typeof part === 'number' ? [root] : { [part]: root };

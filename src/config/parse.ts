@@ -21,8 +21,7 @@ import { unsay } from './yaml/problem-text.ts';
 import { checkText, withLines } from './yaml/text.ts';
 
 export type Parsed<C> =
-  | { ok: true; config: C; source: ConfigSource }
-  | { ok: false; problems: readonly ConfigProblem[] };
+  { ok: true; config: C; source: ConfigSource } | { ok: false; problems: readonly ConfigProblem[] };
 export type ParsedConfig = Parsed<ClusterConfig>;
 
 /** Describes how one kind of file is parsed. `D` is the type of the draft for the cross-field rules. */

@@ -45,8 +45,7 @@ export interface HaproxyKeepalived {
 
 /** How haproxy and keepalived run: as services of the machine, or as static pods of its kubelet. */
 export type BalancerRuns =
-  | { as: 'service' }
-  | { as: 'static-pod'; images: { readonly haproxy: string; readonly keepalived: string } };
+  { as: 'service' } | { as: 'static-pod'; images: { readonly haproxy: string; readonly keepalived: string } };
 
 /**
  * kube-vip is a static pod on every control plane, and moves the virtual IP. Connections to the virtual IP go directly to the API server of the machine that

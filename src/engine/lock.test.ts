@@ -45,7 +45,11 @@ describe('acquireLock', () => {
     const all = machines();
     const order: string[] = [];
     const hosts = all.map((machine) =>
-      memoryLockHost(machine, { before: (call) => void (call === 'take' && order.push(machine.id)) }),
+      memoryLockHost(machine, {
+        before: (call) => {
+          if (call === 'take') order.push(machine.id);
+        },
+      }),
     );
     for (const [machine, fence] of [3, 9, 0].entries()) Object.assign(all[machine] ?? {}, { fence });
     const lock = await acquireLock([...hosts].reverse(), owner('a'), nobodyIsDead, signal);

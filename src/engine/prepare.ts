@@ -16,8 +16,7 @@ export type Prepared<V> = { is: 'apply'; view: V } | { is: 'satisfied' } | { is:
 
 /** Whether to apply a step. A refusal by the safety rules (`by: 'rules'`) may be temporary, for example while etcd elects a leader or a member starts. */
 type Verdict<V> =
-  | Exclude<Prepared<V>, { is: 'refused' }>
-  | { is: 'refused'; error: KeelsonError; by: 'judge' | 'rules' };
+  Exclude<Prepared<V>, { is: 'refused' }> | { is: 'refused'; error: KeelsonError; by: 'judge' | 'rules' };
 
 const RULES_GRACE_MS = 30_000;
 const RULES_POLL = { from: 500, to: 2000 };

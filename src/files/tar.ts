@@ -149,7 +149,7 @@ function byteSource(bytes: AsyncIterable<Uint8Array>) {
   const iterator = bytes[Symbol.asyncIterator]();
   let rest: Uint8Array = new Uint8Array();
   async function* pieces(size: number): AsyncGenerator<Uint8Array> {
-    for (let left = size; left > 0; ) {
+    for (let left = size; left > 0;) {
       if (rest.length === 0) {
         const next = await iterator.next();
         if (next.done === true) throw new Error('it ends too early');

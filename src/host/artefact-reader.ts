@@ -29,7 +29,7 @@ function streamReader(source: string, stream: AsyncIterator<Uint8Array>): Artefa
 
   async function read(offset: number, bytes: number): Promise<StreamedInput> {
     const range = Buffer.alloc(bytes);
-    for (let filled = 0; filled < bytes; ) {
+    for (let filled = 0; filled < bytes;) {
       const part = chunk.subarray(offset + filled - chunkOffset, offset + bytes - chunkOffset);
       range.set(part, filled);
       filled += part.length;
@@ -48,6 +48,9 @@ function streamReader(source: string, stream: AsyncIterator<Uint8Array>): Artefa
 
   return {
     read: (offset, bytes) => inOrder(read, offset, bytes),
-    [Symbol.asyncDispose]: () => inOrder(async () => void (await stream.return?.())),
+    [Symbol.asyncDispose]: () =>
+      inOrder(async () => {
+        await stream.return?.();
+      }),
   };
 }

@@ -124,7 +124,7 @@ export function createPeers(): Peers {
       if (isWhole) record.addUpload(host);
       return isWhole;
     }
-    for (let isPlaced = false; !isPlaced; ) {
+    for (let isPlaced = false; !isPlaced;) {
       if (artefact.idle?.aborted) throw stopped(artefact);
       for (const one of file.holders) if (one.sends === 0 && !record.canSend(one.host)) release(file, one, signal);
       const holders = [...file.holders].filter((one) => isSource(one.host)).toSorted((a, b) => a.sends - b.sends);

@@ -71,7 +71,7 @@ export function createUplink(clock: Clock): Uplink {
       next += bytes;
       return { offset, bytes, coding: 'plain', input: await reader.read(offset, bytes) };
     }
-    for (let before: Promise<unknown> = Promise.resolve(); ; ) {
+    for (let before: Promise<unknown> = Promise.resolve(); ;) {
       if (artefact.idle?.aborted) {
         await before;
         throw stopped(artefact);

@@ -86,7 +86,7 @@ export function createAsking(options: LinksOptions & CallLimits, userAgent: () =
   }
 
   async function ask(call: KubeCall, request: Request): Promise<Answer> {
-    for (let waited = 0; ; ) {
+    for (let waited = 0; ;) {
       const answer = await within(call, (deadline) => exchange(call, request, deadline));
       const seconds = request.method === 'GET' ? secondsUntilRetry(answer) : null;
       if (seconds === null || waited + seconds > RETRY_SECONDS) return answer;

@@ -21,9 +21,7 @@ export interface Answer {
 
 /** The result of one request. `lost` means that the connection closed, or that the answer is not HTTP. `isUnprocessed` is the server's promise that it has ignored the request. */
 export type Exchanged =
-  | { is: 'answer'; answer: Answer }
-  | { is: 'lost'; error: unknown; isUnprocessed?: boolean }
-  | { is: 'too-large' };
+  { is: 'answer'; answer: Answer } | { is: 'lost'; error: unknown; isUnprocessed?: boolean } | { is: 'too-large' };
 
 /** One connection to one API server. The caller must close it after any result except an answer. */
 export interface Link {

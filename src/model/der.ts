@@ -27,7 +27,7 @@ export function readDer(bytes: Uint8Array): DerNode {
 
 export function derChildren(node: DerNode): DerNode[] {
   const nodes: DerNode[] = [];
-  for (let at = 0; at < node.content.length; ) {
+  for (let at = 0; at < node.content.length;) {
     const { node: child, next } = readNode(node.content, at);
     nodes.push(child);
     at = next;

@@ -44,23 +44,23 @@ describe('parseIp', () => {
     expect(parseIp(text)).toBeNull();
   });
 
-  it('agrees with Node on every address that is made', () => {
-    fc.assert(fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), (text) => parseIp(text) !== null));
+  it('agrees with Node on every address that is made', async () => {
+    await fc.assert(fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), (text) => parseIp(text) !== null));
   });
 
-  it('agrees with Node on text that may be an address', () => {
+  it('agrees with Node on text that may be an address', async () => {
     const text = fc.string({ unit: fc.constantFrom('0', '1', 'f', ':', ':', '.', '255'), maxLength: 14 });
-    fc.assert(
+    await fc.assert(
       fc.property(text, (t) => (parseIp(t) !== null) === (isIPv4(t) || isIPv6(t))),
       { numRuns: 2000 },
     );
   });
 
-  it('reads back what it prints', () => {
+  it('reads back what it prints', async () => {
     const bytes = fc.oneof(
       fc.uint8Array({ minLength: 4, maxLength: 4 }),
       fc.uint8Array({ minLength: 16, maxLength: 16 }),
     );
-    fc.assert(fc.property(bytes, (b) => formatIp(parseIp(formatIp(b)) as Uint8Array) === formatIp(b)));
+    await fc.assert(fc.property(bytes, (b) => formatIp(parseIp(formatIp(b)) as Uint8Array) === formatIp(b)));
   });
 });

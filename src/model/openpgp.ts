@@ -42,7 +42,7 @@ function keyIdOf(key: Buffer): Buffer {
 }
 
 function* packetsOf(data: Buffer): Generator<{ tag: number; body: Buffer }> {
-  for (let next = 0; next < data.length; ) {
+  for (let next = 0; next < data.length;) {
     const head = data.readUInt8(next);
     const isNew = (head & 0x40) !== 0;
     const [at, length] = isNew ? lengthAt(data, next + 1) : oldLengthAt(data, next + 1, head & 3);
@@ -55,7 +55,7 @@ function* packetsOf(data: Buffer): Generator<{ tag: number; body: Buffer }> {
 function subpacketsAt(signature: Buffer, from: number): ReadonlyMap<number, Buffer> {
   const found = new Map<number, Buffer>();
   const end = from + 2 + signature.readUInt16BE(from);
-  for (let next = from + 2; next < end; ) {
+  for (let next = from + 2; next < end;) {
     const [at, length] = lengthAt(signature, next);
     next = at + length;
     found.set(signature.readUInt8(at) & 0x7f, signature.subarray(at + 1, next));

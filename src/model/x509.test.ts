@@ -119,9 +119,9 @@ describe('parseCertificate', () => {
     expect(() => parseCertificate(text)).toThrow(expect.objectContaining({ code: 'pki.certificate-unreadable' }));
   });
 
-  it('survives any change of a byte', () => {
+  it('survives any change of a byte', async () => {
     const der = readPem(leaf)?.[0]?.bytes ?? new Uint8Array();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(der.length - 1), fc.nat(255), (at, value) => {
         const changed = Uint8Array.from(der);
         changed[at] = value;

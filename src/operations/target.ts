@@ -66,8 +66,7 @@ export interface Target extends AsyncDisposable {
 
 /** The status of a cluster or of an etcd on Kubernetes, with the kind of its JSON document. */
 export type TargetStatus =
-  | { kind: 'Status'; report: StatusReport }
-  | { kind: 'EtcdClusterStatus'; report: EtcdClusterStatus };
+  { kind: 'Status'; report: StatusReport } | { kind: 'EtcdClusterStatus'; report: EtcdClusterStatus };
 
 export interface TargetBackup extends Omit<BackupRequest, 'configuration'> {
   /** Receives a message about files that the user has to keep, such as a new age identity. */

@@ -175,7 +175,7 @@ describe('a leaf certificate', () => {
     const printable = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 20 });
     const name = printable.filter((text) => text.length <= 64 && !/\p{Cc}/u.test(text) && text.isWellFormed());
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         names,
         addresses,
         name,

@@ -50,7 +50,7 @@ export function createIssuer(options: IssuerOptions): Issuer {
     const { notBefore, notAfter } = validity(now, spec.validitySeconds, spec.backdateSeconds ?? BACKDATE_SECONDS);
     const ca = openCa(pair);
     ca.mustBeValid(now);
-    const times = { notBefore, notAfter: notAfter < ca.notAfter ? notAfter : ca.notAfter };
+    const times = { notBefore, notAfter: new Date(Math.min(notAfter.getTime(), ca.notAfter.getTime())) };
     const subject = subjectName({ commonName: spec.commonName, organizations: spec.organizations ?? [] });
     const extensions = leafExtensions({ ...spec, authorityKeyId: ca.subjectKeyId });
     return (spki) => {

@@ -97,11 +97,7 @@ export interface KubeCreation {
 }
 
 export type KubeCreated =
-  | { is: 'ok'; object: KubeObject }
-  | { is: 'exists' }
-  | KubeConflict
-  | KubeUnknownKind
-  | KubeRefused;
+  { is: 'ok'; object: KubeObject } | { is: 'exists' } | KubeConflict | KubeUnknownKind | KubeRefused;
 
 /** The result of a deletion. `pending`: the deletion has started, but finalizers or a grace period still keep the object. */
 export type KubeRemoved = { is: 'ok'; pending: boolean } | KubeAbsent | KubeConflict | KubeUnknownKind | KubeRefused;
@@ -156,8 +152,7 @@ export interface KubeCheck {
 
 /** The result of `/readyz`. `status` is the API server's HTTP status: 200 when it is ready, 500 when it is not. */
 export type KubeReadiness =
-  | { is: 'ok'; ready: boolean; status: number; failing: readonly KubeCheck[]; passing: readonly string[] }
-  | KubeRefused;
+  { is: 'ok'; ready: boolean; status: number; failing: readonly KubeCheck[]; passing: readonly string[] } | KubeRefused;
 
 /** A version of an API that the server still serves, and that a client has used since the server started. */
 export interface KubeDeprecatedUse {

@@ -75,7 +75,7 @@ it.each([0, 1, 2, 3])(
   async (n) => {
     const allowed = [steps[n - 1]?.[1] ?? 'former', steps[n]?.[1]];
     let at = 0;
-    for (let crashed = true; crashed; ) {
+    for (let crashed = true; crashed;) {
       at += 1;
       const made = await filled();
       for (const [before] of steps.slice(0, n)) await before(made);

@@ -79,7 +79,7 @@ async function* sealed(
   let chunk: Uint8Array[] = [];
   let length = 0;
   for await (const piece of plain) {
-    for (let from = 0; from < piece.length; ) {
+    for (let from = 0; from < piece.length;) {
       if (length === CHUNK_BYTES) {
         parts.push(...encrypt(chunk, false));
         chunk = [];

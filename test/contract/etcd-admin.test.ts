@@ -60,7 +60,7 @@ async function fakeMember(handle: Handle, address = '127.0.0.1', port = 0): Prom
     socket.once('close', () => sockets.delete(socket));
   });
   http.on('sessionError', () => undefined);
-  http.on('stream', (stream, headers) => {
+  http.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => undefined);
     stream.resume();
     handle(stream, String(headers[':path']));
@@ -313,7 +313,7 @@ describe('connections', () => {
     fake.http.on('session', (session) => setTimeout(() => session.close(), 5));
     const mine = admin();
     const reasons = new Set<string>();
-    for (const end = performance.now() + 300; performance.now() < end; ) {
+    for (const end = performance.now() + 300; performance.now() < end;) {
       const reply = await mine.status(fake.endpoint, never);
       reasons.add(reply.is === 'ok' ? 'ok' : `${reply.reason}: ${reply.message}`);
     }
@@ -366,7 +366,7 @@ function inPieces(socket: Socket, everyMs: number): Duplex {
     if (received.length > 0) theirs.write(Buffer.concat(received));
     received = [];
   }, everyMs);
-  socket.on('data', (chunk) => received.push(chunk));
+  socket.on('data', (chunk: Buffer) => received.push(chunk));
   socket.on('error', () => undefined).on('close', () => clearInterval(timer));
   theirs.on('close', () => socket.destroy()).pipe(socket);
   return ours;

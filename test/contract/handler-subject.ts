@@ -40,7 +40,9 @@ export function realSubject(machine: Machine): ContractSubject {
       return told(command, { exitCode: code, stdout, stderr });
     },
     write: (path, content, mode = '644') => machine.writeFile(path, content, Number.parseInt(mode, 8)),
-    remove: async (path) => void (await machine.exec(['rm', '-rf', '--', path])),
+    remove: async (path) => {
+      await machine.exec(['rm', '-rf', '--', path]);
+    },
     systemctl: async (verb, unit) => {
       const option = verb === 'enable' ? ['--no-reload'] : [];
       await machine.exec(['systemctl', ...option, verb, ...(unit === '' ? [] : [unit])]);

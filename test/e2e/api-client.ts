@@ -94,7 +94,7 @@ export function apiClient(access: ApiAccess, { label, timeoutMs = 1_000 }: ApiCl
     },
     list: async () => {
       const found = new Map<string, string>();
-      for (let next = ''; ; ) {
+      for (let next = ''; ;) {
         const query = `?labelSelector=load%3D${label}&limit=${PAGE}&continue=${encodeURIComponent(next)}`;
         const answer = await ask('GET', `${CONFIG_MAPS}${query}`, undefined, LIST_TIMEOUT_MS);
         if (answer.status !== 200) throw refusal(answer);

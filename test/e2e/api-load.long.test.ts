@@ -13,7 +13,9 @@ function api() {
   };
   const client = {
     create: (name: string, value: string) =>
-      ask(() => void (state.forgets(name) || store.set(name, { uid: `uid of ${name}`, value }))),
+      ask(() => {
+        if (!state.forgets(name)) store.set(name, { uid: `uid of ${name}`, value });
+      }),
     read: (name: string) => ask(() => store.get(name) ?? null),
     list: () => ask(() => new Map([...store].map(([name, { value }]) => [name, value]))),
     close: () => {},

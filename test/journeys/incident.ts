@@ -33,8 +33,10 @@ export function incident({ name, strike, cause: { code, host, message }, advice,
     const [command = ''] = advice.exec(action) ?? [];
     if (follow !== undefined) await follow(cluster, command);
     else if (command.startsWith('kubectl')) await sh(cluster, 'cp-0', command);
-    else
-      return void (await cluster.keelsonEnds(0, [...command.split(' ').slice(1), ...AGREED], { timeoutMs: 600_000 }));
+    else {
+      await cluster.keelsonEnds(0, [...command.split(' ').slice(1), ...AGREED], { timeoutMs: 600_000 });
+      return;
+    }
     await becomesHealthy(cluster);
   };
   return { name, run };

@@ -152,7 +152,9 @@ const thresholds: Case = {
     await endsWith(cluster, ['apply', '--yes'], 'check.disk-space', 'worker-0 would evict its pods');
     demand({ 'memory.available': '99.5%' });
     await endsWith(cluster, ['apply', '--yes'], 'kubelet.ends', 'runs again with its previous configuration');
-    cluster.editConfig(({ spec }) => void delete spec.hosts[1].kubelet);
+    cluster.editConfig(({ spec }) => {
+      delete spec.hosts[1].kubelet;
+    });
     await cluster.keelsonEnds(0, ['apply', '--yes']);
   },
 };

@@ -20,13 +20,7 @@ export const identity: ClusterIdentity = {
 };
 
 export type Scenario =
-  | 'create'
-  | 'updateEtcd'
-  | 'storeEtcdCa'
-  | 'changeEtcdCa'
-  | 'storeClusterKey'
-  | 'reseal'
-  | 'retire';
+  'create' | 'updateEtcd' | 'storeEtcdCa' | 'changeEtcdCa' | 'storeClusterKey' | 'reseal' | 'retire';
 
 /** Returns the vault in a test's directory. The directory also holds the CA that is stored, the identity and a second recipient. */
 export function vaultAt(home: string, fs?: FileSystem): Vault {

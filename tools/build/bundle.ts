@@ -41,7 +41,7 @@ function buildIn(root: string, options: BuildOptions): Promise<Built> {
     absWorkingDir: root,
     bundle: true,
     platform: 'node',
-    target: 'node22.19',
+    target: 'node26',
     legalComments: 'none',
     logLevel: 'warning',
     metafile: true,

@@ -41,14 +41,7 @@ export interface Answer {
 }
 
 export type TopicId =
-  | 'certificates'
-  | 'availability'
-  | 'access'
-  | 'backups'
-  | 'dropped'
-  | 'upgrade'
-  | 'production'
-  | 'adoption';
+  'certificates' | 'availability' | 'access' | 'backups' | 'dropped' | 'upgrade' | 'production' | 'adoption';
 
 /** A part of the report of `keelson inspect`. */
 export interface Topic extends Answer {

@@ -90,7 +90,7 @@ function lateAfter({ spec }: ClusterConfig): number | null {
   if (schedule === null) return null;
   // The search for the schedule's longest interval starts from a fixed date, so that the rendered alert rules do not depend on the current date.
   let [at, longest] = [lastDue(schedule, new Date('2030-01-01')).getTime(), 0];
-  for (const end = at - 400 * 86_400_000; at > end; ) {
+  for (const end = at - 400 * 86_400_000; at > end;) {
     const before = lastDue(schedule, new Date(at - 1)).getTime();
     [at, longest] = [before, Math.max(longest, (at - before) / 1000)];
   }

@@ -136,7 +136,7 @@ async function writeOn({ write, read, hosts, clock, until, waits }: Series): Pro
   let isOpen = false;
   for (let n = 1; hosts.length > 0 && !until.aborted; n += 1) {
     const began = clock.monotonicMs();
-    for (let done = false; !done && !until.aborted; ) {
+    for (let done = false; !done && !until.aborted;) {
       const host = hosts[at % hosts.length];
       if (host === undefined) break;
       done = await attempt(host, String(n));

@@ -27,14 +27,7 @@ export function serviceLog(unit: string, seconds: number): ReadCommand {
 
 /** The systemctl commands that keelson uses. `reload-or-restart` also starts a unit that does not run. */
 export type SystemctlVerb =
-  | 'daemon-reload'
-  | 'enable'
-  | 'disable'
-  | 'start'
-  | 'restart'
-  | 'reload-or-restart'
-  | 'reset-failed'
-  | 'stop';
+  'daemon-reload' | 'enable' | 'disable' | 'start' | 'restart' | 'reload-or-restart' | 'reset-failed' | 'stop';
 
 /**
  * Runs systemctl. Starts and restarts use `--no-block`, so that a hanging unit never holds the machine's lock file; the step itself waits for the unit.

@@ -82,9 +82,7 @@ async function waitForMembers(ctx: StepContext, desired: Desired): Promise<strin
 }
 
 type Verdict =
-  | { is: 'healthy'; clusterId: string }
-  | { is: 'waiting'; because: string }
-  | { is: 'wrong'; because: string };
+  { is: 'healthy'; clusterId: string } | { is: 'waiting'; because: string } | { is: 'wrong'; because: string };
 
 /**
  * Returns the overall state of etcd's members. It is `healthy` when all members are started voters, agree on the leader and the cluster id, and have their

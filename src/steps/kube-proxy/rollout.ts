@@ -84,7 +84,7 @@ export async function rollOut(site: RolloutContext, rollout: Rollout): Promise<v
     until === 'first' ? 'waiting for the first new kube-proxy' : 'waiting for the new kube-proxy on all nodes',
   );
   let running: number | null = 0;
-  for (let isLast = false; !isLast && running !== null; ) {
+  for (let isLast = false; !isLast && running !== null;) {
     // The old rules stay on a node until its new pod runs, so an earlier test says nothing about the new kube-proxy.
     isLast = until === 'first' && (own.length === 0 || (await runsNew()));
     running = await morePodsStay(site, rollout, running);

@@ -32,7 +32,7 @@ export async function installWithDnf(
 async function whenUnlocked(ctx: StepContext, doing: string, command: WriteCommand): Promise<CommandResult> {
   const end = ctx.clock.monotonicMs() + LOCK_MS;
   ctx.note(doing);
-  for (let told = ''; ; ) {
+  for (let told = ''; ;) {
     const result = await ctx.host.run(command, ctx.signal);
     const other = result.exitCode === 0 ? null : lockedBy(saidBy(result));
     if (other === null) return result;

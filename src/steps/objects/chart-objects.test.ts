@@ -143,9 +143,9 @@ function withGaps(value: unknown): fc.Arbitrary<unknown> {
 
 it.each(WHOLE)(
   'plans each change of a $kind with null, empty and missing fields, and helm’s patch has nothing left to do',
-  (live) => {
+  async (live) => {
     const rendered = withGaps(live).map((object) => renderedManifests(stringify(object), 'web'));
-    fc.assert(
+    await fc.assert(
       fc.property(rendered, rendered, (before, after) => {
         const [old, sent] = [before[0]?.object, after[0]?.object];
         fc.pre(old !== undefined && sent !== undefined);

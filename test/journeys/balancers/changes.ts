@@ -109,7 +109,7 @@ function watchHolders(cluster: TestCluster): { together: readonly string[]; stop
   const together: string[] = [];
   let going = true;
   const watching = (async () => {
-    for (let last = ''; going; ) {
+    for (let last = ''; going;) {
       // A machine that loses its power while it is asked gives no answer.
       const now = (await holders(cluster).catch((): string[] => [])).toSorted().join(' and ');
       if (now === last && now.includes(' and ')) together.push(now);

@@ -29,7 +29,11 @@ export const growthCase: Case = {
 
 async function expectJoinFailsWithoutKeys(cluster: TestCluster): Promise<void> {
   const stop = await deleteSecrets(cluster.machine('cp-0'), 'metadata.name=kubeadm-certs');
-  await using _cleaner = { [Symbol.asyncDispose]: async () => void (await stop()) };
+  await using _cleaner = {
+    [Symbol.asyncDispose]: async () => {
+      await stop();
+    },
+  };
   const told = await failedApply(cluster);
   expect.soft(told).toMatchObject({ code: 'kubeadm.failed', host: 'cp-1', step: 'join the control plane cp-1' });
   expect

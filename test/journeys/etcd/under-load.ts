@@ -18,7 +18,13 @@ export async function startWriting(
     await load.stop();
     throw error;
   }
-  return { ...load, prefix: `load-${loads}/`, [Symbol.asyncDispose]: async () => void (await load.stop()) };
+  return {
+    ...load,
+    prefix: `load-${loads}/`,
+    [Symbol.asyncDispose]: async () => {
+      await load.stop();
+    },
+  };
 }
 
 /**

@@ -17,7 +17,11 @@ export const lostTokenCase: Case = {
   run: async (cluster) => {
     // The clean-up job starts long before there is a token, because a join uses its token within a second.
     const stop = await deleteSecrets(cluster.machine('cp-0'), TOKENS);
-    await using _cleaner = { [Symbol.asyncDispose]: async () => void (await stop()) };
+    await using _cleaner = {
+      [Symbol.asyncDispose]: async () => {
+        await stop();
+      },
+    };
     const told = await failedApply(cluster);
     expect.soft(told).toMatchObject({ code: 'kubeadm.failed', host: 'worker-0', step: 'join the worker worker-0' });
     expect.soft(told.message).toContain(UNKNOWN_TOKEN);

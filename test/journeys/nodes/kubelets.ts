@@ -24,7 +24,9 @@ export const registrationCase: Case = {
       ...(await contractSubject(cluster)),
       controlPlane: hostId('cp-0'),
       worker: hostId('worker-0'),
-      restartKubelet: async (on: HostId) => void (await shOn(cluster, on, 'systemctl restart kubelet')),
+      restartKubelet: async (on: HostId) => {
+        await shOn(cluster, on, 'systemctl restart kubelet');
+      },
     };
     await expectOwnLabelsRestored(subject);
     await expectRegistrationAtStart(subject);

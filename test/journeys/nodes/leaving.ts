@@ -93,7 +93,11 @@ async function deploy(cluster: TestCluster, minAvailable: number): Promise<Async
   await applyObjects(cluster.machine('cp-0'), workload(minAvailable));
   await ctl(cluster, 'rollout', 'status', 'deployment/leaving', '--timeout=90s');
   const remove = ['delete', 'deployment/leaving', 'pdb/leaving-budget', '--cascade=foreground'];
-  return { [Symbol.asyncDispose]: async () => void (await ctl(cluster, ...remove)) };
+  return {
+    [Symbol.asyncDispose]: async () => {
+      await ctl(cluster, ...remove);
+    },
+  };
 }
 
 async function placed(cluster: TestCluster): Promise<string[]> {

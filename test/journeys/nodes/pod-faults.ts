@@ -67,7 +67,11 @@ async function podTest(cluster: TestCluster, exitCode: number, ...hosts: readonl
 /** Gives the worker a rule of iptables, until the result is disposed of. */
 async function firewall(cluster: TestCluster, rule: string): Promise<AsyncDisposable> {
   await shOn(cluster, 'worker-0', `iptables -I ${rule}`);
-  return { [Symbol.asyncDispose]: async () => void (await shOn(cluster, 'worker-0', `iptables -D ${rule}`)) };
+  return {
+    [Symbol.asyncDispose]: async () => {
+      await shOn(cluster, 'worker-0', `iptables -D ${rule}`);
+    },
+  };
 }
 
 async function expectStartDespiteRestrictions(cluster: TestCluster): Promise<void> {

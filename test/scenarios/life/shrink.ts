@@ -46,7 +46,7 @@ async function shortest<Event, Life extends Played<Event>>(
     size >= 1 && tries < mostTries;
     size = size === 1 ? 0 : Math.ceil(size / 2)
   )
-    for (let from = 0; from < best.events.length && tries < mostTries; ) {
+    for (let from = 0; from < best.events.length && tries < mostTries;) {
       const { events } = best;
       if (!(await fails([...events.slice(0, from), ...events.slice(from + size)]))) from += size;
     }

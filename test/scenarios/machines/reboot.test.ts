@@ -72,7 +72,9 @@ describe('a flag that the running kubelet has not read yet', () => {
 
   it('is quoted if it comes after that test', async () => {
     const sim = await runningCluster(shape, 1);
-    const onCall = () => void (cordoned(sim).length > 0 && add(sim));
+    const onCall = () => {
+      if (cordoned(sim).length > 0) add(sim);
+    };
     expect(describeApplied(await reboot(sim, shape, named('worker-0'), { onCall }))).toMatch(
       /^reboot\.not-back: .*its kubelet exits after each start: .*--pod-infra-container-image/,
     );

@@ -54,7 +54,11 @@ function kubeadmConfig(sim: SimCluster, edit = (text: string) => text): string {
 
 /** Applies the file, and kills keelson as soon as `isMoment` is true. */
 async function interrupt(sim: SimCluster, file: ClusterFile, isMoment: () => boolean): Promise<void> {
-  expect(await applyFile(sim, file, () => void (isMoment() && sim.killOperators()))).toBe('died');
+  expect(
+    await applyFile(sim, file, () => {
+      if (isMoment()) sim.killOperators();
+    }),
+  ).toBe('died');
   await sim.clock.advance(600_000);
 }
 

@@ -28,7 +28,9 @@ it('settings that break the Services are rolled back, and corrected ones roll ou
 it('a run that resumes a broken rollout still rolls it back', async () => {
   const { sim, settings, before } = await withBrokenNftables();
   const stop = new AbortController();
-  const event = () => void (sim.kube.areServicesBroken && stop.abort());
+  const event = () => {
+    if (sim.kube.areServicesBroken) stop.abort();
+  };
   await applied(sim, shape, changed, { stop: stop.signal, request: { event } });
   expect(settings()).not.toBe(before);
   expect(await applied(sim, shape, changed)).toMatch(/^upgrade\.services: .* work again/);

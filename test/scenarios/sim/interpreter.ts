@@ -78,7 +78,9 @@ const verbs: readonly (readonly [RegExp, Verb])[] = [
   ],
   [
     /^begin apply at (\S+)((?: \S+ at call \d+(?: and lives on)?)*)$/,
-    async (s, [, desk = '', cuts]) => void (await start(s, desk, cuts ?? '')),
+    async (s, [, desk = '', cuts]) => {
+      await start(s, desk, cuts ?? '');
+    },
   ],
   [
     /^end apply at (\S+) -> (\S+(?: or \S+)*)$/,
