@@ -1,12 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { hostId } from '../../../src/model/ids.ts';
+import { readStatus } from '../../../src/operations/status/status.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
 import { describeApplied } from '../sim/apply.ts';
 import { strike } from '../sim/fault.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { all, asked, cordoned, named, reboot, watchBoots } from '../sim/reboot.ts';
-import { type Shape, shapeOf } from '../sim/world.ts';
+import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
 
 const shape = shapeOf('stacked-3+1', 'preinstalled');
 
@@ -78,6 +79,9 @@ describe('a flag that the running kubelet has not read yet', () => {
     expect(describeApplied(await reboot(sim, shape, named('worker-0'), { onCall }))).toMatch(
       /^reboot\.not-back: .*its kubelet exits after each start: .*--pod-infra-container-image/,
     );
+    const opened = { subject: subjectOf(shape), ports: sim.process().ports };
+    const { findings } = await sim.clock.drive(readStatus(opened, new AbortController().signal));
+    expect(findings[0]).toMatchObject({ host: 'worker-0', action: expect.stringContaining('/etc/default/kubelet') });
   });
 });
 

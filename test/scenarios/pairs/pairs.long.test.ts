@@ -16,6 +16,7 @@ const found = [
   'stacked: worker-1 has a read-only disk before a worker joins',
   'stacked: worker-2 has a read-only disk before a worker joins',
   'stacked: worker-1 has an unmounted disk before the endpoint changes',
+  'stacked: worker-1 has an unmounted disk while Kubernetes is upgraded',
   'stacked: worker-1 is down before Kubernetes’ CA is rotated',
   'stacked: worker-0 is reinstalled before a worker is removed',
   'stacked: an earlier backup is restored after all machines move',
