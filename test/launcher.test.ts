@@ -148,6 +148,9 @@ describe('how Node is found', () => {
     const said = 'error while loading shared libraries: libatomic.so.1: cannot open shared object file';
     chmodSync(put(`node_modules/node-${platform}/bin/node`, `#!/bin/sh\necho '${said}' >&2; exit 127\n`), 0o755);
     expect(run({ env: {} }).stderr).toContain('apt install libatomic1');
+    // With musl that library would not help.
+    chmodSync(put('tools/ldd', '#!/bin/sh\necho musl libc >&2; exit 1\n', folder), 0o755);
+    expect(run({ env: {} }).stderr).toContain('apk add nodejs');
   });
 
   it('goes on to PATH when the one of the checkout does not run here', () => {
