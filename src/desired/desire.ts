@@ -17,7 +17,7 @@ import { componentFields, staticPodComponents } from './components.ts';
 import { etcdTagOf } from './etcd-versions.ts';
 import { API_SERVER_PORT, kubeadmClusterOf, kubeadmNodeOf, withExistingEtcd } from './kubeadm-cluster.ts';
 import { leavingOf } from './leaving.ts';
-import { endpointOf, loadBalancerOf } from './load-balancer.ts';
+import { endpointOf, loadBalancerOf, localBalancerOf } from './load-balancer.ts';
 import { memberUrls } from './members.ts';
 import { networkOf } from './network.ts';
 import { type Node, nodesOf } from './nodes.ts';
@@ -121,6 +121,7 @@ export function desire(
     away: [],
     endpoint: endpointOf(config),
     loadBalancer: loadBalancerOf(config, identity?.clusterUid ?? null, drains),
+    localBalancer: localBalancerOf(config),
     podNetwork: podNetworkOf(config),
     network,
     rights,

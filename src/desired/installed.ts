@@ -2,7 +2,13 @@ import type { HostId } from '../model/ids.ts';
 import { etcdCa } from './certificates.ts';
 import { clusterKeyFiles } from './cluster-keys.ts';
 import { metricsOn } from './metrics.ts';
-import { hasKubelet, type NeededProgram, neededPrograms, runsBalancerServices } from './needed-programs.ts';
+import {
+  hasKubelet,
+  type NeededProgram,
+  neededPrograms,
+  runsBalancerServices,
+  runsLocalBalancer,
+} from './needed-programs.ts';
 import { type OwnTimer, ownTimer } from './own-timers.ts';
 import { paths } from './paths.ts';
 import type { Desired } from './types.ts';
@@ -85,10 +91,17 @@ export function extrasOn(desired: Desired, on: HostId): readonly Installed[] {
     programs: programsOf('the load balancer'),
     signs: [paths.keepalivedConfig, paths.checkScript],
   };
+  const ownFiles = [paths.localHaproxyConfig, paths.localHaproxyUnit];
+  const local: Installed = { ...balancer, files: ownFiles, signs: ownFiles };
   const metrics = metricsOn(desired, on).map(({ source, socketPath, servicePath }) => ({
     effect: `it cannot serve the metrics of ${source}`,
     files: [socketPath, servicePath, ...(source === 'keelson' ? [paths.metricsScript] : [])],
     signs: [socketPath, servicePath],
   }));
-  return [...(runsBalancerServices(desired, on) ? [balancer] : []), ...jobs, ...metrics];
+  return [
+    ...(runsBalancerServices(desired, on) ? [balancer] : []),
+    ...(runsLocalBalancer(desired, on) ? [local] : []),
+    ...jobs,
+    ...metrics,
+  ];
 }

@@ -2,6 +2,7 @@ import { entriesOf, flagsSetBy, withEntries } from '../config/extra-args.ts';
 import { parseEndpoint } from '../config/fields/address.ts';
 import { goDurationSeconds } from '../config/fields/duration.ts';
 import { NO_POD_SUBNET } from '../config/fields/grammar.ts';
+import { LOCAL_PLACE } from '../config/fields/local-endpoint.ts';
 import type { ControlPlaneComponentName } from '../config/fields/reserved-arguments.ts';
 import { ownKubeletFields } from '../config/node-layers.ts';
 import { patienceOf } from '../config/patience.ts';
@@ -30,9 +31,10 @@ export function endpointOwner(config: ClusterConfig): string | null {
   return controlPlanes.length < 2 ? null : (controlPlanes.find(({ address }) => address === host)?.name ?? null);
 }
 
-/** Returns the API server's endpoint as `host:port`: the configured one, or the address of the only control plane. */
+/** Returns the API server's endpoint as `host:port`: the configured one, that of the local load balancers, or the address of the only control plane. */
 export function controlPlaneEndpoint(config: ClusterConfig): string {
   const { controlPlane } = config.spec;
+  if (controlPlane?.loadBalancer?.kind === 'local') return LOCAL_PLACE;
   const apiServerPort = controlPlane?.apiServerPort ?? API_SERVER_PORT;
   const given = controlPlane?.endpoint;
   if (given === undefined) {

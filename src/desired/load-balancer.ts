@@ -60,7 +60,13 @@ export interface KubeVip {
   interface: string | null;
 }
 
+/** A load balancer with a virtual IP. */
 export type LoadBalancer = HaproxyKeepalived | KubeVip;
+
+/** Each node has a haproxy on its loopback, which forwards to the API servers. */
+export interface LocalBalancer {
+  servers: readonly HaproxyServer[];
+}
 
 /** The endpoint of the API servers, as configured. */
 export interface Endpoint {
@@ -68,16 +74,16 @@ export interface Endpoint {
   host: string;
   port: number;
   /** The load balancer behind the endpoint; `user` for one that keelson does not manage. */
-  by: 'haproxy-keepalived' | 'kube-vip' | 'user';
+  by: 'haproxy-keepalived' | 'kube-vip' | 'local' | 'user';
 }
 
 /** Returns the endpoint; null when none is configured, because clients use the address of the only control plane. */
 export function endpointOf(config: ClusterConfig): Endpoint | null {
   const { controlPlane } = config.spec;
-  if (controlPlane?.endpoint === undefined) return null;
+  const kind = controlPlane?.loadBalancer?.kind ?? 'external';
+  if (controlPlane?.endpoint === undefined && kind !== 'local') return null;
   const parsed = parseEndpoint(controlPlaneEndpoint(config));
   if (parsed === null) return null;
-  const kind = controlPlane.loadBalancer?.kind ?? 'external';
   return { host: parsed.host, port: parsed.port ?? API_SERVER_PORT, by: kind === 'external' ? 'user' : kind };
 }
 
@@ -103,11 +109,24 @@ export function holdersOf({
   return [...hosts, ...leaving.filter(({ role, replaced }) => role === where && !replaced).map(({ host }) => host)];
 }
 
-/** Returns the load balancer that keelson manages; null when there is none. `clusterUid` is null until the vault has one. */
+export function localBalancerOf(config: ClusterConfig): LocalBalancer | null {
+  return config.spec.controlPlane?.loadBalancer?.kind === 'local' ? { servers: apiServersOf(config) } : null;
+}
+
+/** Returns the API servers of the control planes in cluster.yaml. */
+export function apiServersOf(config: ClusterConfig): readonly HaproxyServer[] {
+  const port = config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
+  return nodesOf(config).flatMap(({ name, address, role }) =>
+    role === 'control-plane' ? [{ name, address, port }] : [],
+  );
+}
+
+/** Returns the load balancer with a virtual IP that keelson manages; null when there is none. `clusterUid` is null until the vault has one. */
 export function loadBalancerOf(config: ClusterConfig, clusterUid: string | null, drains: boolean): LoadBalancer | null {
   const { controlPlane } = config.spec;
   const section = controlPlane?.loadBalancer;
-  if (controlPlane === undefined || section === undefined || section.kind === 'external') return null;
+  if (controlPlane === undefined || section === undefined || section.kind === 'external' || section.kind === 'local')
+    return null;
   const { virtualIP } = section;
   if (virtualIP === undefined) throw new Error(`a load balancer of kind ${section.kind} without a virtual IP`);
   const controlPlanes = nodesOf(config).filter((node) => node.role === 'control-plane');
@@ -133,7 +152,7 @@ export function loadBalancerOf(config: ClusterConfig, clusterUid: string | null,
     })),
     port: endpointOf(config)?.port ?? apiServerPort,
     apiServerPort,
-    servers: controlPlanes.map(({ name, address }) => ({ name, address, port: apiServerPort })),
+    servers: apiServersOf(config),
     virtualRouterId: keepalived.virtualRouterID,
     advertSeconds: keepalived.advertInterval,
     check: { seconds: keepalived.checkInterval, fall: keepalived.fall, rise: keepalived.rise },

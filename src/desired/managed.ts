@@ -82,6 +82,8 @@ const ofNodes: ManagedPaths = {
     paths.nodeSysctls,
     paths.kubeadmDropIn,
     paths.kubeletEnvironment,
+    paths.localHaproxyConfig,
+    paths.localHaproxyUnit,
     ...clusterKeyFiles.map((file) => file.public),
     ...controlPlaneCertificateFiles.map((file) => file.certPath),
   ],

@@ -28,7 +28,7 @@ export function neededPrograms(desired: Desired, on: HostId): readonly NeededPro
   const sendsBy = (kind: string): boolean => backsUp && backupTargets(config).some((target) => target.kind === kind);
   const table: readonly (readonly [string, NeededProgram['neededBy'], boolean])[] = [
     ['containerd', 'the kubelet', installs && hasKubelet(desired, on)],
-    ['haproxy', 'the load balancer', balances],
+    ['haproxy', 'the load balancer', balances || runsLocalBalancer(desired, on)],
     ['keepalived', 'the load balancer', balances],
     // keepalived's check works without curl, but then sees only whether haproxy listens.
     ['curl', 'the load balancer', balances && installs],
@@ -55,4 +55,8 @@ export function runsBalancerServices({ loadBalancer }: Desired, on: HostId): boo
     loadBalancer.runs.as === 'service' &&
     loadBalancer.hosts.some(({ host }) => host === on)
   );
+}
+
+export function runsLocalBalancer({ localBalancer, nodes }: Desired, on: HostId): boolean {
+  return localBalancer !== null && nodes.some(({ host }) => host === on);
 }

@@ -72,6 +72,9 @@ export const paths = {
   haproxyConfig: '/etc/haproxy/haproxy.cfg',
   /** The packages of Debian and of Red Hat both create this directory, and SELinux allows haproxy's sockets in it. */
   haproxySocket: '/var/lib/haproxy/keelson.sock',
+  localHaproxyConfig: '/etc/haproxy/haproxy-local.cfg',
+  localHaproxySocket: '/var/lib/haproxy/haproxy-local.sock',
+  localHaproxyUnit: '/etc/systemd/system/haproxy-local.service',
   keepalivedConfig: '/etc/keepalived/keepalived.conf',
   checkScript: '/etc/keepalived/check_apiserver.sh',
   kubeVipManifest: '/etc/kubernetes/manifests/kube-vip.yaml',

@@ -12,7 +12,7 @@ import type { Addon } from './addons.ts';
 import type { Bundle } from './bundle.ts';
 import type { CertificateSpec } from './certificates.ts';
 import type { HelmRelease } from './charts.ts';
-import type { Endpoint, LoadBalancer } from './load-balancer.ts';
+import type { Endpoint, LoadBalancer, LocalBalancer } from './load-balancer.ts';
 import type { Node } from './nodes.ts';
 import type { OperatorFiles } from './operator-files.ts';
 import type { PodNetwork } from './pod-network.ts';
@@ -139,6 +139,8 @@ export interface Desired {
   endpoint: Endpoint | null;
   /** null when keelson manages no load balancer. */
   loadBalancer: LoadBalancer | null;
+  /** The load balancer on each node; null unless its kind is local. */
+  localBalancer: LocalBalancer | null;
   /** The objects that keelson applies for the pod network, in order. */
   network: readonly KubeManifest[];
   /** The namespaces, role bindings and quotas that keelson applies. */

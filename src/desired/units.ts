@@ -5,6 +5,8 @@ export const KUBELET = 'kubelet.service';
 export const BACKUP_TIMER = 'keelson-backup.timer';
 export const BACKUP_SERVICE = 'keelson-backup.service';
 export const HAPROXY = 'haproxy.service';
+/** The haproxy of `loadBalancer: { kind: local }`. */
+export const LOCAL_HAPROXY = 'haproxy-local.service';
 
 export const KEEPALIVED = 'keepalived.service';
 

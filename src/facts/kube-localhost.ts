@@ -1,3 +1,4 @@
+import { LOCAL_PLACE } from '../config/fields/local-endpoint.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listAll, listFacts } from '../ports/kube-list.ts';
@@ -17,9 +18,9 @@ interface Container {
   envFrom?: readonly { configMapRef?: { name: string } }[];
 }
 
-/** Names the DaemonSets that look for the API on localhost, or the ConfigMaps that make them do so. An object that cannot be read counts as one. */
+/** Names the DaemonSets that look for the API on localhost, or the ConfigMaps that make them do so. An object that cannot be read counts as one. Clients of keelson's local load balancer do not. */
 export function readLocalhostUsers(kube: KubeApi, call: KubeCall): Promise<readonly LocalhostUser[]> {
-  return readApiUsers(kube, call, isLoopback, ['DaemonSet']);
+  return readApiUsers(kube, call, (host, port) => isLoopback(host) && `${host}:${port}` !== LOCAL_PLACE, ['DaemonSet']);
 }
 
 /** Does the same for any server, and by default for Deployments too. */

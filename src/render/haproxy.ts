@@ -93,7 +93,7 @@ backend ${HAPROXY_BACKEND}
   http-check send meth GET uri ${config.check}
   http-check expect status 200
   default-server check inter 1s fall 2 rise 2 verify none on-marked-down shutdown-sessions
-${inNameOrder(config.servers).map(serverLine).join('')}${metrics(config)}`;
+${serverLines(config.servers)}${metrics(config)}`;
 }
 
 function metrics({ metricsPort }: HaproxyConfig): string {
@@ -121,17 +121,26 @@ function bindAddress({ families, port }: HaproxyConfig): string {
   return `[::]:${port} ${families === 'both' ? 'v4v6' : 'v6only'}`;
 }
 
-function inNameOrder(servers: readonly HaproxyServer[]): readonly HaproxyServer[] {
-  return [...servers].sort((a, b) => (a.name < b.name ? -1 : 1));
-}
-
-function serverLine({ name, address, port }: HaproxyServer): string {
-  return `  server ${name} ${urlHost(address)}:${port}\n`;
+export function serverLines(servers: readonly HaproxyServer[]): string {
+  return servers
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .map(({ name, address, port }) => `  server ${name} ${urlHost(address)}:${port}\n`)
+    .join('');
 }
 
 /** Returns the names of the API servers in a haproxy.cfg. */
 export function haproxyServers(config: string): readonly string[] {
-  return [...config.matchAll(/^ {2}server (\S+) /gm)].map(([, name = '']) => name);
+  return haproxyBackends(config).map(({ name }) => name);
+}
+
+export function haproxyBackends(config: string): readonly HaproxyServer[] {
+  return [...config.matchAll(/^ {2}server (\S+) \[?([^\s\]]+)\]?:(\d+)/gm)].map(
+    ([, name = '', address = '', port]) => ({
+      name,
+      address,
+      port: Number(port),
+    }),
+  );
 }
 
 /** Returns the ports on which a haproxy.cfg serves the API. */

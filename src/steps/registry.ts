@@ -85,10 +85,12 @@ import { nodesReady } from './kubernetes/node/nodes-ready.ts';
 import { ownProxyRemoved } from './kubernetes/node/own-proxy-removed.ts';
 import { podSubnet } from './kubernetes/node/pod-subnet.ts';
 import type { Service, Step, StepTraits } from './lib/types.ts';
+import { balancerRemoved } from './load-balancer/balancer-removed.ts';
 import { kubeVip } from './load-balancer/kube-vip.ts';
 import { loadBalancer } from './load-balancer/load-balancer.ts';
 import { loadBalancerLeave } from './load-balancer/load-balancer-leave.ts';
 import { loadBalancerPods } from './load-balancer/load-balancer-pods.ts';
+import { localBalancer } from './load-balancer/local-balancer.ts';
 import { containerdSettings } from './machine/containerd-settings.ts';
 import { hostRecord } from './machine/host-record.ts';
 import { imageRegistries } from './machine/image-registries.ts';
@@ -197,6 +199,7 @@ export const stepKinds: readonly Step[] = [
   componentFilesRemoved,
   loadBalancer,
   loadBalancerPods,
+  localBalancer,
   kubeVip,
   controlPlaneEndpoint,
   endpointReached,
@@ -256,6 +259,7 @@ export const stepKinds: readonly Step[] = [
   nodeDrain,
   nodeDeleted,
   loadBalancerLeave,
+  balancerRemoved,
   etcdMemberAddress,
   etcdMemberJoin,
   etcdMemberReplace,

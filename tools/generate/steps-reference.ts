@@ -53,6 +53,7 @@ const examples: readonly StoredParams[] = [
   { ...common, name: 'admin', state: 'open', to: 'read' },
   { from: 'v1.35.4', to: 'v1.36.3' },
   { version: '3.6.5' },
+  { of: 'local' },
 ];
 
 function exampleOf(step: AnyStep): BoundStep<never> {

@@ -1,7 +1,9 @@
+import { LOCAL_ENDPOINT } from '../../config/fields/local-endpoint.ts';
 import { METRICS_PORTS } from '../../config/fields/monitoring.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import { metricsUnits } from '../../desired/metrics.ts';
+import { runsLocalBalancer } from '../../desired/needed-programs.ts';
 import type { Node } from '../../desired/nodes.ts';
 import type { Member } from '../../desired/types.ts';
 import { belongsToEtcd } from '../../facts/preflight/peers.ts';
@@ -71,6 +73,10 @@ function nodePorts({ view }: Subject, node: Node): NeededPort[] {
 }
 
 function balancerPorts({ view, id }: Subject): NeededPort[] {
+  if (runsLocalBalancer(view.desired, id))
+    return [
+      { address: LOCAL_ENDPOINT.host, port: LOCAL_ENDPOINT.port, program: 'haproxy', what: 'the local load balancer' },
+    ];
   const { loadBalancer } = view.desired;
   if (loadBalancer?.kind !== 'haproxy-keepalived' || !loadBalancer.hosts.some(({ host }) => host === id)) return [];
   const own = { address: '*', port: loadBalancer.port, program: 'haproxy', what: 'the load balancer' };

@@ -34,8 +34,9 @@ function isWithin(subnet: string, source: string): boolean {
 const HTTP_PORTS = [80, 81, 443, 488, 8008, 8009, 8443, 9000];
 
 export const selinux = ofEachHost('check.selinux', ({ id, view, node, preflight }, say) => {
-  const isHttp = HTTP_PORTS.includes(view.desired.loadBalancer?.port ?? 0);
-  const off = (preflight.booleansOff ?? []).filter((name) => !(isHttp && name.startsWith('keepalived')));
+  const { loadBalancer } = view.desired;
+  const keepalivedNeeds = loadBalancer !== null && !HTTP_PORTS.includes(loadBalancer.port);
+  const off = (preflight.booleansOff ?? []).filter((name) => keepalivedNeeds || !name.startsWith('keepalived'));
   return [
     off.length > 0
       ? say(

@@ -2,6 +2,7 @@ import { flagsSetBy } from '../../config/extra-args.ts';
 import { memberHosts } from '../../config/members.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { supportedUntil } from '../../desired/kubernetes-versions.ts';
+import { endpointOf } from '../../desired/load-balancer.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import { secretKeysFile } from '../../desired/secret-keys.ts';
 import { size } from '../../model/text.ts';
@@ -40,8 +41,8 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
         is: 'missing',
         found: length === 1 ? 'one control plane: while it is down, nobody can change anything' : 'two control planes',
         next:
-          config.spec.controlPlane?.endpoint === undefined
-            ? 'add controlPlane.endpoint, and machines with roles: [control-plane], three in all'
+          endpointOf(config) === null
+            ? 'add controlPlane.loadBalancer: { kind: local }, and machines with roles: [control-plane], three in all'
             : 'hosts: add machines with roles: [control-plane], three in all',
       };
     },
@@ -54,6 +55,8 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
     judge: ({ config }) => {
       const { controlPlane } = config.spec;
       const kind = controlPlane?.loadBalancer?.kind;
+      if (kind === 'local')
+        return { is: 'met', found: 'a haproxy on each node; clients outside use the control planes’ addresses' };
       if (kind !== undefined) return { is: 'met', found: `${kind}, at ${controlPlane?.endpoint}` };
       if (controlPlane?.endpoint !== undefined)
         return {
@@ -64,7 +67,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
       return {
         is: 'missing',
         found: 'clients use the address of the only control plane',
-        next: 'controlPlane.endpoint and controlPlane.loadBalancer',
+        next: 'controlPlane.loadBalancer: { kind: local }, or another kind with controlPlane.endpoint',
       };
     },
   },

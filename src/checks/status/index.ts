@@ -27,6 +27,7 @@ import { clusterId, founding, mounts, olderKeelson, refusals, replaceable, unope
 import { incomplete } from './incomplete.ts';
 import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
+import { localBalancers } from './local-balancer.ts';
 import { login } from './login.ts';
 import { objectsLost } from './lost-objects.ts';
 import { clocks, lateNodes, moves, nodeSystems } from './machines.ts';
@@ -96,6 +97,7 @@ export const statusChecks = {
   notMade,
   apiServers,
   loadBalancer,
+  localBalancers,
   staticPods,
   manifestCopies,
   standbys,

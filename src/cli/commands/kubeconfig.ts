@@ -14,13 +14,14 @@ export const kubeconfig: Handler = async (session, _args, given) => {
   const report = await openKubeconfig(await openOptions(session), {
     ...(typeof given.user === 'string' ? { user: given.user } : {}),
     ...(typeof given.validity === 'string' ? { validity: given.validity } : {}),
+    ...(typeof given.server === 'string' ? { server: given.server } : {}),
     ...(given.login === true ? { login: true } : {}),
     superAdmin: given.superAdmin === true,
     to,
     warn: (text) => session.tell(text),
   });
   const isLogin = given.login === true;
-  if (to.is === 'output') session.tell(ending(report, isLogin));
+  if (to.is === 'output') session.tell([ending(report, isLogin), ...failover(report)].join('\n'));
   else await session.print(document('Kubeconfig', report), () => lines(report, to, isLogin));
   const { isInCheckout } = await import('../../operations/open/checkout.ts');
   if (to.is === 'file' && report.file !== null && !isLogin && (await isInCheckout(report.file)))
@@ -57,6 +58,15 @@ function ending({ user, groups, expiresAt }: KubeconfigReport, isLogin: boolean)
   return `${user} (${groups.join(', ')}) until ${expiresAt}; the certificate cannot be revoked before then.`;
 }
 
+/** Says how people survive the loss of a control plane, because the local load balancers serve only their nodes. */
+function failover({ otherServers = [] }: KubeconfigReport): string[] {
+  if (otherServers.length === 0) return [];
+  return [
+    `This server is one control plane. While it is down, give kubectl ${otherServers.map((one) => `--server ${one}`).join(' or ')}.`,
+    'To fail over by itself, kubectl needs a DNS name with the addresses of all control planes: add it to spec.controlPlane.apiServer.certSANs, run keelson apply, and then keelson kubeconfig --server NAME.',
+  ];
+}
+
 function lines(report: KubeconfigReport, to: KubeconfigRequest['to'], isLogin: boolean): string[] {
   const { file, mode, context, server, current } = report;
   const isShared = isLogin && to.is !== 'merge';
@@ -67,6 +77,7 @@ function lines(report: KubeconfigReport, to: KubeconfigRequest['to'], isLogin: b
   return [
     `${file} was written: context ${context}, ${server}`,
     ending(report, isLogin),
+    ...failover(report),
     ...(isShared ? ['The file holds no secret: give it to everybody.'] : []),
     ...(isOpen ? [`Everybody on this computer can read it, and the key in it: chmod 600 ${file}`] : []),
     `next: kubectl${from}${select} get nodes`,

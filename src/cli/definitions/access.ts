@@ -30,7 +30,7 @@ export const kubeconfigCommand: CommandSpec = {
   name: 'kubeconfig',
   summary: 'Write a kubeconfig for yourself or for somebody else, or merge it into yours',
   details:
-    'Issues a client certificate from the Kubernetes CA in the vault (group kubeadm:cluster-admins, which RBAC makes administrators) and asks no machine. The certificate cannot be revoked before it expires: keep the file to yourself, and set --validity no longer than you need. A new file has mode 0600; with --merge, an existing file keeps its owner and mode. An entry of another cluster with the same name is never replaced. -o json prints paths and names, but never the key.',
+    'Issues a client certificate from the Kubernetes CA in the vault (group kubeadm:cluster-admins, which RBAC makes administrators) and logs in to no machine. The certificate cannot be revoked before it expires: keep the file to yourself, and set --validity no longer than you need. A new file has mode 0600; with --merge, an existing file keeps its owner and mode. An entry of another cluster with the same name is never replaced. -o json prints paths and names, but never the key.',
   options: [
     {
       flags: '--out <FILE>',
@@ -59,6 +59,11 @@ export const kubeconfigCommand: CommandSpec = {
       flags: '--validity <DURATION>',
       description:
         'how long the certificate is good: 24h, 8760h (default: spec.pki.leafValidity; with --super-admin 24h)',
+    },
+    {
+      flags: '--server <HOST:PORT>',
+      description:
+        'where kubectl finds the API, such as a DNS name from apiServer.certSANs (default: the endpoint; with loadBalancer kind local, the first control plane that answers)',
     },
     {
       flags: '--super-admin',

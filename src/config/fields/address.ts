@@ -1,4 +1,5 @@
 import { formatIp, parseIp, unmapIpv4 } from '../../model/ip.ts';
+import { LOCAL_ENDPOINT, LOCAL_PLACE } from './local-endpoint.ts';
 
 export type AddressFamily = 'IPv4' | 'IPv6';
 
@@ -50,8 +51,9 @@ export interface Endpoint {
 const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
 const DNS_NAME = new RegExp(`^${LABEL}(?:\\.${LABEL})*$`);
 
-/** Parses `HOST`, `HOST:PORT` or `[IPV6]:PORT`; null for any other text. */
+/** Parses `HOST`, `HOST:PORT` or `[IPV6]:PORT`; null for any other text. The only endpoint on the loopback is that of the local load balancers. */
 export function parseEndpoint(text: string): Endpoint | null {
+  if (text === LOCAL_PLACE) return { ...LOCAL_ENDPOINT };
   const match =
     /^(?:\[([^\]]+)\]|([^:]+))(?::([1-9]\d{0,4}))?$/.exec(text) ?? (parseIp(text) === null ? null : ['', text]);
   if (match === null) return null;

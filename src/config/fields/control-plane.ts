@@ -114,9 +114,9 @@ const Keepalived = z
 
 const LoadBalancer = z
   .strictObject({
-    kind: z.enum(['haproxy-keepalived', 'kube-vip', 'external']).meta({
+    kind: z.enum(['haproxy-keepalived', 'kube-vip', 'external', 'local']).meta({
       description:
-        'Kind of load balancer: `haproxy-keepalived` is set up by keelson, `kube-vip` is a static pod on the control planes, and `external` is one that you manage. With several control planes and no `loadBalancer`, `external` is assumed.',
+        'Kind of load balancer: `local` is a haproxy on each node’s loopback, which needs neither a virtual IP nor any other field; `haproxy-keepalived` is set up by keelson with a virtual IP, `kube-vip` is a static pod on the control planes, and `external` is one that you manage. With several control planes and no `loadBalancer`, `external` is assumed.',
       examples: ['haproxy-keepalived'],
     }),
     hosts: z
@@ -129,7 +129,7 @@ const LoadBalancer = z
       }),
     virtualIP: virtualAddress.optional().meta({
       description:
-        'The virtual IP, which moves between the load balancer’s machines: an unused address in their subnet. Needed unless `kind` is external.',
+        'The virtual IP, which moves between the load balancer’s machines: an unused address in their subnet. Needed for haproxy-keepalived and kube-vip.',
       examples: ['10.77.0.100'],
     }),
     interface: interfaceName.optional().meta({
@@ -164,14 +164,14 @@ const LoadBalancer = z
   })
   .meta({
     description: 'The load balancer in front of the API servers.',
-    examples: [{ kind: 'haproxy-keepalived', virtualIP: '10.77.0.100' }],
+    examples: [{ kind: 'haproxy-keepalived', virtualIP: '10.77.0.100' }, { kind: 'local' }],
   });
 
 export const ControlPlane = z
   .strictObject({
     endpoint: endpointAddress.optional().meta({
       description:
-        'Where all machines and people reach the API server: kubeadm’s controlPlaneEndpoint. A DNS name is best, because it can move. Needed with more than one control plane. By default the address of the only control plane. `keelson apply` can change it later.',
+        'Where all machines and people reach the API server: kubeadm’s controlPlaneEndpoint. A DNS name is best, because it can move. Needed with more than one control plane, unless `loadBalancer.kind` is local. By default the address of the only control plane. `keelson apply` can change it later.',
       examples: ['api.example.com:8443'],
     }),
     apiServerPort: wholeNumber(1, 65_535)

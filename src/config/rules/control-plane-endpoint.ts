@@ -17,6 +17,7 @@ export const controlPlaneEndpoint: ConfigRule = (draft) => {
   const section = valueOr(draft.spec, 'controlPlane', null);
   if (section === undefined || (section !== null && 'endpoint' in section)) return [];
   const kind = section?.loadBalancer?.kind;
+  if (kind === 'local') return [];
   const balanced = kind !== undefined && kind !== 'external';
   if (count < 2 && !balanced) return [];
   const why = count < 2 ? 'there is a load balancer' : `there are ${count} control planes`;
@@ -25,7 +26,7 @@ export const controlPlaneEndpoint: ConfigRule = (draft) => {
       code,
       path: section === null ? ['spec'] : ['spec', 'controlPlane'],
       message: `has no controlPlane.endpoint, and ${why}`,
-      action: `give the name or address and port of the load balancer, such as endpoint: 10.77.0.100:8443${count < 2 ? ', or remove loadBalancer' : ''}`,
+      action: `give the name or address and port of the load balancer, such as endpoint: 10.77.0.100:8443${count < 2 ? ', or remove loadBalancer' : '; without one, set loadBalancer: { kind: local }'}`,
     },
   ];
 };

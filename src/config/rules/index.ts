@@ -17,7 +17,7 @@ import { electionTimeout } from './election-timeout.ts';
 import { encryptionArguments } from './encryption.ts';
 import { evenMembers } from './even-members.ts';
 import { leafValidity } from './leaf-validity.ts';
-import { loadBalancer, loadBalancerPort, virtualIp } from './load-balancer.ts';
+import { loadBalancer, loadBalancerPort, localBalancer, virtualIp } from './load-balancer.ts';
 import { metricsAddresses, metricsReaders } from './monitoring.ts';
 import { mountedFiles } from './mounted-files.ts';
 import { networkFamily, networkSize } from './networks.ts';
@@ -64,6 +64,7 @@ export const rules: readonly ConfigRule[] = [
   endpointLeadsSomewhere,
   loadBalancer,
   loadBalancerPort,
+  localBalancer,
   virtualIp,
   networkFamily,
   dualStack,

@@ -1,6 +1,7 @@
 import { parseIp } from '../../model/ip.ts';
 import { valueOr } from '../draft.ts';
 import { addressFamily, normalizeAddress, parseEndpoint } from '../fields/address.ts';
+import { LOCAL_PLACE } from '../fields/local-endpoint.ts';
 import { privateBlock } from '../fields/prefix.ts';
 import { defaults } from '../schema.ts';
 import { quote } from '../yaml/path.ts';
@@ -12,6 +13,7 @@ const SECTION = ['spec', 'controlPlane', 'loadBalancer'];
 /** Checks on which machines the load balancer runs, and whether its settings match its kind. Other rules check the virtual IP and the port. */
 export const loadBalancer: ConfigRule = (draft) => {
   const section = draft.spec?.controlPlane?.loadBalancer;
+  if (section?.kind === 'local') return [];
   const own = hostsWith(draft, 'load-balancer');
   const onItsOwn = section?.kind === 'haproxy-keepalived' && section.hosts === 'load-balancer';
   if (own.length > 0 && !onItsOwn) {
@@ -70,10 +72,44 @@ export const loadBalancer: ConfigRule = (draft) => {
   return [];
 };
 
+/** Refuses the fields that would have no effect with `kind: local`. Machines with the role load-balancer may stay, until the cluster has left their virtual IP. */
+export const localBalancer: ConfigRule = (draft) => {
+  const controlPlane = draft.spec?.controlPlane;
+  const section = controlPlane?.loadBalancer;
+  const code = 'config.load-balancer' as const;
+  const path = ['spec', 'controlPlane', 'endpoint'];
+  if (section?.kind !== 'local') {
+    const action = 'remove it, and set loadBalancer: { kind: local }';
+    return controlPlane?.endpoint === LOCAL_PLACE ? [{ code, path, message: 'is a loopback address', action }] : [];
+  }
+  const isSet = {
+    virtualIP: section.virtualIP !== undefined,
+    interface: section.interface !== undefined,
+    hosts: section.hosts === 'load-balancer',
+    runAs: section.runAs === 'static-pod',
+  };
+  const fields = Object.entries(isSet)
+    .filter(([, is]) => is)
+    .map(([name]) => ({
+      code,
+      path: [...SECTION, name],
+      message: 'has no effect with kind: local, which runs haproxy as a service on every node',
+      action: 'remove it, or set kind: haproxy-keepalived for a virtual IP',
+    }));
+  if (controlPlane?.endpoint === undefined) return fields;
+  const endpoint = {
+    code,
+    path,
+    message: `does not go with kind: local, whose endpoint is ${LOCAL_PLACE} on every node`,
+    action: 'remove it; a DNS name for people belongs in apiServer.certSANs',
+  };
+  return [endpoint, ...fields];
+};
+
 export const virtualIp: ConfigRule = (draft) => {
   const controlPlane = draft.spec?.controlPlane;
   const section = controlPlane?.loadBalancer;
-  if (section === undefined || section.kind === undefined || section.kind === 'external') return [];
+  if (section === undefined || (section.kind !== 'haproxy-keepalived' && section.kind !== 'kube-vip')) return [];
   const path = [...SECTION, 'virtualIP'];
   const at = (message: string, action: string) => [{ code: 'config.virtual-ip' as const, path, message, action }];
   if (!('virtualIP' in section)) {

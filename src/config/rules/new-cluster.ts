@@ -33,7 +33,8 @@ export function refusesAnonymous(config: ClusterConfig, host: string): boolean {
 
 function failingHealthChecks(config: ClusterConfig): readonly SettingMistake[] {
   const { controlPlane, hosts } = config.spec;
-  if (controlPlane?.loadBalancer?.kind !== 'haproxy-keepalived') return [];
+  const kind = controlPlane?.loadBalancer?.kind;
+  if (kind !== 'haproxy-keepalived' && kind !== 'local') return [];
   if (!hosts.some(({ name, roles }) => roles.includes('control-plane') && refusesAnonymous(config, name))) return [];
   return [
     {

@@ -2,6 +2,7 @@ import type { Fields } from '../../model/fields.ts';
 import { PEER_PORT } from '../../model/peer-port.ts';
 import { type ConfigDraft, valueOr } from '../draft.ts';
 import { parseEndpoint } from '../fields/address.ts';
+import { LOCAL_ENDPOINT } from '../fields/local-endpoint.ts';
 import { METRICS_PORTS } from '../fields/monitoring.ts';
 import { memberRole } from '../members.ts';
 import { type ClusterConfig, defaults, type Role } from '../schema.ts';
@@ -63,6 +64,7 @@ export const controlPlanePortConflict: ConfigRule = (draft) => {
     ...controlPlanePorts,
     ...monitoringPorts(draft),
     ...(stacked ? etcdPorts : []),
+    ...localBalancerPorts(section.loadBalancer?.kind),
     ...sshPorts(draft, 'control-plane'),
   ]);
   const { loadBalancer, apiServerPort } = section;
@@ -95,6 +97,7 @@ export function kubeletPortConflicts({ spec }: ClusterConfig, kubelet: Fields, h
     ...kubeletPorts.filter(({ field }) => kubelet[field] === undefined),
     ...(has('control-plane') ? [apiServer, ...controlPlanePorts] : []),
     ...(has(memberRole(spec.etcd)) ? etcd : []),
+    ...localBalancerPorts(spec.controlPlane?.loadBalancer?.kind),
   ]);
   return kubeletPorts.flatMap(({ field, use }) => {
     const port = kubelet[field];
@@ -123,4 +126,8 @@ function problem(path: Path, port: number | undefined, use: string): FieldProble
     message: `${port} is already used for ${use}`,
     action: 'choose another port',
   };
+}
+
+function localBalancerPorts(kind: string | undefined): readonly { port: number; use: string }[] {
+  return kind === 'local' ? [{ port: LOCAL_ENDPOINT.port, use: 'the local load balancer' }] : [];
 }

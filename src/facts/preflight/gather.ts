@@ -1,4 +1,4 @@
-import { runsBalancerServices } from '../../desired/needed-programs.ts';
+import { runsBalancerServices, runsLocalBalancer } from '../../desired/needed-programs.ts';
 import type { Desired } from '../../desired/types.ts';
 import { asKeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -116,7 +116,7 @@ async function askHost(
       hostKeys: rest.add(hostKeysProbe),
       nodeFiles: rest.add(nodeFilesProbe),
       fitness: isNode ? rest.add(fitnessProbe) : notAsked,
-      booleansOff: balances ? rest.add(booleansOffProbe) : notAsked,
+      booleansOff: balances || runsLocalBalancer(desired, host.id) ? rest.add(booleansOffProbe) : notAsked,
     };
     // A quick preflight skips this slow probe. Instead, a step of the plan listens for VRRP routers while other steps run.
     const readRouters = sources.quick ? notAsked : rest.add(routersProbe);

@@ -99,7 +99,7 @@ export const changeCodes = {
   },
   'change.load-balancer': {
     exit: 5,
-    when: 'cluster.yaml adds the first host with the role load-balancer to an existing cluster, or removes the last one. keelson cannot move the load balancer to or from dedicated machines.',
+    when: 'cluster.yaml adds the first host with the role load-balancer to an existing cluster, or removes the last one. keelson cannot move the load balancer to or from dedicated machines, except to kind: local.',
     action: 'Restore the old spec.controlPlane.loadBalancer, and the old hosts with the role load-balancer.',
   },
   'change.network': {

@@ -192,7 +192,7 @@ export const statusCodes = {
   },
   'status.load-balancer': {
     exit: 3,
-    when: 'haproxy, keepalived or kube-vip does not run on a machine of the load balancer.',
+    when: 'haproxy, keepalived or kube-vip does not run on a machine of the load balancer, or a node’s local load balancer does not run or lacks a control plane.',
     action:
       'Run keelson apply to start the service, and read its log to see why it stopped. If the service is masked, unmask it first: systemctl unmask NAME.',
   },

@@ -2,9 +2,8 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { withAnchors } from '../../desired/company-ca.ts';
-import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import { nodesOf } from '../../desired/nodes.ts';
-import { endpointRefuses } from '../../kube/endpoint-refuses.ts';
+import { endpointRefuses, firstListening } from '../../kube/endpoint-refuses.ts';
 import {
   type KubeconfigEntry,
   type KubeconfigFile,
@@ -24,6 +23,7 @@ import { locate, type OpenOptions } from '../open/context.ts';
 import { systemClock } from '../open/local.ts';
 import { fileToReplace, homeFolder } from '../open/paths.ts';
 import { openVault } from '../open/ports.ts';
+import { kubeconfigServers, uncertifiedName } from './kubeconfig-servers.ts';
 import { validitySeconds } from './validity.ts';
 
 export interface KubeconfigRequest {
@@ -35,6 +35,8 @@ export interface KubeconfigRequest {
   superAdmin: boolean;
   /** The certificate's validity, as a Go duration. By default `spec.pki.leafValidity`, or one day for a super-admin. */
   validity?: string;
+  /** The API server's `host:port` or URL. By default the cluster's endpoint; with local load balancers, the first control plane that answers. */
+  server?: string;
   /**
    * If this callback is set, keelson also tests the cluster's endpoint, and calls the callback if the endpoint rejects the vault's CA. An unreachable
    * endpoint is ignored.
@@ -61,6 +63,8 @@ export interface KubeconfigReport {
   /** Whether the new context is the current context. After a merge, this takes into account all files that kubectl reads. */
   current: boolean;
   server: string;
+  /** The other API servers, if `server` is one of several control planes. The same kubeconfig works with each. */
+  otherServers?: readonly string[];
   /** The expiry time of the user's certificate, in ISO 8601. For a kubeconfig without a client certificate, this is the expiry time of the cluster's CA. */
   expiresAt: string;
 }
@@ -77,7 +81,12 @@ export async function openKubeconfig(options: OpenOptions, request: KubeconfigRe
   const located = await locate(options);
   const clock = systemClock;
   const sources = { config: located.config, vault: openVault(located), issuer: createIssuer({ clock }), clock };
-  const report = await makeKubeconfig(sources, request);
+  const servers = kubeconfigServers(located.config, request.server);
+  const server = (servers.length > 1 ? await firstListening(servers) : undefined) ?? servers[0];
+  const made = await makeKubeconfig(sources, { ...request, server });
+  const report = servers.length > 1 ? { ...made, otherServers: servers.filter((one) => one !== server) } : made;
+  const uncertified = uncertifiedName(located.config, server);
+  if (uncertified !== null) request.warn?.(uncertified);
   // The kubeconfig has already been written. So an error while asking the API server is ignored, and does not fail the command.
   if (request.warn !== undefined && (await refusesVault(report.server, sources).catch(() => false)))
     request.warn(
@@ -123,7 +132,7 @@ export async function makeKubeconfig(
   const { chains, history } = state?.is === 'open' ? state.identity : {};
   const trusted = withAnchors(ca.public, chains);
   const otherCaKeys = rotatedKeys(history, 'kubernetes-ca');
-  const place = { cluster, server: `https://${controlPlaneEndpoint(config)}`, ca: trusted, otherCaKeys };
+  const place = { cluster, server: kubeconfigServers(config, request.server)[0], ca: trusted, otherCaKeys };
   if (request.login === true) {
     const entry = { ...place, context: cluster, user: { is: 'login' as const, login: loginOf(config, request) } };
     const expiresAt = parseCertificate(ca.public).notAfter;

@@ -1,7 +1,9 @@
+import { runsLocalBalancer } from '../../desired/needed-programs.ts';
 import { PROGRAMS } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
+import { localBalancerFiles } from '../../state/network/local-balancer.ts';
 import { balancerFiles } from '../../steps/load-balancer/balancer-files.ts';
 import type { Nic } from '../../steps/load-balancer/balancer-nic.ts';
 import { kubeVipFile } from '../../steps/load-balancer/kube-vip.ts';
@@ -9,6 +11,7 @@ import { podFiles } from '../../steps/load-balancer/load-balancer-pods.ts';
 
 /** Returns the load balancer's files for one machine. They contain a placeholder for the network interface, because its name can only be read on the machine. */
 export function renderedBalancer(view: View, on: HostId): (FileSpec & { note?: string })[] {
+  if (runsLocalBalancer(view.desired, on)) return Object.values(localBalancerFiles(view, on, 'drop'));
   const { loadBalancer, cluster } = view.desired;
   if (loadBalancer === null) return [];
   const own = 'asked-there';

@@ -1,7 +1,7 @@
 import { observeEndpoint } from '../../checks/status/load-balancer.ts';
 import { observe } from '../../checks/status/observe.ts';
 import type { Logged } from '../../checks/status/types.ts';
-import { CONTAINERD, HAPROXY, KEEPALIVED, KUBELET } from '../../desired/units.ts';
+import { CONTAINERD, HAPROXY, KEEPALIVED, KUBELET, LOCAL_HAPROXY } from '../../desired/units.ts';
 import {
   type Cause,
   type Component,
@@ -73,7 +73,7 @@ async function logsOn(
     const cause = causeIn(words, host, '', [component]);
     if (cause !== null) causes.set(component, cause);
   }
-  for (const unit of [CONTAINERD, HAPROXY, KEEPALIVED].filter(exits))
+  for (const unit of [CONTAINERD, HAPROXY, KEEPALIVED, LOCAL_HAPROXY].filter(exits))
     errors.set(unit, serviceError((await read(serviceLog(unit, DAY_S))).trim().split('\n')));
   const slow = causes.size === 0 && words.slowSync !== undefined ? { slowSync: words.slowSync } : {};
   return { causes, ...slow, errors: new Map([...errors].flatMap(([name, said]) => (said ? [[name, said]] : []))) };

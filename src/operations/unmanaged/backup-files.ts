@@ -47,6 +47,8 @@ const USUAL = [
   '/etc/sysconfig/kubelet',
   paths.haproxyConfig,
   paths.keepalivedConfig,
+  paths.localHaproxyConfig,
+  paths.localHaproxyUnit,
   HOSTS_FILE,
   paths.containerdConfig,
   '/etc/containerd/conf.d/',

@@ -1,4 +1,4 @@
-import { HAPROXY, KEEPALIVED, KUBELET } from '../../desired/units.ts';
+import { HAPROXY, KEEPALIVED, KUBELET, LOCAL_HAPROXY } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -29,9 +29,10 @@ export const reboot: PlanRefusal<IntentOf<'reboot'>> = (view, intent) => {
 
 function disabled({ desired, facts }: View, host: HostId): readonly Finding[] {
   const units = factIfKnown(facts, host, 'units');
-  return [KUBELET, HAPROXY, KEEPALIVED].flatMap((name) => {
+  return [KUBELET, HAPROXY, KEEPALIVED, LOCAL_HAPROXY].flatMap((name) => {
     const found = notEnabled(host, name, units?.get(name));
-    const isUsers = name !== KUBELET && desired.loadBalancer === null;
+    const isUsers =
+      name !== KUBELET && (name === LOCAL_HAPROXY ? desired.localBalancer : desired.loadBalancer) === null;
     return isUsers ? found : found.map((one) => ({ ...one, action: 'Run keelson apply, which enables it.' }));
   });
 }

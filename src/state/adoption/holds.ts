@@ -5,7 +5,7 @@ import { signsKubelets } from '../../desired/kubelet-serving.ts';
 import { FIRST_WITH_UPGRADE_PHASES } from '../../desired/kubernetes-versions.ts';
 import { paths } from '../../desired/paths.ts';
 import { HAPROXY, KEEPALIVED, KUBELET } from '../../desired/units.ts';
-import { isLoopback, parseHostPorts } from '../../facts/survey/cluster.ts';
+import { parseHostPorts } from '../../facts/survey/cluster.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { urlHost } from '../../model/ip.ts';
@@ -19,6 +19,7 @@ import { convertsKubelet, hasInstallersDirectories, isEtcdSystemdUnit } from './
 import {
   apiPortOf,
   hasLastingEndpoint,
+  isLocalhost,
   mayLeaveProxies,
   movingCommands,
   otherProxyUsers,
@@ -172,7 +173,8 @@ const installerDirectories: Row = (view) => {
 const nodeBalancer: Row = (view) => {
   const { config, controlPlanes } = view.desired;
   const serverPort = apiPortOf(view);
-  const [proxy] = parseHostPorts(liveCluster(view)?.kubeProxy?.server).filter(({ address }) => isLoopback(address));
+  const proxyUrl = liveCluster(view)?.kubeProxy?.server;
+  const [proxy] = isLocalhost(proxyUrl) ? parseHostPorts(proxyUrl) : [];
   const isNamed = liveCluster(view)?.localhostUsers !== undefined;
   const has = (on: HostId): boolean => {
     const server = kubeletServerOn(view, on);

@@ -1,3 +1,4 @@
+import { LOCAL_PLACE } from '../../config/fields/local-endpoint.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import { isLoopback, parseHostPorts } from '../../facts/survey/cluster.ts';
 import type { View } from '../../facts/types.ts';
@@ -12,8 +13,9 @@ import { traitsOn } from './adopted.ts';
 /** The file names that Kubespray and KubeKey give to the proxy's manifest. */
 const MANIFESTS = ['nginx-proxy.yml', 'haproxy.yml', 'haproxy.yaml'];
 
+/** Whether the URL leads to an installer's proxy or to the machine's own API server. keelson's local load balancer is an endpoint like any other. */
 export function isLocalhost(url: string | undefined): boolean {
-  return parseHostPorts(url).some(({ address }) => isLoopback(address));
+  return parseHostPorts(url).some(({ address, port }) => isLoopback(address) && `${address}:${port}` !== LOCAL_PLACE);
 }
 
 export function apiPortOf({ desired }: View): number {
@@ -74,7 +76,7 @@ export function movingCommands(view: View): readonly string[] {
  */
 export function hasLastingEndpoint(view: View): boolean {
   const { endpoint, nodes, leaving, config } = view.desired;
-  if (endpoint === null) return false;
+  if (endpoint === null || endpoint.by === 'local') return endpoint !== null;
   const places = [endpoint.host, ...nodes.flatMap(({ host }) => traitsOn(view, host)?.endpointInHosts ?? [])];
   if (places.some(isLoopback)) return false;
   const servers = [...nodes, ...leaving].filter(({ role }) => role === 'control-plane');

@@ -1,6 +1,8 @@
 import { parseEndpoint } from '../../config/fields/address.ts';
+import { LOCAL_PLACE } from '../../config/fields/local-endpoint.ts';
 import { kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
 import { holdersOf } from '../../desired/load-balancer.ts';
+import { mayBalance } from '../../desired/managed.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -8,16 +10,29 @@ import { parseIp, urlHost } from '../../model/ip.ts';
 import { haproxyPorts } from '../../render/haproxy.ts';
 import { keepalivedAddresses } from '../../render/keepalived.ts';
 import { kubeVipAddresses } from '../../render/kube-vip.ts';
-import { isLocalhost } from '../adoption/own-proxies.ts';
+import { apiPortOf, isLocalhost } from '../adoption/own-proxies.ts';
 import { wasEverComplete } from '../cluster-complete.ts';
 import { liveCluster } from '../cluster-view.ts';
 import { factIfKnown } from '../fact.ts';
 import { isMarked } from '../owner.ts';
 import { adminPlaces, formerPlaces, ownerOf } from './endpoint-change.ts';
+import { hasLocalBalancer } from './local-balancer.ts';
 import { inSubnet, isSameAddress } from './virtual-ip.ts';
 
 // An old endpoint keeps its virtual IP, its port and its SAN until all clients have left it. The load balancer's own files are the record of the first two, so
 // they also survive a run in which no API server answers.
+
+/** Returns the machines that may hold a virtual IP. A cluster that has changed to local load balancers may still have the old one. */
+export function carriersOf({ desired }: View): readonly HostId[] {
+  if (desired.localBalancer === null) return holdersOf(desired);
+  return desired.machines.filter(({ id }) => mayBalance(desired, id)).map(({ id }) => id);
+}
+
+/** Returns the nodes whose local load balancer cluster.yaml no longer asks for. */
+export function formerLocalBalancers(view: View): readonly HostId[] {
+  const { localBalancer, nodes } = view.desired;
+  return localBalancer === null ? nodes.map(({ host }) => host).filter((on) => hasLocalBalancer(view, on)) : [];
+}
 
 /** Returns keelson's load balancer file on a machine. A new machine gets that of its peers, because it must serve the same addresses. */
 function fileOf(view: View, on: HostId, path: string): string {
@@ -30,10 +45,10 @@ function fileOf(view: View, on: HostId, path: string): string {
 
 /** Returns the virtual IPs in the machine's present configuration, without those that are in none of its networks. */
 export function carriedAddresses(view: View, on: HostId): readonly string[] {
-  const all =
-    view.desired.loadBalancer?.kind === 'kube-vip'
-      ? kubeVipAddresses(fileOf(view, on, paths.kubeVipManifest))
-      : keepalivedAddresses(fileOf(view, on, paths.keepalivedConfig));
+  const ofKubeVip = () => kubeVipAddresses(fileOf(view, on, paths.kubeVipManifest));
+  const ofKeepalived = () => keepalivedAddresses(fileOf(view, on, paths.keepalivedConfig));
+  if (view.desired.localBalancer !== null) return [...ofKubeVip(), ...ofKeepalived()];
+  const all = view.desired.loadBalancer?.kind === 'kube-vip' ? ofKubeVip() : ofKeepalived();
   const own = view.desired.machines.find(({ id }) => id === on)?.address ?? '';
   const present = factIfKnown(view.facts, on, 'balancer')?.addresses ?? [];
   const name =
@@ -49,11 +64,11 @@ export function servedAddresses(view: View, on: HostId, wanted: string): readonl
 }
 
 export function formerAddresses(view: View): readonly string[] {
-  const all = holdersOf(view.desired).flatMap((on) => carriedAddresses(view, on));
+  const all = carriersOf(view).flatMap((on) => carriedAddresses(view, on));
   return [...new Set(all)].filter((ip) => !isSameAddress(ip, view.desired.loadBalancer?.virtualIp ?? ''));
 }
 
-export function formerPorts(view: View, hosts = holdersOf(view.desired)): readonly number[] {
+export function formerPorts(view: View, hosts = carriersOf(view)): readonly number[] {
   const all = hosts.flatMap((on) => haproxyPorts(fileOf(view, on, paths.haproxyConfig)));
   return [...new Set(all)].filter((port) => port !== view.desired.loadBalancer?.port);
 }
@@ -83,19 +98,27 @@ export function keptNames({ desired: { config, endpoint } }: View): readonly str
 
 /** Returns each `host:port` that clients must have left at the end of the change. */
 export function retiredPlaces(view: View): readonly string[] {
-  const { config, loadBalancer, endpoint } = view.desired;
-  const { certSANs } = kubeadmClusterOf(config).apiServer;
+  const { certSANs } = kubeadmClusterOf(view.desired.config).apiServer;
   const named = formerPlaces(view).filter(
     (place) =>
       ownerOf(view, place) === undefined && !isLocalhost(`https://${place}`) && !certSANs.includes(hostOf(place)),
   );
-  if (loadBalancer === null || endpoint === null || !balancerShrinks(view)) return named;
+  const local = formerLocalBalancers(view).length > 0 ? [LOCAL_PLACE] : [];
+  return [...new Set([...named, ...local, ...(balancerShrinks(view) ? balancedPlaces(view) : [])])];
+}
+
+/** Returns each `host:port` that has an old virtual IP, or an old port of haproxy. */
+function balancedPlaces(view: View): readonly string[] {
+  const { loadBalancer, endpoint } = view.desired;
   const [addresses, ports] = [formerAddresses(view), formerPorts(view)];
-  const balanced = [
-    ...addresses.flatMap((ip) => [...ports, loadBalancer.port].map((port) => `${urlHost(ip)}:${port}`)),
-    ...ports.flatMap((port) => [endpoint.host, loadBalancer.virtualIp].map((host) => `${urlHost(host)}:${port}`)),
+  // An old load balancer without a port of its own is kube-vip.
+  const served =
+    loadBalancer === null ? (ports.length === 0 ? [apiPortOf(view)] : ports) : [...ports, loadBalancer.port];
+  const staying = loadBalancer === null || endpoint === null ? [] : [endpoint.host, loadBalancer.virtualIp];
+  return [
+    ...addresses.flatMap((ip) => served.map((port) => `${urlHost(ip)}:${port}`)),
+    ...ports.flatMap((port) => staying.map((host) => `${urlHost(host)}:${port}`)),
   ];
-  return [...new Set([...named, ...balanced])];
 }
 
 /** Returns the Nodes whose kubelets keelson cannot move, because cluster.yaml does not list them. */

@@ -3,12 +3,13 @@ import { type MetricsUnits, metricsUnits } from '../../desired/metrics.ts';
 import { type OwnTimer, ownTimers } from '../../desired/own-timers.ts';
 import { paths } from '../../desired/paths.ts';
 import type { Program } from '../../desired/units.ts';
-import { CONTAINERD, HAPROXY, KEEPALIVED, KUBELET } from '../../desired/units.ts';
+import { CONTAINERD, HAPROXY, KEEPALIVED, KUBELET, LOCAL_HAPROXY } from '../../desired/units.ts';
 import { notEtcds } from '../../facts/files.ts';
-import type { FilesFact, View } from '../../facts/types.ts';
+import type { FilesFact, UnitFacts, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { chainsTo, tryParseCertificate, verifyPair } from '../../model/x509.ts';
 import { factOf, fileExists } from '../fact.ts';
+import { LOCAL_BALANCER_FILES } from '../network/local-balancer.ts';
 import { isMarked } from '../owner.ts';
 import { registryFiles } from '../software/registry-files.ts';
 import { isListedNode } from './known-machine.ts';
@@ -28,8 +29,8 @@ export interface Remains {
   kubelet: { stop: boolean; disable: boolean; ran: boolean; state: boolean };
   /** The containerd service, if keelson installed it from a bundle. */
   containerd: { stop: boolean; disable: boolean } | null;
-  /** keelson's load balancer. keepalived comes first, so that the virtual IP moves before haproxy stops. */
-  balancer: readonly { program: Program; unit: string; stop: boolean; disable: boolean; files: readonly string[] }[];
+  /** keelson's load balancers. keepalived comes first, so that the virtual IP moves before haproxy stops. */
+  balancer: readonly BalancerService[];
   /** keelson's systemd timers, for example for backups. */
   timers: readonly OwnTimer[];
   /** The systemd sockets that expose metrics for `spec.monitoring`. */
@@ -47,6 +48,16 @@ export interface Remains {
   programs: readonly string[];
   /** Files in keelson's directories that keelson has not created. A reset keeps them. */
   foreign: readonly string[];
+}
+
+interface BalancerService {
+  /** The program whose packaged unit this is, which others may use too. Null for the local load balancer, which has a unit of its own. */
+  program: Program | null;
+  unit: string;
+  stop: boolean;
+  disable: boolean;
+  files: readonly string[];
+  socket?: string;
 }
 
 const ETCD_SERVER_CERTIFICATE = `${paths.etcdPkiDirectory}/server.crt`;
@@ -68,11 +79,7 @@ export function remainsOf(view: View, on: HostId): Remains {
     (node === null
       ? record.is === 'record' && record.record.etcdClusterId !== undefined && !isListedNode(view, on)
       : node.manifests.includes(paths.manifest) || ofEtcd.includes(ETCD_SERVER_CERTIFICATE));
-  const service = (name: string, applies: boolean): { stop: boolean; disable: boolean } => {
-    const unit = units.get(name);
-    const runs = unit?.loaded === true && unit.active !== 'inactive' && unit.active !== 'failed';
-    return { stop: applies && runs, disable: applies && unit?.enabled === true };
-  };
+  const service = (name: string, applies: boolean) => toEnd(units.get(name), applies);
   const configured =
     made(paths.kubeletDropIn) || fileExists(files, paths.kubeletConfig) || made(paths.kubeletUnit) || node !== null;
   const pki = [...(node?.pki ?? []), ...ofEtcd];
@@ -122,7 +129,7 @@ export function remainsOf(view: View, on: HostId): Remains {
       state: made(paths.kubeletUnit) || made(paths.aptSource) || made(paths.dnfSource) || node !== null,
     },
     containerd: made(paths.containerdUnit) ? service(CONTAINERD, true) : null,
-    balancer: balancerRemains(files, service),
+    balancer: balancerRemainsOf(view, on),
     timers: ownTimers.filter(({ timerPath }) => made(timerPath)),
     sockets,
     packages: made(paths.aptSource),
@@ -136,24 +143,37 @@ export function remainsOf(view: View, on: HostId): Remains {
   };
 }
 
-function balancerRemains(
-  files: FilesFact,
-  service: (name: string, applies: boolean) => { stop: boolean; disable: boolean },
-): Remains['balancer'] {
-  return [
+function toEnd(unit: UnitFacts | undefined, applies: boolean): { stop: boolean; disable: boolean } {
+  const runs = unit?.loaded === true && unit.active !== 'inactive' && unit.active !== 'failed';
+  return { stop: applies && runs, disable: applies && unit?.enabled === true };
+}
+
+export function balancerRemainsOf(view: View, on: HostId): Remains['balancer'] {
+  const units = factOf(view, on, 'units');
+  const made = (path: string): boolean => isMarked(factOf(view, on, 'files'), path);
+  const services: readonly BalancerService[] = [
     {
-      program: 'keepalived' as const,
+      program: 'keepalived',
       unit: KEEPALIVED,
-      ...service(KEEPALIVED, isMarked(files, paths.keepalivedConfig)),
-      files: [paths.keepalivedConfig, paths.checkScript].filter((path) => isMarked(files, path)),
+      ...toEnd(units.get(KEEPALIVED), made(paths.keepalivedConfig)),
+      files: [paths.keepalivedConfig, paths.checkScript].filter(made),
     },
     {
-      program: 'haproxy' as const,
+      program: 'haproxy',
       unit: HAPROXY,
-      ...service(HAPROXY, isMarked(files, paths.haproxyConfig)),
-      files: isMarked(files, paths.haproxyConfig) ? [paths.haproxyConfig] : [],
+      ...toEnd(units.get(HAPROXY), true),
+      files: [paths.haproxyConfig].filter(made),
+      socket: paths.haproxySocket,
     },
-  ].filter((part) => part.files.length > 0);
+    {
+      program: null,
+      unit: LOCAL_HAPROXY,
+      ...toEnd(units.get(LOCAL_HAPROXY), true),
+      files: LOCAL_BALANCER_FILES.filter(made),
+      socket: paths.localHaproxySocket,
+    },
+  ];
+  return services.filter(({ files }) => files.length > 0);
 }
 
 /**

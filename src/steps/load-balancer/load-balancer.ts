@@ -4,21 +4,17 @@ import { HAPROXY, KEEPALIVED, PROGRAMS, type Program } from '../../desired/units
 import { CA_FILE, endpointAnswer } from '../../facts/load-balancer.ts';
 import type { UnitFacts, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import type { FileSpec } from '../../model/file.ts';
-import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { plainText } from '../../model/text.ts';
 import { ifAnswered, runRead } from '../../ports/answer.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
-import { checkLoadBalancer, disableServers, probeEndpoint } from '../../ports/commands/load-balancer/load-balancer.ts';
+import { disableServers, probeEndpoint } from '../../ports/commands/load-balancer/load-balancer.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { HAPROXY_BACKEND, haproxyServers } from '../../render/haproxy.ts';
 import { keepalivedPeers } from '../../render/keepalived.ts';
-import { factOf, newerThan } from '../../state/fact.ts';
+import { factOf } from '../../state/fact.ts';
 import { hasAddress } from '../../state/network/virtual-ip.ts';
 import { isMarked } from '../../state/owner.ts';
-import { lackingPrograms, toInstallByHand } from '../../state/software/lacking-programs.ts';
 import { fileChanges } from '../lib/compare.ts';
 import { type FormerParams, formerParams, optionalHosts } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
@@ -29,6 +25,7 @@ import { waitUntil } from '../lib/wait.ts';
 import { balancerFiles, balancerOf, groupOf, socketOf } from './balancer-files.ts';
 import { nicOf } from './balancer-nic.ts';
 import { foreignBalancerUse } from './balancer-owner.ts';
+import { hasUnreadConfig, missingPrograms, mustAccept, RELOADED } from './balancer-service.ts';
 import { refuseSharedRouterId } from './foreign-routers.ts';
 import { mustStayDown } from './stays-down.ts';
 import { awaitVirtualIp, refuseUsedIp } from './virtual-ip.ts';
@@ -73,8 +70,7 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
     'vault',
   ],
   judge: ({ among, dead, former }, view, on) => {
-    const finding =
-      foreignBalancerUse(view, on) ?? (view.desired.software.source === 'packages' ? null : uninstalled(view, on));
+    const finding = foreignBalancerUse(view, on) ?? missingPrograms(view, on);
     if (finding !== null) return { is: 'blocked', finding };
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) return { is: 'blocked', finding: nic };
@@ -136,7 +132,6 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
   },
 });
 
-const RELOADED = 'new connections use the new file at once; existing ones are closed after a minute';
 const AWAY = 'the virtual IP is down for about four seconds';
 
 /**
@@ -202,36 +197,7 @@ async function endPods(ctx: StepContext, view: View, on: HostId): Promise<void> 
   });
 }
 
-async function mustAccept(ctx: StepContext, program: Program, { path, content }: FileSpec): Promise<void> {
-  if (typeof content !== 'string') throw new Error('a load balancer’s configuration is no secret');
-  const result = await ctx.host.run(checkLoadBalancer(program, content), ctx.signal);
-  if (result.exitCode === 0) return;
-  const output = plainText(`${result.stdout}\n${result.stderr}`.trim(), 8_000);
-  throw new KeelsonError(
-    'load-balancer.refused',
-    `${program} on ${ctx.host.id} does not accept the new ${path}, and the old one stays: ${firstLine(output)}`,
-    { host: ctx.host.id, output },
-  );
-}
-
-function firstLine(text: string): string {
-  return (
-    text.split('\n').find((line) => /alert|error|unknown|invalid|non-existent|fail/i.test(line)) ??
-    text.split('\n')[0] ??
-    ''
-  );
-}
-
-/**
- * Whether the running program has not read the latest version of its configuration. A changed check script needs no reload, because keepalived starts the
- * script again for each check.
- */
-function stale(view: View, on: HostId, program: Program, { startedAt, settledAt }: UnitFacts): boolean {
-  const path = program === 'haproxy' ? paths.haproxyConfig : paths.keepalivedConfig;
-  return newerThan(factOf(view, on, 'files'), path, Math.max(startedAt, settledAt));
-}
-
-function uninstalled(view: View, on: HostId): Finding | null {
-  const lacking = lackingPrograms(view, on, 'the load balancer').filter(({ program }) => program in UNIT);
-  return lacking.length === 0 ? null : toInstallByHand('load-balancer.programs', view, on, lacking);
+/** Whether the program needs a reload. A changed check script needs none, because keepalived starts the script again for each check. */
+function stale(view: View, on: HostId, program: Program, unit: UnitFacts): boolean {
+  return hasUnreadConfig(view, on, program === 'haproxy' ? paths.haproxyConfig : paths.keepalivedConfig, unit);
 }

@@ -73,7 +73,9 @@ export const resetHost = defineStep<Params, Params>({
   judge: ({ scope }, view, on) => {
     if (isLeftAlone(view, on, scope)) return { is: 'satisfied' };
     const remains = remainsOf(view, on);
-    const stopped = remains.balancer.filter(({ stop, disable }) => stop || disable).map(({ program }) => program);
+    const stopped = remains.balancer
+      .filter(({ stop, disable }) => stop || disable)
+      .flatMap(({ program }) => program ?? []);
     const finding = resetProblem(view, on, scope) ?? servesOthers(view, on, stopped);
     if (finding !== null) return { is: 'blocked', finding };
     const changes = changesOf(remains, view, dataLines(view, on, scope), on);
@@ -86,7 +88,7 @@ export const resetHost = defineStep<Params, Params>({
     if (hasLostRecord(view, on)) await recordAgain(ctx, view, on);
     await endTimers(ctx, remains.timers);
     await closeSockets(ctx, remains.sockets);
-    await endBalancer(ctx, remains);
+    await endBalancer(ctx, remains.balancer);
     await (remains.node === null
       ? endMember(ctx, view, remains, clear)
       : endNode(ctx, view, remains, remains.node, clear));
@@ -226,11 +228,18 @@ function mayBeCilium({ desired: { podNetwork } }: View): boolean {
  * Stops the services of the load balancer. Each configuration is removed only after its service has stopped, because an interrupted reset continues only with
  * services whose configuration still exists.
  */
-async function endBalancer(ctx: StepContext, { balancer }: Remains): Promise<void> {
-  for (const { unit, files, ...service } of balancer) {
+export async function endBalancer(ctx: StepContext, balancer: Remains['balancer']): Promise<void> {
+  for (const { unit, files, socket, ...service } of balancer) {
     await endService(ctx, unit, service);
-    await runOrThrow(ctx, removePaths(service.program === 'haproxy' ? [paths.haproxySocket, ...files] : files));
+    await runOrThrow(ctx, removePaths(socket === undefined ? files : [socket, ...files]));
   }
+}
+
+export function balancerLines(balancer: Remains['balancer']): readonly string[] {
+  return balancer.flatMap(({ unit, files, ...service }) => [
+    ...serviceLines(unit, service),
+    ...files.map((path) => `remove ${path}`),
+  ]);
 }
 
 /** Stops the etcd member on a machine that is no node. The manifest is removed first, because a running kubelet then stops etcd. */
@@ -308,10 +317,7 @@ function changesOf(remains: Remains, view: View, ofData: readonly string[], on: 
   const lines = [
     ...timers.flatMap(({ timer }) => serviceLines(timer, { stop: true, disable: true })),
     ...remains.sockets.flatMap(({ socket }) => serviceLines(socket, { stop: true, disable: true })),
-    ...balancer.flatMap(({ unit, files: own, ...service }) => [
-      ...serviceLines(unit, service),
-      ...own.map((path) => `remove ${path}`),
-    ]),
+    ...balancerLines(balancer),
     ...(node === null ? [] : node.manifests.map((path) => `remove ${path}`)),
     ...(node !== null || member === null ? [] : memberLines(member, dataDir)),
     ...serviceLines(KUBELET, kubelet),

@@ -1,4 +1,5 @@
 import { parseEndpoint } from '../../config/fields/address.ts';
+import { LOCAL_PLACE } from '../../config/fields/local-endpoint.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import { CLUSTER_INFO, FORMER_SERVER, KUBEADM_CONFIG, SERVER_LINE } from '../../facts/kube-trust.ts';
 import type { View } from '../../facts/types.ts';
@@ -112,6 +113,7 @@ export const networkMoved = defineStep({
 async function forwardForFlannel(ctx: StepContext, view: View): Promise<void> {
   const now = parseEndpoint(controlPlaneEndpoint(view.desired.config));
   const old = formerPlaces(view)
+    .filter((place) => place !== LOCAL_PLACE)
     .flatMap((place) => parseEndpoint(place) ?? [])
     .findLast(({ host }) => parseIp(host) !== null && host !== now?.host);
   if (view.desired.podNetwork.isFlannel && old !== undefined && now !== null)

@@ -150,9 +150,9 @@ export function checkMade(sim: SimCluster): string[] {
         found.push(`${path} on ${id} has mode ${file.mode}`);
     }
     for (const [name, unit] of machine.units) {
-      // The haproxy and keepalived services may remain, disabled and stopped, when these programs run in pods instead. So may a timer or a socket
-      // whose file is gone.
-      const isGone = /\.(?:timer|socket)$/.test(name) && fragmentOf(machine, name) === null;
+      // The haproxy and keepalived services may remain, disabled and stopped, when these programs run in pods instead. So may a timer, a socket or the
+      // local load balancer whose file is gone.
+      const isGone = /\.(?:timer|socket)$|^haproxy-local\./.test(name) && fragmentOf(machine, name) === null;
       const isLeft = !unit.enabled && (isGone || /^(?:haproxy|keepalived)\./.test(name));
       // The services of keelson's timers run only while their job does.
       const idle = isLeft || /^keelson-.*\.service$/.test(name) || (name === 'kubelet.service' && balancers.has(id));

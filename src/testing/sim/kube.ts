@@ -1,3 +1,4 @@
+import { LOCAL_PLACE } from '../../config/fields/local-endpoint.ts';
 import { componentManifests, staticPodComponents } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -334,8 +335,8 @@ export class SimKube {
     for (const machine of this.#options.machines.values()) {
       const { kubelet } = outlineOf(machine);
       if (kubelet === null) continue;
-      const named = this.#named(machine, kubelet.server);
-      kubelets.push({ machine: machine.id, version: kubelet.version, uses: named === undefined ? all : [named.id] });
+      const uses = this.#targets(machine, kubelet.server)?.map(({ id }) => id) ?? all;
+      kubelets.push({ machine: machine.id, version: kubelet.version, uses });
     }
     for (const found of skewsOf(servers, kubelets)) this.skews.add(found);
   }
@@ -356,9 +357,9 @@ export class SimKube {
 
   #reach(from: SimMachine, endpoint: string, serverOn: (id: HostId) => SimServer | undefined): KubeStore | null {
     const { machines, connected } = this.#options;
-    const named = this.#named(from, endpoint);
-    if (named === undefined && this.#isGone(addressIn(endpoint))) return null;
-    for (const { id } of named === undefined ? machines.values() : [named]) {
+    const targets = this.#targets(from, endpoint);
+    if (targets === undefined && this.#isGone(addressIn(endpoint))) return null;
+    for (const { id } of targets ?? machines.values()) {
       if (id !== from.id && !connected(from.id, id)) continue;
       const server = serverOn(id);
       if (server?.is === 'ready') return server.store;
@@ -371,8 +372,8 @@ export class SimKube {
   }
 
   #leadsNowhere(from: SimMachine, endpoint: string): boolean {
-    const named = this.#named(from, endpoint);
-    return named === undefined ? this.#isGone(addressIn(endpoint)) : !named.up || !named.files.has(KUBECONFIG);
+    const targets = this.#targets(from, endpoint);
+    return targets?.every(({ up, files }) => !up || !files.has(KUBECONFIG)) ?? this.#isGone(addressIn(endpoint));
   }
 
   /** Says which Services answer on the machine. That of the API needs kube-proxy, and that of DNS needs the pod network too. */
@@ -390,19 +391,31 @@ export class SimKube {
   }
 
   #settleVirtualIps(): void {
-    const present = [...this.#options.machines.values()].flatMap((machine) => outlineOf(machine).virtualIps);
-    // Without any virtual IP, the user's load balancer may have taken over the address.
+    const outlines = [...this.#options.machines.values()].map(outlineOf);
+    const present = outlines.flatMap(({ virtualIps }) => virtualIps);
+    // Without any load balancer of keelson's, the user's may have taken over the address.
+    const isTakenOver = present.length === 0 && outlines.every(({ local }) => local === null);
     this.#givenUp = new Set(
-      present.length === 0 ? [] : [...this.#givenUp, ...this.#virtualIps].filter((ip) => !present.includes(ip)),
+      isTakenOver ? [] : [...this.#givenUp, ...this.#virtualIps].filter((ip) => !present.includes(ip)),
     );
     this.#virtualIps = present;
   }
 
-  /** Returns the machine at `endpoint`; undefined for a load balancer. On localhost that is the caller, unless it runs a proxy for the API. */
-  #named(from: SimMachine, endpoint: string): SimMachine | undefined {
+  /**
+   * Returns the machines to which `endpoint` leads; undefined for a load balancer that knows all. On localhost that is the caller, unless it runs a proxy for the
+   * API. keelson's local load balancer knows only the servers that it has loaded.
+   */
+  #targets(from: SimMachine, endpoint: string): readonly SimMachine[] | undefined {
     const address = addressIn(endpoint);
-    if (address !== 'localhost' && address !== '127.0.0.1') return this.#byAddress.get(address);
-    return OWN_PROXIES.some((path) => from.files.has(path)) ? undefined : from;
+    if (address !== 'localhost' && address !== '127.0.0.1') {
+      const named = this.#byAddress.get(address);
+      return named && [named];
+    }
+    const { local } = outlineOf(from);
+    if (local?.binds.includes(endpoint.replace('localhost', '127.0.0.1')))
+      return local.servers.flatMap((server) => this.#byAddress.get(server) ?? []);
+    if (endpoint === LOCAL_PLACE) return [];
+    return OWN_PROXIES.some((path) => from.files.has(path)) ? undefined : [from];
   }
 
   /** Ends the API server of a machine that is replaced. The next update may come too late, because updates are throttled. */

@@ -1,5 +1,7 @@
 import { ETCD_SERVICE } from '../../desired/installers.ts';
 import { paths } from '../../desired/paths.ts';
+import { LOCAL_HAPROXY } from '../../desired/units.ts';
+import { haproxyBackends } from '../../render/haproxy.ts';
 import { keepalivedAddresses } from '../../render/keepalived.ts';
 import { kubeVipAddresses } from '../../render/kube-vip.ts';
 import { bootstrapOf, KUBECONFIG, kubeletOf, type SimKubelet, type SimLogin } from './kubelet.ts';
@@ -15,6 +17,8 @@ export interface Outline {
   readonly isPlain: boolean;
   /** The addresses in the configuration of keepalived or kube-vip. */
   readonly virtualIps: readonly string[];
+  /** The `address:port` of each listener of the local load balancer, and the addresses of its API servers, as the running process has loaded them. */
+  readonly local: { binds: readonly string[]; servers: readonly string[] } | null;
   readonly kubelet: SimKubelet | null;
   /** The login of a kubelet that has only a bootstrap token. */
   readonly joining: SimLogin | null;
@@ -40,7 +44,14 @@ function outline(machine: SimMachine): Outline {
     up,
     isPlain,
     virtualIps,
+    local: localBalancerIn(units.get(LOCAL_HAPROXY)?.readAtStart.get(paths.localHaproxyConfig)),
     kubelet: kubeletOf(machine),
     joining: files.has(KUBECONFIG) ? null : bootstrapOf(machine),
   };
+}
+
+function localBalancerIn(config: string | undefined): Outline['local'] {
+  if (config === undefined) return null;
+  const binds = [...config.matchAll(/^ {2}bind (\S+)/gm)].map(([, place = '']) => place);
+  return { binds, servers: haproxyBackends(config).map(({ address }) => address) };
 }

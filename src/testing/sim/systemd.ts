@@ -1,6 +1,7 @@
 import { requiredSysctls } from '../../config/fields/reserved-fields.ts';
 import { KUBELET_CERTIFICATE } from '../../desired/node-certificates.ts';
 import { paths } from '../../desired/paths.ts';
+import { LOCAL_HAPROXY } from '../../desired/units.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { SimMachine } from './machine.ts';
 import { podsIn } from './pod-cgroups.ts';
@@ -143,7 +144,9 @@ export function control(machine: SimMachine, verb: string, name: string, wallMs:
 function start(machine: SimMachine, name: string, wallMs: number): void {
   const unit = unitOf(machine, name);
   const loaded = loadedText(machine, name);
-  const [program = '', ...rest] = withVariables(machine, loaded).split(' ').filter(Boolean);
+  const [command = '', ...rest] = withVariables(machine, loaded).split(' ').filter(Boolean);
+  // systemd looks for a command without a directory in its own search path.
+  const program = command.includes('/') ? command : (machine.program(command)?.path ?? command);
   const config = configOf(name, rest);
   const text = config === null ? undefined : machine.files.get(config.path)?.content;
   const kubelet = name === 'kubelet.service' ? (machine.files.get(program)?.program?.version ?? '') : undefined;
@@ -240,6 +243,7 @@ function configOf(name: string, argv: readonly string[]): { path: string; needed
   if (name === 'containerd.service') return { path: '/etc/containerd/config.toml', needed: false };
   if (name === 'keepalived.service') return { path: KEEPALIVED_CONFIG, needed: true };
   if (name === 'haproxy.service') return { path: '/etc/haproxy/haproxy.cfg', needed: true };
+  if (name === LOCAL_HAPROXY) return { path: argv[argv.indexOf('-f') + 1] ?? '', needed: true };
   if (name !== 'kubelet.service') return null;
   const given = argv.find((arg) => arg.startsWith('--config='))?.slice('--config='.length);
   if (given !== undefined) return { path: given, needed: true };

@@ -65,7 +65,7 @@ export interface Shape {
   changed?: readonly ConfigChange[];
 }
 
-/** keelson's own load balancer as services on control planes, on machines of its own, or in static pods; or kube-vip, also one that does not run. */
+/** keelson's own load balancer as services on control planes, on machines of its own, in static pods, or on each node; or kube-vip, also one that does not run. */
 export type Balancer = keyof typeof balancers;
 
 const VIRTUAL = '10.77.0.100';
@@ -75,6 +75,7 @@ const balancers = {
   services: { endpoint: `${VIRTUAL}:8443`, loadBalancer: haproxy },
   hosts: { endpoint: `${VIRTUAL}:6443`, loadBalancer: { ...haproxy, hosts: 'load-balancer' } },
   pods: { endpoint: `${VIRTUAL}:8443`, loadBalancer: { ...haproxy, runAs: 'static-pod' } },
+  local: { loadBalancer: { kind: 'local' } },
   'kube-vip': { endpoint: `${VIRTUAL}:6443`, loadBalancer: kubeVip },
   'broken-kube-vip': {
     endpoint: `${VIRTUAL}:6443`,
@@ -137,7 +138,7 @@ const configChanges = {
     spec.controlPlane = JSON.parse(JSON.stringify(spec.controlPlane).replaceAll(VIRTUAL, '10.77.0.101'));
   },
   'a DNS name as the endpoint': (spec: Spec) => {
-    spec.controlPlane.endpoint = spec.controlPlane.endpoint.replace(/^[^:]+/, 'k8s.example.com');
+    spec.controlPlane.endpoint &&= spec.controlPlane.endpoint.replace(/^[^:]+/, 'k8s.example.com');
   },
   'the pod network': (spec: Spec) => {
     spec.network = { cni: { kind: 'none' } };

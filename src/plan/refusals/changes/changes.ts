@@ -45,7 +45,11 @@ export const changes: PlanRefusal = (view) => {
       ),
     );
   }
-  const ofMachines = machineChanges(inventory.hosts, [...desired.machines, ...desired.away]);
+  const ofMachines = machineChanges(
+    inventory.hosts,
+    [...desired.machines, ...desired.away],
+    desired.localBalancer !== null,
+  );
   found.push(...ofMachines.filter(({ code }) => code !== 'change.address' || !isOnlyVaultBehind(view)));
   const ports = (p: { client: number; peer: number; metrics: number }): string =>
     `client ${p.client}, peer ${p.peer}, metrics ${p.metrics}`;

@@ -78,7 +78,8 @@ export const rotationInEndpointChange: PlanRefusal = (view) =>
 
 /** Refuses a virtual IP of the other IP family, because the load balancer cannot serve both at once. */
 function otherFamily(view: View): readonly Finding[] {
-  const wanted = view.desired.loadBalancer?.virtualIp ?? '';
+  const wanted = view.desired.loadBalancer?.virtualIp;
+  if (wanted === undefined) return [];
   const old = formerAddresses(view).find((ip) => ip.includes(':') !== wanted.includes(':'));
   if (old === undefined) return [];
   return [refused(`the virtual IP cannot change from ${old} to ${wanted}`, 'Choose an address of the same IP family.')];
@@ -97,9 +98,11 @@ export function ciliumUsesOldEndpoint(view: View, places = retiredPlaces(view)):
 
 /** Refuses to give up the old name or address in one go, if that would cut off Nodes that keelson cannot move. */
 function nodesStay(view: View): readonly Finding[] {
-  const { endpoint, loadBalancer } = view.desired;
-  const hosts = retiredPlaces(view).map((place) => parseEndpoint(place)?.host);
-  const old = hosts.find((host) => host !== endpoint?.host && host !== loadBalancer?.virtualIp);
+  const { endpoint, loadBalancer, config } = view.desired;
+  const kept = [endpoint?.host, loadBalancer?.virtualIp, ...(config.spec.controlPlane?.apiServer.certSANs ?? [])];
+  const old = retiredPlaces(view)
+    .map((place) => parseEndpoint(place)?.host)
+    .find((host) => !kept.includes(host));
   const nodes = unmanagedNodes(view).filter((name) => liveNodeNamed(view, name)?.ready === true);
   if (old === undefined || nodes.length === 0) return [];
   const action = `Add ${old} to spec.controlPlane.apiServer.certSANs, and run keelson apply. Remove it again when the kubelet.conf of these Nodes has the new endpoint.`;

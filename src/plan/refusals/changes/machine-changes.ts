@@ -6,9 +6,12 @@ import type { InventoryHost } from '../../../ports/vault.ts';
 export function machineChanges(
   before: readonly InventoryHost[],
   machines: readonly Omit<DesiredMachine, 'record'>[],
+  hasLocalBalancers = false,
 ): Finding[] {
   const known = new Map(before.map((host) => [host.name, host]));
-  const found = balancerMoves(before, machines);
+  // Local load balancers need none of these machines, so the last one may leave.
+  const mayLeave = hasLocalBalancers && machines.every(({ role }) => role !== 'load-balancer');
+  const found = mayLeave ? [] : balancerMoves(before, machines);
   for (const { id, role, address } of machines) {
     const old = known.get(id);
     if (old === undefined) continue;

@@ -87,8 +87,9 @@ const balancers = [
   { kind: 'kube-vip', path: paths.kubeVipManifest },
 ];
 
-/** Refuses to change the kind of load balancer: the old load balancer would keep running and hold the virtual IP, and keelson would no longer maintain it. */
+/** Refuses to change the kind of load balancer: the old load balancer would keep running and hold the virtual IP, and keelson would no longer maintain it. The change to a local one removes the old one at its end. */
 function balancerKind({ desired, facts }: View): Finding[] {
+  if (desired.localBalancer !== null) return [];
   const wanted = desired.loadBalancer?.kind ?? 'external';
   for (const host of desired.controlPlanes.keys()) {
     const files = factIfKnown(facts, host, 'files');
@@ -96,7 +97,7 @@ function balancerKind({ desired, facts }: View): Finding[] {
     const other = balancers.find(({ kind, path }) => kind !== wanted && isMarked(files, path));
     if (other === undefined) continue;
     const action =
-      'Restore the old value. Or first remove the old load balancer by hand: the guide load-balancers.md shows how.';
+      'Restore the old value. Or first change to loadBalancer: { kind: local }, which removes the old load balancer: the guide load-balancers.md shows how.';
     return [{ ...changed('controlPlane.loadBalancer.kind', other.kind, wanted), action }];
   }
   return [];

@@ -25,6 +25,15 @@ export const abandonedBalancer: PlanRefusal = (view) => {
   return [{ ...refusal('load-balancer.unknown-peer', message), action }];
 };
 
+/** Refuses load balancer machines in a new cluster with local load balancers. Only a cluster that comes from their virtual IP may still list them. */
+export const idleBalancers: PlanRefusal = ({ desired: { localBalancer, cluster, machines } }) =>
+  (localBalancer !== null && cluster.phase === 'new' ? machines : [])
+    .filter(({ role }) => role === 'load-balancer')
+    .map(({ id }) => ({
+      ...refusal('change.load-balancer', `${id} has the role load-balancer, which kind: local does not use`, id),
+      action: `Remove ${id} from cluster.yaml, or give it the role worker.`,
+    }));
+
 function isBalancer({ desired: { loadBalancer } }: View, on: HostId): boolean {
   return loadBalancer?.kind === 'haproxy-keepalived' && loadBalancer.hosts.some(({ host }) => host === on);
 }

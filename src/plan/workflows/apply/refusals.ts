@@ -22,7 +22,7 @@ import { removedMembers } from '../../refusals/etcd/removed-members.ts';
 import { restartFounding } from '../../refusals/etcd/restart-founding.ts';
 import { unknownMembers } from '../../refusals/etcd/unknown-members.ts';
 import { machineRemoval } from '../../refusals/machine-removal.ts';
-import { abandonedBalancer } from '../../refusals/ownership/abandoned-balancer.ts';
+import { abandonedBalancer, idleBalancers } from '../../refusals/ownership/abandoned-balancer.ts';
 import { duplicateHosts } from '../../refusals/ownership/duplicate-hosts.ts';
 import { foreignNodes } from '../../refusals/ownership/foreign-nodes.ts';
 import { ownership } from '../../refusals/ownership/ownership.ts';
@@ -68,6 +68,7 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   unknownMembers,
   unknownPeers,
   abandonedBalancer,
+  idleBalancers,
   clusterChanges,
   endpointChanges,
   adoptedSoftware,

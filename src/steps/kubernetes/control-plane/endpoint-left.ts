@@ -41,7 +41,7 @@ export const endpointResolved = defineStep({
       if (old === undefined) continue;
       throw new KeelsonError('change.endpoint', `${name} still resolves to the old virtual IP ${old} on ${on}`, {
         host: on,
-        action: `Both addresses work now. Point the name to ${view.desired.loadBalancer?.virtualIp}, wait for its TTL, and run keelson apply again. Or keep ${old}: add it to spec.controlPlane.apiServer.certSANs.`,
+        action: `Both addresses work now. Point the name to ${view.desired.loadBalancer?.virtualIp ?? 'the addresses of the control planes'}, wait for its TTL, and run keelson apply again. Or keep ${old}: add it to spec.controlPlane.apiServer.certSANs.`,
       });
     }
   },

@@ -11,7 +11,13 @@ import {
 import { liveCluster } from '../../../../state/cluster-view.ts';
 import { factIfKnown, isUp } from '../../../../state/fact.ts';
 import { endpointChange, isToMove } from '../../../../state/network/endpoint-change.ts';
-import { balancerShrinks, keptNames, retiredPlaces } from '../../../../state/network/former-endpoint.ts';
+import {
+  balancerShrinks,
+  carriersOf,
+  formerLocalBalancers,
+  keptNames,
+  retiredPlaces,
+} from '../../../../state/network/former-endpoint.ts';
 import { networkChange } from '../../../../state/network/network-change.ts';
 import { hasToJoinAgain } from '../../../../state/software/upgrade.ts';
 import { proxyRestarted, proxyServerSet } from '../../../../steps/kube-proxy/proxy-moved.ts';
@@ -25,12 +31,14 @@ import {
 import { endpointLeft, endpointResolved } from '../../../../steps/kubernetes/control-plane/endpoint-left.ts';
 import { kubeProxyConfig } from '../../../../steps/kubernetes/node/kube-proxy-config.ts';
 import { ownProxyRemoved } from '../../../../steps/kubernetes/node/own-proxy-removed.ts';
+import { balancerRemoved } from '../../../../steps/load-balancer/balancer-removed.ts';
 import { kubeVip } from '../../../../steps/load-balancer/kube-vip.ts';
 import { loadBalancer } from '../../../../steps/load-balancer/load-balancer.ts';
+import { loadBalancerLeave } from '../../../../steps/load-balancer/load-balancer-leave.ts';
 import { loadBalancerPods } from '../../../../steps/load-balancer/load-balancer-pods.ts';
 import { podNetwork } from '../../../../steps/objects/pod-network.ts';
 import { flannelAnnounced } from '../../../../steps/relocation/flannel-announced.ts';
-import type { AddStep, StepKeys } from '../../../candidate.ts';
+import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import type { PlanContext } from '../phases/prepare-hosts.ts';
 import { earlyKubeVipHosts, updateKubeVip, verifyEndpoint } from './load-balancer.ts';
 
@@ -44,7 +52,14 @@ export function changeEndpoint(context: PlanContext, first: HostId, after: StepK
   const others = earlyKubeVipHosts(view).filter((on) => on !== first);
   const carried = others.reduce((before, on) => updateKubeVip(view, [on], before, add), maintenance.issue(after));
   const answers = verifyEndpoint(view, first, carried, add);
-  const reached = nodes.map((on) => add(endpointReached, on, answers, 'a node that cannot reach it would be NotReady'));
+  const reached = nodes.map((on) =>
+    add(
+      endpointReached,
+      on,
+      [...answers, ...ownBalancer(context, on)],
+      'a node that cannot reach it would be NotReady',
+    ),
+  );
   let last = add(endpointPublished, OPERATOR, reached, 'kubeadm joins no further control plane without it');
   for (const on of nodes)
     last = add(endpointUsed, on, [last, ...ready(on)], 'the node must not depend on the old address');
@@ -105,18 +120,36 @@ export function retireEndpoint(view: View, after: StepKeys, add: AddStep): void 
   if (shrinks && balancer?.kind === 'haproxy-keepalived')
     for (const { host } of balancer.hosts)
       last = add(balancer.runs.as === 'service' ? loadBalancer : loadBalancerPods, host, [last], why, drop);
-  add(endpointChangeEnded, OPERATOR, [last], why);
+  add(endpointChangeEnded, OPERATOR, removeOldBalancer(view, last, why, add), why);
+}
+
+/** Lists the steps that remove the load balancer which a cluster has left for a local one, or its local one. Returns the keys of the last steps. */
+function removeOldBalancer(view: View, after: StepKey, why: string, add: AddStep): StepKeys {
+  if (view.desired.localBalancer === null)
+    return [after, ...formerLocalBalancers(view).map((on) => add(balancerRemoved, on, [after], why, { of: 'local' }))];
+  const hosts = balancerShrinks(view) ? carriersOf(view) : [];
+  const left = hosts.map((on) => add(loadBalancerLeave, on, [after], why));
+  return [after, ...hosts.map((on) => add(balancerRemoved, on, left, why, { of: 'virtual-ip' }))];
 }
 
 /**
  * Lists the steps that move kubelets and kube-proxy from localhost to the endpoint. `after` must include all that lets the endpoint survive the loss of a control
  * plane. Workers join afterwards, because a new one has no proxy. Returns the keys of the last steps.
  */
-export function leaveProxies({ view, add, ready }: PlanContext, after: StepKeys): StepKeys {
+export function leaveProxies(context: PlanContext, after: StepKeys): StepKeys {
+  const { view, add, ready } = context;
   if (!mayLeaveProxies(view)) return [];
   const [nodes, params] = [joinedNodes(view), { from: 'localhost' } as const];
   const reached = usesOwnProxies(view)
-    ? nodes.map((on) => add(endpointReached, on, after, 'a node that cannot reach it must keep its proxy', params))
+    ? nodes.map((on) =>
+        add(
+          endpointReached,
+          on,
+          [...after, ...ownBalancer(context, on)],
+          'a node that cannot reach it must keep its proxy',
+          params,
+        ),
+      )
     : [];
   let last = reached;
   for (const on of nodes.filter((one) => kubeletUsesProxy(view, one) || ownProxyOn(view, one) !== undefined))
@@ -130,6 +163,11 @@ export function removeProxies({ view, add }: PlanContext, after: StepKeys): void
   if (!mayLeaveProxies(view)) return;
   for (const { host } of view.desired.nodes)
     if (ownProxyOn(view, host) !== undefined) add(ownProxyRemoved, host, after, 'nothing uses it any more');
+}
+
+/** Returns the keys of the steps after which a node's local load balancer runs; none for another kind. */
+function ownBalancer({ view, ready }: PlanContext, on: HostId): StepKeys {
+  return view.desired.localBalancer === null ? [] : ready(on);
 }
 
 function joinedNodes(view: View): readonly HostId[] {

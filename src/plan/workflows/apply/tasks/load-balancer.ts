@@ -19,6 +19,7 @@ import { loadBalancerPods } from '../../../../steps/load-balancer/load-balancer-
 import { packages } from '../../../../steps/machine/packages.ts';
 import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import type { PlanContext } from '../phases/prepare-hosts.ts';
+import { dropLeavingServers, reconcileLocalBalancers } from './local-balancer.ts';
 import { balancerPackages, reachableLeavers } from './machines.ts';
 
 /**
@@ -34,7 +35,8 @@ export function installBalancer(
   add: AddStep,
 ): StepKeys {
   const { loadBalancer, endpoint } = view.desired;
-  if (endpoint === null) return [];
+  // A local load balancer is part of each node's preparation.
+  if (endpoint === null || endpoint.by === 'local') return [];
   if (loadBalancer?.kind === 'kube-vip') {
     // The endpoint is not tested yet. kube-vip takes the virtual IP only when it holds its Lease, and that needs a running API server.
     const why = 'kube-vip provides the virtual IP from the start';
@@ -86,8 +88,9 @@ export function reconcileBalancer(
   claimOf: (on: HostId) => StepKey,
   add: AddStep,
 ): StepKeys {
-  const installed = balancerPackages(view, add);
   const { desired } = view;
+  if (desired.localBalancer !== null) return reconcileLocalBalancers(view, after, add);
+  const installed = balancerPackages(view, add);
   const begin = (on: HostId): StepKeys => {
     const claimed = isKnown(view, on) ? after : [...after, claimOf(on)];
     if (desired.software.source !== 'packages' || !hasKubelet(desired, on)) return installed(on, claimed);
@@ -151,6 +154,7 @@ export function balancerLosesMachine(view: View): boolean {
  * new lists of peers and backends.
  */
 export function removeFromBalancer({ view, begin, add }: PlanContext, after: StepKeys): StepKeys {
+  if (view.desired.localBalancer !== null) return dropLeavingServers(view, after, add);
   const out = releaseVirtualIp(view, begin, after, add);
   const why = 'removed machines are no longer peers';
   const told = configureBalancers(view, (on) => [...begin(on), ...out], add, why);

@@ -37,6 +37,7 @@ import { runtimeBesidePackages } from '../../../../steps/machine/runtime-beside-
 import { bundleImages, bundlePrograms, containerRuntime, runtimePrograms } from '../../../../steps/machine/software.ts';
 import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import { writeComponentFiles } from './component-files.ts';
+import { runLocalBalancer } from './local-balancer.ts';
 
 /**
  * Returns a function that adds the step `hostRecord` for a machine. That step writes host.json, which names the machine's cluster. A second call for the same
@@ -172,7 +173,8 @@ export function prepareNode(view: View, on: HostId, begin: StepKeys, claim: Step
   );
   // On a half-upgraded node the kubelet is not started here: the old kubelet may reject the new configuration. The rest of the node's upgrade repairs it.
   const isHalfUpgraded = isUnfinished(view, on) && hasOldKubelet(view, on);
-  const named = [own, ...pinNodeName(view, on, own, add)];
+  const balanced = runLocalBalancer(view, on, software, workersBehind(view).has(on), add);
+  const named = [own, ...balanced, ...pinNodeName(view, on, own, add)];
   const started = isHalfUpgraded ? named : [add(nodeKubelet, on, named, 'kubeadm configures and starts it')];
   // In a rebuild, `joinWorkers` lists this step, because the node's flannel needs the new control plane.
   const isLater = view.desired.cluster.seed !== null && !view.desired.controlPlanes.has(on);

@@ -1,0 +1,94 @@
+import { MARK } from '../model/mark.ts';
+import { HAPROXY_BACKEND, type HaproxyServer, serverLines } from './haproxy.ts';
+
+export interface LocalHaproxy {
+  /** Each `address:port` on the node's loopback at which haproxy listens. */
+  binds: readonly string[];
+  servers: readonly HaproxyServer[];
+  /** The socket on which root can disable a server. */
+  socket: string;
+}
+
+/**
+ * Returns the configuration of a node's own haproxy, for haproxy 2.4 or newer. Its timeouts for connections are those of `haproxyConfig`.
+ *
+ * - An API server that is shutting down gets no new connections, and keeps its present ones (`L7OKC`). It asks their clients to reconnect when it stops
+ *   listening, so no request is cut off.
+ * - An API server that is not ready for any other reason, or does not answer, loses its connections after two checks. After a power cut that takes at most
+ *   3.5 s: one interval, two checks that wait a second each, and `fastinter` between them.
+ * - `balance random` spreads the nodes' first connections. In a round robin all kubelets would begin with the same API server.
+ * - `expose-fd listeners` lets haproxy 2.4 keep its listening socket through a reload. Later versions do that by themselves.
+ */
+export function localHaproxyConfig({ binds, servers, socket }: LocalHaproxy): string {
+  return `${MARK}
+global
+  log stdout format raw local0 notice
+  maxconn 2000
+  nbthread 1
+  hard-stop-after 1m
+  user haproxy
+  group haproxy
+  chroot /var/lib/haproxy
+  stats socket ${socket} mode 600 user root group root level admin expose-fd listeners
+
+defaults
+  mode tcp
+  log global
+  option dontlog-normal
+  option dontlognull
+  option srvtcpka
+  srvtcpka-idle 60s
+  option redispatch 1
+  retries 3
+  timeout queue 5s
+  timeout connect 1s
+  timeout client 30s
+  timeout server 30s
+  timeout client-fin 30s
+  timeout server-fin 30s
+  timeout tunnel 4h
+  timeout check 2s
+
+frontend control-plane-endpoint
+${binds.map((place) => `  bind ${place}\n`).join('')}  default_backend ${HAPROXY_BACKEND}
+
+backend ${HAPROXY_BACKEND}
+  balance random
+  option log-health-checks
+  option httpchk
+  http-check connect ssl
+  http-check send meth GET uri /readyz
+  http-check expect error-status L7OKC ! string "[-]shutdown failed"
+  http-check expect status 200
+  default-server check inter 1s fastinter 500ms fall 2 rise 2 verify none on-marked-down shutdown-sessions
+${serverLines(servers)}`;
+}
+
+/**
+ * Returns the unit of a node's own haproxy. It leaves haproxy.service free for the machine's other work. The kubelet depends on it, so it starts before the
+ * kubelet, stops after it, always starts again, and is protected from a lack of CPU and memory as containerd is.
+ */
+export function localHaproxyUnit(config: string): string {
+  return `${MARK}
+[Unit]
+Description=Load balancer for the Kubernetes API on this node
+After=network.target
+Before=kubelet.service
+StartLimitIntervalSec=0
+
+[Service]
+Type=notify
+ExecStart=haproxy -Ws -f ${config}
+ExecReload=haproxy -Ws -f ${config} -c -q
+ExecReload=/bin/sh -c 'kill -USR2 $MAINPID'
+KillMode=mixed
+SuccessExitStatus=143
+Restart=always
+RestartSec=500ms
+OOMScoreAdjust=-999
+CPUWeight=1000
+
+[Install]
+WantedBy=multi-user.target
+`;
+}
