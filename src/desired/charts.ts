@@ -19,6 +19,8 @@ export interface Chart {
   /** The directory or the archive on the user's computer, and the digest of its content. */
   path: string;
   sha256: string;
+  /** The path of the chart that `spec.network.cni.crds` names. */
+  crdsPath?: string;
   values: Secret;
   mask: Mask;
   /** Maps each key in the chart's values, such as `ipam.mode`, to a digest of its value. */
@@ -27,7 +29,7 @@ export interface Chart {
   digest: string;
   /** The objects that helm installs and keeps. */
   manifests: readonly KubeManifest[];
-  /** The objects in the chart's `crds` directories, which helm would never upgrade. */
+  /** The objects in the chart's `crds` directories, which helm would never upgrade, and the CRDs of its chart of CRDs. */
   crds: readonly KubeManifest[];
   hooks: readonly KubeManifest[];
   /** The APIs without which the chart does not render, such as `monitoring.coreos.com/v1`. */
@@ -40,7 +42,8 @@ export interface Chart {
 export interface HelmRelease {
   /** `namespace/name`. */
   id: string;
-  entry: ChartEntry;
+  /** `crds` is a second chart, with the CRDs of the first. */
+  entry: ChartEntry & { crds?: string };
   /** The entry's place in cluster.yaml. */
   field: Path;
   isPodNetwork: boolean;
@@ -52,21 +55,33 @@ export function releaseId({ namespace, name }: ChartEntry): string {
   return `${namespace}/${name}`;
 }
 
+/** Returns the charts of a release as cluster.yaml names them, each with its path on this computer if it has been read. */
+export function chartsOf({
+  entry,
+  chart,
+}: HelmRelease): readonly { chart: string; repo?: string | undefined; path?: string | undefined }[] {
+  const { repo, crds } = entry;
+  return [
+    { chart: entry.chart, repo, path: chart?.path },
+    ...(crds === undefined ? [] : [{ chart: crds, repo, path: chart?.crdsPath }]),
+  ];
+}
+
 /** Returns the Helm releases: first the pod network's, then those of the add-ons. `charts` maps each release id to its chart. */
 export function releasesOf(
   { spec }: ClusterConfig,
   charts: Readonly<Record<string, Chart>> = {},
 ): readonly HelmRelease[] {
-  const releaseOf = (entry: ChartEntry, field: Path, isPodNetwork = false): HelmRelease => {
+  const releaseOf = (entry: HelmRelease['entry'], field: Path, isPodNetwork = false): HelmRelease => {
     const chart = charts[releaseId(entry)];
     return { id: releaseId(entry), entry, field, isPodNetwork, ...(chart === undefined ? {} : { chart }) };
   };
-  const { kind, chart = '', name = '', namespace = '', repo, version, values } = spec.network.cni;
+  const { kind, chart = '', name = '', namespace = '', repo, version, values, crds } = spec.network.cni;
   return [
     ...(kind === 'chart'
       ? [
           releaseOf(
-            { chart, name, namespace, version, values, ...(repo && { repo }) },
+            { chart, name, namespace, version, values, ...(repo && { repo }), ...(crds && { crds }) },
             ['spec', 'network', 'cni'],
             true,
           ),

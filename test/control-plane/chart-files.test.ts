@@ -201,6 +201,51 @@ it('takes the named version from a repository, once', async () => {
   expect(asked).toEqual(['/charts/index.yaml', '/charts/web-1.2.0.tgz']);
 });
 
+const CRD =
+  'apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nmetadata: { name: pools.example.com }\n';
+const withCrds = (fields: string, software?: string) =>
+  clusterYaml(`network: { cni: { kind: chart, name: web, namespace: web, ${fields} } }`, software);
+
+it('takes only the CRDs of a pod network’s second chart, and a change of them is a change of the release', async () => {
+  write('kinds/Chart.yaml', 'apiVersion: v2\nname: kinds\nversion: 1.2.0\n');
+  const chart = async (text: string) => {
+    write('kinds/templates/all.yaml', `${text}---\napiVersion: v1\nkind: ConfigMap\nmetadata: { name: other }\n`);
+    await using context = await openContext(withCrds('chart: ./web, crds: ./kinds, version: 1.2.0'));
+    return context.subject.files?.charts?.['web/web'];
+  };
+  const first = await chart(CRD);
+  expect(first?.crds.map(({ object }) => object.metadata.name)).toEqual(['pools.example.com']);
+  expect((await chart(`${CRD}spec: {}\n`))?.digest).not.toBe(first?.digest);
+});
+
+it.each([
+  ['chart: ./web, crds: ./web', /cluster\.yaml:8:\d+: spec\.network\.cni\.crds: has no CRDs/],
+  ['chart: ./web, crds: ./missing', /cluster\.yaml:8:\d+: spec\.network\.cni\.crds: .*missing/],
+  ['chart: ./web, crds: ./kinds, version: 1.2.0', /is not the version of \.\/kinds, which is 1\.1\.0/],
+  ['chart: ./web, crds: "oci://127.0.0.1/kinds"', /spec\.network\.cni\.crds: has no version/],
+])('refuses %s', async (fields, message) => {
+  write('kinds/Chart.yaml', 'apiVersion: v2\nname: kinds\nversion: 1.1.0\n');
+  expect(await problem(withCrds(fields))).toMatch(message);
+});
+
+it('puts a chart of CRDs into a bundle too', async () => {
+  write('kinds/Chart.yaml', 'apiVersion: v2\nname: kinds\nversion: 1.2.0\n');
+  write('kinds/templates/all.yaml', CRD);
+  await run(['helm', 'package', 'web', 'kinds'], { cwd: folder });
+  await run(['helm', 'repo', 'index', '.'], { cwd: folder });
+  const server = createServer(({ url = '' }, response) => response.end(readFileSync(join(folder, basename(url)))));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const repo = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const options = withCrds(
+    `repo: "${repo}", chart: web, crds: kinds, version: 1.2.0`,
+    'source: bundle, bundle: ./bundle',
+  );
+  const { charts } = await addonNeeds(options).finally(() => server.close());
+  await addCharts(join(folder, 'bundle'), charts);
+  rmSync(join(folder, 'cache'), { recursive: true });
+  expect([charts.length, await problem(options)]).toEqual([2, 'valid']);
+});
+
 it('takes a chart from its server once, and a bundle takes it along with its images', async () => {
   await run(['helm', 'package', 'web'], { cwd: folder });
   let requests = 0;

@@ -42,10 +42,15 @@ export const Network = z
           .default([])
           .meta({
             description:
-              'Files with Kubernetes manifests, relative to this file; namespaces and new kinds in them are applied first. Needed with `kind: manifest`. With `kind: chart` they are applied before the chart, as Calico’s CRDs must be.',
+              'Files with Kubernetes manifests, relative to this file; namespaces and new kinds in them are applied first. Needed with `kind: manifest`. With `kind: chart` they are applied before the chart.',
             examples: [['./cni/calico.yaml']],
           }),
         ...ChartEntry.partial().shape,
+        crds: ChartEntry.shape.chart.optional().meta({
+          description:
+            'A second chart that has the CRDs of `chart`, as Calico publishes them. It is written like `chart`, and has the same `repo` and `version`. keelson applies only its CRDs, before each installation and upgrade.',
+          examples: ['projectcalico.org.v3'],
+        }),
         image: imageReference.optional().meta({
           description:
             'Image of flannel. `keelson init` writes the current version, and only you change it. Its VXLAN is UDP port 8472.',

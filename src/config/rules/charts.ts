@@ -11,7 +11,7 @@ export const cniChart: ConfigRule = ({ spec }) => {
   // If the schema has refused the value of `cni` or `cni.kind`, that value is undefined here. The schema reports the error, so this rule adds none.
   if (cni === undefined || ('kind' in cni && cni.kind === undefined)) return [];
   if (cni.kind !== 'chart')
-    return Object.keys(ChartEntry.shape)
+    return [...Object.keys(ChartEntry.shape), 'crds']
       .filter((field) => field in cni)
       .slice(0, 1)
       .map((field) => ({
@@ -37,8 +37,12 @@ export const charts: ConfigRule = ({ spec }) => {
   return entries.flatMap(({ entry, path, code }): FieldProblem[] => {
     if (typeof entry !== 'object' || !('chart' in entry)) return [];
     const at = (field: string): Path => [...path, field];
-    if (entry.chart?.startsWith('oci://') === true && !('version' in entry))
-      return [{ code, path: at('chart'), message: 'has no version', action: 'add one, such as version: 1.20.5' }];
+    const [inRegistry] =
+      Object.entries({ chart: entry.chart, crds: 'crds' in entry ? entry.crds : undefined }).find(([, address]) =>
+        address?.startsWith('oci://'),
+      ) ?? [];
+    if (inRegistry !== undefined && !('version' in entry))
+      return [{ code, path: at(inRegistry), message: 'has no version', action: 'add one, such as version: 1.20.5' }];
     if (entry.name === undefined || entry.namespace === undefined) return [];
     const release = `${entry.namespace}/${entry.name}`;
     if (releases.has(release))

@@ -4,7 +4,7 @@ import { addonEntries } from '../../config/fields/addons.ts';
 import { isRemoteChart } from '../../config/fields/chart.ts';
 import { addonManifests } from '../../desired/addons.ts';
 import { CHARTS } from '../../desired/bundle.ts';
-import { releasesOf } from '../../desired/charts.ts';
+import { chartsOf, releasesOf } from '../../desired/charts.ts';
 import { imagesIn } from '../../desired/images.ts';
 import { type OpenOptions, readConfig } from '../open/context.ts';
 import { readForPlans } from '../open/operator-files.ts';
@@ -40,7 +40,7 @@ export async function addonNeeds(options: Pick<OpenOptions, 'file' | 'text'>): P
         ...hooks,
       ]),
     ),
-    charts: releases.flatMap(({ entry, chart }) => (chart !== undefined && isRemoteChart(entry) ? [chart.path] : [])),
+    charts: releases.flatMap(chartsOf).flatMap((one) => (isRemoteChart(one) ? (one.path ?? []) : [])),
   };
 }
 

@@ -1,5 +1,5 @@
 import { parse } from 'yaml';
-import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
+import { identityOf, type KubeManifest } from '../../config/fields/kube-manifests.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import type { FieldProblem } from '../../config/yaml/issues.ts';
 import { maskOf } from '../../desired/chart-mask.ts';
@@ -51,54 +51,96 @@ export async function readCharts(
   return { charts, problems };
 }
 
-async function readChart(
+type Failure = FieldProblem | { unread: FieldProblem };
+
+function problemOf(release: HelmRelease, field: string, message: string, action: string): FieldProblem {
+  return {
+    code: release.isPodNetwork ? 'config.cni' : 'config.addon',
+    path: [...release.field, field],
+    message,
+    action,
+  };
+}
+
+/** A chart on this computer. */
+interface Found {
+  path: string;
+  sha256: string;
+  name: string;
+  version: string;
+}
+
+/** Fetches the chart that a field of the release names, and checks its version. */
+async function findChart(
   release: HelmRelease,
+  field: 'chart' | 'crds',
   config: ClusterConfig,
   folder: string,
-): Promise<Chart | FieldProblem | { unread: FieldProblem }> {
-  const { entry } = release;
-  const code = release.isPodNetwork ? 'config.cni' : 'config.addon';
-  const problem = (field: string, message: string, action: string): FieldProblem => {
-    return { code, path: [...release.field, field], message, action };
-  };
-  const unread = (...given: Parameters<typeof problem>) => ({ unread: problem(...given) });
+): Promise<Found | Failure> {
+  const entry = { ...release.entry, chart: release.entry[field] ?? '' };
+  const problem = (message: string, action: string) => problemOf(release, field, message, action);
   if (entry.repo !== undefined && !/^\w[\w.-]*$/.test(entry.chart))
     return problem(
-      'chart',
       'is no name of a chart in a repository',
       'write the name alone, such as cert-manager, or remove repo',
     );
   if (entry.repo !== undefined && entry.version === undefined)
-    return problem('chart', 'has no version', 'add one, such as version: 1.20.5');
-  const values = await readValues(entry.values, folder);
-  if ('unread' in values) return unread('values', values.unread, values.action);
+    return problem('has no version', 'add one, such as version: 1.20.5');
   const path = await locateChart(entry, config, folder);
-  if (typeof path !== 'string')
-    return unread(
-      'chart',
-      `helm cannot fetch it: ${sanitizedLine(path.message)}`,
-      'check the address and the version, and run helm registry login if the registry needs it',
-    );
+  if (typeof path !== 'string') {
+    const action = 'check the address and the version, and run helm registry login if the registry needs it';
+    return { unread: problem(`helm cannot fetch it: ${sanitizedLine(path.message)}`, action) };
+  }
   const sha256 = await digestTree(path).catch((error: unknown) => ({ error }));
-  if (typeof sha256 !== 'string')
-    return unread(
-      'chart',
-      cannotRead(entry.chart, sha256.error),
-      'correct the path; for a chart of a repository, write { repo: URL, chart: NAME, version: VERSION }',
-    );
-  const [shown, rendered] = await Promise.all([
-    runHelm(['show', 'chart', path]),
-    render(release, path, values, config.spec.kubernetesVersion),
-  ]);
+  if (typeof sha256 !== 'string') {
+    const action = 'correct the path; for a chart of a repository, write { repo: URL, chart: NAME, version: VERSION }';
+    return { unread: problem(cannotRead(entry.chart, sha256.error), action) };
+  }
+  const shown = await runHelm(['show', 'chart', path]);
   if (shown.is === 'failed')
-    return problem(
-      'chart',
-      `is no chart: ${sanitizedLine(shown.message)}`,
-      'name a chart’s directory or its .tgz file',
-    );
+    return problem(`is no chart: ${sanitizedLine(shown.message)}`, 'name a chart’s directory or its .tgz file');
   const { name, version } = parse(shown.stdout, { schema: 'failsafe' }) as { name: string; version: string };
   if (entry.version !== undefined && entry.version.replace(/^v/, '') !== version.replace(/^v/, ''))
-    return problem('version', `is not the version of ${entry.chart}, which is ${version}`, 'correct or remove it');
+    return problemOf(
+      release,
+      'version',
+      `is not the version of ${entry.chart}, which is ${version}`,
+      'correct or remove it',
+    );
+  return { path, sha256, name, version };
+}
+
+/** Reads the release's chart of CRDs, and keeps only the CRDs. Returns null if the release has none. */
+async function readCrdChart(
+  release: HelmRelease,
+  config: ClusterConfig,
+  folder: string,
+): Promise<(Found & { crds: readonly KubeManifest[] }) | Failure | null> {
+  if (release.entry.crds === undefined) return null;
+  const found = await findChart(release, 'crds', config, folder);
+  if (!('sha256' in found)) return found;
+  const rendered = await runHelm(templateArgs(release, found.path, config.spec.kubernetesVersion));
+  const action = 'name the chart that has the CRDs, or remove this line';
+  if (rendered.is === 'failed')
+    return problemOf(release, 'crds', `helm cannot render it: ${sanitizedLine(rendered.message)}`, action);
+  const crds = renderedManifests(rendered.stdout, release.entry.namespace).filter(
+    ({ object }) => object.kind === 'CustomResourceDefinition',
+  );
+  return crds.length === 0 ? problemOf(release, 'crds', 'has no CRDs', action) : { ...found, crds };
+}
+
+async function readChart(release: HelmRelease, config: ClusterConfig, folder: string): Promise<Chart | Failure> {
+  const { entry } = release;
+  const values = await readValues(entry.values, folder);
+  if ('unread' in values) return { unread: problemOf(release, 'values', values.unread, values.action) };
+  const found = await findChart(release, 'chart', config, folder);
+  if (!('sha256' in found)) return found;
+  const { path, sha256, name, version } = found;
+  const [rendered, second] = await Promise.all([
+    render(release, path, values, config.spec.kubernetesVersion),
+    readCrdChart(release, config, folder),
+  ]);
+  if (second !== null && !('sha256' in second)) return second;
   const title = `${name} ${version}`;
   const documents = values.documents.map(({ value }) => value);
   const mask = maskOf(documents);
@@ -116,17 +158,34 @@ async function readChart(
     title,
     path,
     sha256,
+    ...(second && { crdsPath: second.path }),
     values: values.text,
     mask,
     settings: new Map(documents.flatMap((value) => settingsOf(value))),
     // Shortened, because the digest is stored in a label, whose value is limited to 63 characters.
-    digest: digestOf([sha256, documents]).slice(-32),
+    digest: digestOf([sha256, documents, ...(second === null ? [] : [second.sha256])]).slice(-32),
     manifests: all.manifests ?? [],
-    crds: all.crds ?? [],
+    crds: uniqueCrds([...(all.crds ?? []), ...(second?.crds ?? [])]),
     hooks: all.hooks ?? [],
     neededApis: rendered.neededApis,
     repeatedKeys: values.repeatedKeys,
   };
+}
+
+/** Keeps the last of several definitions of one object. */
+function uniqueCrds(crds: readonly KubeManifest[]): readonly KubeManifest[] {
+  return [...new Map(crds.map((one) => [identityOf(one.object), one])).values()];
+}
+
+function templateArgs({ entry }: HelmRelease, path: string, version: string): string[] {
+  return [
+    'template',
+    entry.name,
+    path,
+    `--namespace=${entry.namespace}`,
+    `--kube-version=${version}`,
+    '--include-crds',
+  ];
 }
 
 function partOf({ object, where }: KubeManifest): 'manifests' | 'crds' | 'hooks' {
@@ -139,19 +198,12 @@ function partOf({ object, where }: KubeManifest): 'manifests' | 'crds' | 'hooks'
  * the API, so the chart is rendered again with the API in `--api-versions`.
  */
 async function render(
-  { entry }: HelmRelease,
+  release: HelmRelease,
   path: string,
   values: ChartValues,
   version: string,
 ): Promise<HelmResult & { neededApis: readonly string[] }> {
-  const args = [
-    'template',
-    entry.name,
-    path,
-    `--namespace=${entry.namespace}`,
-    `--kube-version=${version}`,
-    '--include-crds',
-  ];
+  const args = templateArgs(release, path, version);
   const neededApis: string[] = [];
   for (;;) {
     const result = await runHelm([...args, ...neededApis.map((api) => `--api-versions=${api}`)], {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { addonEntries, isAddonName } from '../../config/fields/addons.ts';
 import { isRemoteChart } from '../../config/fields/chart.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
-import { releasesOf } from '../../desired/charts.ts';
+import { chartsOf, releasesOf } from '../../desired/charts.ts';
 import type { NamedFiles } from '../../desired/operator-files.ts';
 import { Secret } from '../../model/secret.ts';
 import { resolvePath } from './paths.ts';
@@ -27,9 +27,10 @@ export function namedPaths(config: ClusterConfig): Record<'plain' | 'secret', re
       ...[spec.pki.kubernetesCa, spec.pki.frontProxyCa].map((ca) => ca?.certificate),
       ...Object.values(spec.controlPlane?.files ?? {}),
       ...addonEntries(spec.addons).filter((entry) => !isAddonName(entry)),
-      ...releasesOf(config).flatMap(({ entry }) =>
-        isRemoteChart(entry) ? [entry.values] : [entry.chart, entry.values],
-      ),
+      ...releasesOf(config).flatMap((release) => [
+        ...chartsOf(release).flatMap((one) => (isRemoteChart(one) ? [] : one.chart)),
+        release.entry.values,
+      ]),
     ]),
   };
 }
