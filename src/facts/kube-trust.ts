@@ -95,7 +95,7 @@ export async function readOldTokens(kube: KubeApi, call: KubeCall, signer: strin
 /**
  * Reads which CAs the cluster's ConfigMaps contain, and which Secrets have old ServiceAccount tokens. Returns null if any read fails. `own` holds the objects
  * of kubeadm, the pod network and the add-ons. The result lists the DaemonSets and Deployments among them as `workloads`, and those of a pod
- * network that the user has installed.
+ * network that the user or an operator has installed.
  */
 export async function readTrust(
   desired: Desired,
@@ -107,7 +107,8 @@ export async function readTrust(
     readPodTrust(kube, call),
     kube.get(call, EXTENSION_TRUST),
     rotates(desired, 'service-account') ? readOldTokens(kube, call, signerOf(desired, 'service-account')) : [],
-    desired.podNetwork.isInstalled ? [] : readNetworkDaemonSets(kube, call),
+    // A chart may install only an operator, which then creates the DaemonSets, as Calico's does.
+    ['chart', 'none'].includes(desired.config.spec.network.cni.kind) ? readNetworkDaemonSets(kube, call) : [],
   ]);
   if (ofPods === null || oldTokens === null || ofNetwork === null || extensions.is === 'refused') return null;
   const isOwn = ({ kind, metadata: { namespace, name } }: KubeObject): boolean =>
