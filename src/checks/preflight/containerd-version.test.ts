@@ -1,4 +1,7 @@
 import { expect, it } from 'vitest';
+import { componentVersions } from '../../model/components.ts';
+import { minors, OLDEST_MINOR } from '../../model/kubernetes/minors.ts';
+import { minorOf, withoutCandidate } from '../../model/version.ts';
 import { CLUSTER_HOSTS, STACKED } from '../../testing/views/nodes.ts';
 import { scene } from '../../testing/views/scene.ts';
 import { containerdVersion } from './containerd-version.ts';
@@ -6,11 +9,15 @@ import { containerdVersion } from './containerd-version.ts';
 const software = { source: 'packages', repository: { url: 'https://packages.example/', signingKey: '' } } as const;
 
 /** Returns the findings for a new worker, whose package manager has printed `install` in the trial. */
-function found(kubernetesVersion: string, install: string): string[] {
+function findings(kubernetesVersion: string, install: string) {
   const packages = { names: ['containerd'], exitCode: 0, refresh: '', install };
   const bare = { facts: { all: { tools: new Map() } }, preflight: { 'worker-0': { packages } } };
   const input = scene({ hosts: CLUSTER_HOSTS, spec: STACKED, kubernetesVersion, software, ...bare });
-  return containerdVersion.judge(input).map(({ severity, message }) => `${severity}: ${message}`);
+  return containerdVersion.judge(input);
+}
+
+function found(kubernetesVersion: string, install: string): string[] {
+  return findings(kubernetesVersion, install).map(({ severity, message }) => `${severity}: ${message}`);
 }
 
 function apt(version: string, name = 'containerd'): string {
@@ -46,6 +53,18 @@ it.each([
   const severities = (version: string) => found(kubernetes, apt(`${version}-1`)).map((line) => line.split(':')[0]);
   expect(supported.flatMap(severities)).toEqual([]);
   expect(others.flatMap(severities)).toEqual(others.map(() => 'warning'));
+});
+
+it('says what to run and what to write', () => {
+  expect(findings('v1.37.3', apt('1.7.24~ds1-6'))[0]?.action).toMatch(
+    /^Run keelson bundle create --out \.\/containerd .* set spec\.software\.containerdFrom to \.\/containerd\./,
+  );
+});
+
+it.each(
+  minors.filter(({ release }) => minorOf(release) >= OLDEST_MINOR).map(({ release }) => withoutCandidate(release)),
+)('accepts the containerd of a new bundle with %s', (release) => {
+  expect(found(release, apt(`${componentVersions.containerd.slice(1)}-1`))).toEqual([]);
 });
 
 it('says nothing if the trial names no version', () => {

@@ -1,6 +1,7 @@
 import { bundleIn, programOf } from '../../desired/bundle.ts';
 import { advisedContainerd, OLDEST_CONTAINERD } from '../../desired/kubernetes-versions.ts';
 import type { View } from '../../facts/types.ts';
+import { componentVersions } from '../../model/components.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, isSameMinor } from '../../model/version.ts';
@@ -8,13 +9,18 @@ import { keepsRuntime } from '../../state/adoption/adopted-software.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { versionChangeOf } from '../../state/software/upgrade.ts';
 import { joinWords, sanitizedLine } from '../text.ts';
+import { ARCHITECTURES } from './platform.ts';
 import { ofEachKubelet } from './types.ts';
 
-const ADVICE = {
-  bundle: 'Make the bundle again with a newer containerd: keelson bundle create.',
-  packages: 'Make a bundle with keelson bundle create, and name it in spec.software.containerdFrom.',
-  preinstalled: 'Install a newer containerd on the machine.',
-};
+/** Returns the advice for each source of software. `architecture` is that of `uname -m`. */
+function adviceFor(architecture = '') {
+  const create = `keelson bundle create${ARCHITECTURES[architecture] === 'arm64' ? ' --arch arm64' : ''}`;
+  return {
+    bundle: `Make the bundle again with a newer containerd: ${create}.`,
+    packages: `Run ${create} --out ./containerd in the directory of cluster.yaml, and set spec.software.containerdFrom to ./containerd. apply then installs containerd ${componentVersions.containerd}.`,
+    preinstalled: 'Install a newer containerd on the machine.',
+  };
+}
 
 /** Matches apt's `Inst containerd (1.7.24~ds1-6 …)`, and the row ` containerd.io x86_64 1.7.27-3.1.el9` of dnf's table. A version may have an epoch. */
 const OFFERED = /^(?:Inst)? containerd(?:\.io)?\s+(?:\S+\s+)?\(?(?:\d+:)?(\d+\.\d+\.\d+)/m;
@@ -55,7 +61,9 @@ export function oldContainerd(view: View, host: HostId, offered?: string): reado
     ? `its project supports only ${supported} with Kubernetes ${kubernetesVersion}`
     : `the kubelet of ${kubernetesVersion} needs ${OLDEST_CONTAINERD} or later`;
   const has = present === undefined ? `${host} would get containerd` : `containerd on ${host} is`;
-  const action = ADVICE[bundle === undefined ? software.source : 'bundle'];
+  const action = adviceFor(factIfKnown(view.facts, host, 'machine')?.architecture)[
+    bundle === undefined ? software.source : 'bundle'
+  ];
   return [
     finding('check.runtime', starts ? 'warning' : 'error', `${has} ${sanitizedLine(version)}, and ${why}`, {
       host,

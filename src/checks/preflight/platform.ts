@@ -24,7 +24,7 @@ export const systemd = ofEachHost('check.systemd', ({ id, facts }, say) => [
 ]);
 
 /** Maps the architectures of `uname -m` to Go's names. */
-const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
+export const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
 
 export const architecture = ofEachHost('check.architecture', ({ id, view, facts }, say) => {
   if (facts.machine === undefined) return [];
