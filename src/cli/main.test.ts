@@ -224,7 +224,7 @@ describe('questions', () => {
       'Workers:': ['cp-0=10.0.0.4', 'worker-0=10.0.0.3', 'worker-0=10.0.0.4'],
       Virtual: ['10.0.0', '10.0.0.2', ''],
       'Name and port': ['', 'not an endpoint', '10.0.0.1:6443', 'api.example.com:6443'],
-      Pod: ['calico', 'cilium'],
+      Pod: ['weave', 'cilium'],
       SSH: ['-x', 'root'],
       Where: ['floppy', 'packages'],
     };
@@ -319,6 +319,21 @@ describe('init', () => {
       expect(readFileSync(join(own, 'cilium.yaml'), 'utf8')).toContain(
         'k8sServiceHost: "10.0.0.1"\nk8sServicePort: 6443',
       );
+    }
+  });
+  it.each([
+    ['v1.35.2', 'crd.projectcalico.org.v1'],
+    ['v1.36.3', 'projectcalico.org.v3'],
+  ])('writes Calico’s chart with the CRDs that work on %s, and its values', async (version, crds) => {
+    const own = mkdtempSync(join(folder, 'network-'));
+    const flags = [...cluster, '--pod-network', 'calico', '--kubernetes-version', version];
+    for (const form of [[], ['--full', '--force']]) {
+      const { out } = await run(['init', '-f', join(own, 'cluster.yaml'), ...flags, ...form]);
+      expect(out).toMatch(/Calico needs helm.*to the bundle with --image/s);
+      const text = readFileSync(join(own, 'cluster.yaml'), 'utf8');
+      expect(text).toMatch(new RegExp(`^ +crds: ${crds}$`, 'm'));
+      expect(text).not.toMatch(/^ +withoutKubeProxy/m);
+      expect(readFileSync(join(own, 'calico.yaml'), 'utf8')).toContain('{cidr: 10.244.0.0/16, encapsulation: VXLAN');
     }
   });
   it('makes a file for a cluster', async () => {

@@ -1,9 +1,9 @@
 import { newFlannel } from '../model/components.ts';
 import { urlHost } from '../model/ip.ts';
-import { CILIUM } from './cilium.ts';
 import { addressFamily } from './fields/address.ts';
 import { ipv6Networks } from './fields/network.ts';
 import { clusterJsonSchema, type JsonSchema } from './json-schema.ts';
+import { chartNetwork, type PodNetworkName } from './pod-networks.ts';
 import { ofControlPlanes } from './rules/topology.ts';
 import { API_VERSION, defaults, type Role } from './schema.ts';
 import { fieldLines, type Given, valueLines, wrapped } from './yaml/commented.ts';
@@ -30,7 +30,7 @@ export interface ClusterAnswers {
   /** flannel's image. By default the current one. */
   flannelImage?: string | undefined;
   /** By default flannel. Cilium replaces kube-proxy. */
-  podNetwork?: 'flannel' | 'cilium';
+  podNetwork?: PodNetworkName;
   /** Whether the file also lists all remaining fields, commented out. */
   full?: boolean;
 }
@@ -46,13 +46,26 @@ const NEXT = {
   withNodes: ['encryption: { resources: [secrets] }', 'audit: { space: 5Gi }', 'addons: [metrics-server]'],
 };
 
+/** The comments of the short template, by the line that they explain. */
+const REMARKS = new Map([
+  [
+    'source: packages',
+    ['If the distribution has too old a containerd, as Debian has, keelson check says what to add here.'],
+  ],
+]);
+
+function withRemarks(line: string): string[] {
+  const indent = line.slice(0, line.length - line.trimStart().length);
+  return [...(REMARKS.get(line.trim()) ?? []).map((text) => `${indent}# ${text}`), line];
+}
+
 function shortLines(answers: ClusterAnswers): string[] {
   const next = [...NEXT.always, ...(isEtcdAlone(answers) ? [] : NEXT.withNodes)];
   const { pki, ...spec } = givenSpec(answers);
   return [
     '# Next: keelson hosts trust, keelson check, keelson apply. keelson explain spec lists all fields.',
     ...valueLines({ apiVersion: API_VERSION, kind: 'Cluster', metadata: { name: answers.name } }, ''),
-    ...valueLines({ spec }, ''),
+    ...valueLines({ spec }, '').flatMap(withRemarks),
     `  pki: ${flow(pki)}`,
     '  # Most clusters need these next. Remove a # to set the field.',
     ...next.map((line) => `  #${line}`),
@@ -80,10 +93,12 @@ function fullLines(answers: ClusterAnswers): string[] {
 
 function givenSpec(answers: ClusterAnswers): Given {
   const { user, sshPort, identityFile, proxyJump, source, hosts } = answers;
-  const hasCilium = answers.podNetwork === 'cilium';
+  const chart = chartNetwork(answers.podNetwork);
+  const hasProxy = chart?.replacesProxy !== true;
   const network = {
     ...(addressFamily(hosts[0]?.address ?? '') === 'IPv6' ? ipv6Networks : {}),
-    ...(hasCilium ? { withoutKubeProxy: true, cni: CILIUM } : { cni: flannelFor(source, answers.flannelImage) }),
+    ...(hasProxy ? {} : { withoutKubeProxy: true }),
+    cni: chart?.cni(answers.kubernetesVersion) ?? flannelFor(source, answers.flannelImage),
   };
   return {
     kubernetesVersion: answers.kubernetesVersion,
@@ -91,7 +106,7 @@ function givenSpec(answers: ClusterAnswers): Given {
     software: defined({ source, bundle: source === 'bundle' ? (answers.bundle ?? './bundle') : undefined }),
     etcd: { topology: answers.topology, ...(isEtcdAlone(answers) ? { extraArgs: [COMPACTION] } : {}) },
     // kube-proxy's mode is written explicitly, because Kubernetes will change the default, and a cluster's mode should change only on purpose.
-    ...(isEtcdAlone(answers) || hasCilium ? {} : { kubeProxy: { mode: 'iptables' } }),
+    ...(isEtcdAlone(answers) || !hasProxy ? {} : { kubeProxy: { mode: 'iptables' } }),
     ...(isEtcdAlone(answers) ? {} : { hardening: 'cis' }),
     ...(endpointFor(answers) === undefined ? {} : { controlPlane: controlPlaneOf(answers) }),
     ...(isEtcdAlone(answers) ? {} : { network }),
@@ -176,7 +191,7 @@ function omitted(spec: JsonSchema, answers: ClusterAnswers): JsonSchema {
 const ONLY_WITH_OTHERS = [
   'spec.allowUntestedVersion',
   'spec.controlPlane.featureGates',
-  ...['manifests', 'chart', 'repo', 'version', 'name', 'namespace', 'values'].map(
+  ...['manifests', 'chart', 'crds', 'repo', 'version', 'name', 'namespace', 'values'].map(
     (field) => `spec.network.cni.${field}`,
   ),
   'spec.network.withoutKubeProxy',

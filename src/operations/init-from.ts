@@ -71,7 +71,7 @@ export async function importCluster(file: string, flags: ImportFlags): Promise<I
   );
   const given = draft.hosts.map((_, n) => wordOf(draft.proposalAt(['spec', 'hosts', n, 'address'])?.value));
   const found = await lookedUp(given.map((name) => ({ name, address: name })));
-  const { text, config, cilium } = finish(draft, new Map(found.map(({ name, address }) => [name, address])));
+  const { text, config, values } = finish(draft, new Map(found.map(({ name, address }) => [name, address])));
   const owner = endpointOwner(config);
   if (owner !== null)
     throw new KeelsonError(
@@ -106,7 +106,7 @@ export async function importCluster(file: string, flags: ImportFlags): Promise<I
       ...new Map(left.map((one) => [JSON.stringify([one.file, one.line, one.setting]), one])).values(),
     ].sort((a, b) => rank(a) - rank(b) || a.file.localeCompare(b.file) || a.line - b.line),
     notes: [NEW_CLUSTER, `What the file does not set may have another default than in ${format}.`, ...draft.notes],
-    podNetwork: podNetworkOf(config, cilium),
+    podNetwork: podNetworkOf(config, values),
   };
 }
 

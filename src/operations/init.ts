@@ -1,9 +1,9 @@
 import { access } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
-import { CILIUM, ciliumValues } from '../config/cilium.ts';
 import { type EtcdClusterAnswers, etcdClusterTemplate } from '../config/etcd-cluster/template.ts';
 import { parseEtcdCluster, parseNewConfig } from '../config/parse.ts';
+import { CHART_NETWORKS } from '../config/pod-networks.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import { type ClusterAnswers, clusterTemplate, endpointFor } from '../config/template.ts';
 import { type ConfigProblem, configInvalid } from '../config/yaml/problem.ts';
@@ -67,30 +67,34 @@ export async function flannelIn(bundle: string | undefined, file: string): Promi
 }
 
 export interface PodNetworkNotes {
-  /** The Helm values file for Cilium. It must be written beside the new cluster.yaml. */
+  /** The values of the pod network's chart. It must be written beside the new cluster.yaml. */
   values?: { name: string; text: string };
   notes: readonly string[];
 }
 
-/** Returns the notes for the user about the pod network in a new cluster.yaml. For Cilium, also returns the Helm values file. */
+/** Returns the notes for the user about the pod network in a new cluster.yaml. For a chart, also returns its file of values. */
 export function podNetworkNotes(text: string): PodNetworkNotes {
   const parsed = parseNewConfig(text, 'cluster.yaml');
   if (!parsed.ok || parsed.config.spec.hosts.every(({ roles }) => roles.includes('etcd'))) return { notes: [] };
   return podNetworkOf(parsed.config);
 }
 
-/** Like {@link podNetworkNotes}. `imported` has further values for Cilium. */
+/** Like {@link podNetworkNotes}. `imported` has further values for the chart. */
 export function podNetworkOf(config: ClusterConfig, imported?: Fields): PodNetworkNotes {
   const { kind, chart } = config.spec.network.cni;
   if (kind === 'flannel')
     return {
       notes: [
-        'The pod network is flannel. It ignores NetworkPolicies, and replacing it later means an outage; --pod-network cilium chooses Cilium.',
+        'The pod network is flannel. It ignores NetworkPolicies, and replacing it later means an outage; --pod-network chooses cilium or calico.',
       ],
     };
-  if (chart !== CILIUM.chart) return { notes: [] };
-  const values = { name: CILIUM.values, text: ciliumValues(config, controlPlaneEndpoint(config), imported) };
-  return { values, notes: ['Cilium needs helm on this computer.'] };
+  const network = Object.values(CHART_NETWORKS).find(({ entry }) => entry.chart === chart);
+  if (network === undefined) return { notes: [] };
+  const { title, entry, hidesImages } = network;
+  const values = { name: entry.values, text: network.values(config, controlPlaneEndpoint(config), imported) };
+  const ofBundle = `${title}’s operator chooses its images later: the nodes pull them, unless you add each to the bundle with --image.`;
+  const notes = hidesImages && config.spec.software.source === 'bundle' ? [ofBundle] : [];
+  return { values, notes: [`${title} needs helm on this computer.`, ...notes] };
 }
 
 /** Returns an etcd.yaml for an etcd on Kubernetes. Throws `config.*` when the answers do not describe a valid one. */

@@ -4,7 +4,17 @@ import type { ClusterAnswers, EtcdClusterAnswers } from '../../operations/init.t
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
 import { imported, importLines } from '../init/from.ts';
-import { checkBundle, checkVirtualIp, entrance, type Given, hostsOf, source, topologyOf, word } from '../init/given.ts';
+import {
+  checkBundle,
+  checkVirtualIp,
+  entrance,
+  type Given,
+  hostsOf,
+  podNetwork,
+  source,
+  topologyOf,
+  word,
+} from '../init/given.ts';
 import { inFlags } from '../init/in-flags.ts';
 import { askRest } from '../init/questions.ts';
 import { DEFAULT_FILE, nextCommand } from '../next-command.ts';
@@ -88,7 +98,7 @@ async function answersOf(session: Session, given: Given): Promise<ClusterAnswers
     user: word(given.user) ?? 'root',
     source: source(given.source) ?? (given.bundle === undefined ? 'packages' : 'bundle'),
     ...(word(given.bundle) === undefined ? {} : { bundle: word(given.bundle) ?? '' }),
-    ...(given.podNetwork === 'cilium' ? { podNetwork: 'cilium' as const } : {}),
+    ...podNetwork(given.podNetwork),
   } as const;
   const complete = name !== undefined && machines;
   // If answers are missing, `askRest` also asks for the bundle's directory. So a missing `--bundle` is no error in that case.

@@ -58,8 +58,8 @@ export const initCommand: CommandSpec = {
     {
       flags: '--pod-network <NETWORK>',
       description:
-        'flannel (the default) ignores NetworkPolicies; cilium enforces them, replaces kube-proxy, and needs helm',
-      choices: ['flannel', 'cilium'],
+        'flannel (the default) ignores NetworkPolicies; cilium and calico enforce them and need helm, and cilium replaces kube-proxy',
+      choices: ['flannel', 'cilium', 'calico'],
     },
     { flags: '--namespace <NAME>', description: 'with --kind EtcdCluster: its namespace (default: default)' },
     { flags: '--etcd-version <VERSION>', description: 'with --kind EtcdCluster: for example v3.6.8' },

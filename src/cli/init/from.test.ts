@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
+import { CALICO } from '../../config/calico.ts';
 import { CILIUM } from '../../config/cilium.ts';
 import { newFlannel } from '../../model/components.ts';
 import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
@@ -43,7 +44,7 @@ async function converted(files: Files, ...flags: string[]) {
   const { out, err, file, text } = await init(files, '-o', 'json', ...flags);
   expect(err).toBe('');
   // `validate` would fetch a chart from its registry.
-  if (text?.includes('oci://')) await readConfig({ file });
+  if (text?.includes('kind: chart')) await readConfig({ file });
   else expect(await run(['validate', '-f', file])).toMatchObject({ code: 0 });
   const { notCarriedOver, notes } = JSON.parse(out);
   const left = Object.fromEntries(
@@ -52,9 +53,10 @@ async function converted(files: Files, ...flags: string[]) {
   const lost = notCarriedOver.flatMap((one: Record<string, string>) =>
     one.effect === 'protection' ? one.setting : [],
   );
-  const values = join(dirname(file), 'cilium.yaml');
-  const cilium = existsSync(values) ? parse(readFileSync(values, 'utf8')) : undefined;
-  return { ...parse(text ?? ''), left, lost, cilium, notes: notes.join('\n') };
+  const [cilium, calico] = [CILIUM, CALICO]
+    .map(({ values }) => join(dirname(file), values))
+    .map((values) => (existsSync(values) ? parse(readFileSync(values, 'utf8')) : undefined));
+  return { ...parse(text ?? ''), left, lost, cilium, calico, notes: notes.join('\n') };
 }
 
 const pki = { serviceAccountAlgorithm: 'rsa-2048', autoRenew: true };
@@ -133,7 +135,6 @@ ndots: 2
         shutdownGracePeriodCriticalPods: '20s',
         kubeReserved: { cpu: '100m', memory: '256Mi', 'ephemeral-storage': '500Mi', pid: '1000' },
         systemReserved: { cpu: '500m', memory: '512Mi', 'ephemeral-storage': '500Mi', pid: '1000' },
-        clusterDNS: ['169.254.20.10'],
       },
       addons: ['node-local-dns'],
       etcd: { topology: 'stacked', heartbeatIntervalMs: 250, electionTimeoutMs: 5000 },
@@ -141,7 +142,7 @@ ndots: 2
         apiServer: { extraArgs: [{ name: 'request-timeout', value: '2m' }, noProfiling] },
         ...unprofiled,
       },
-      kubeProxy: { mode: 'ipvs' },
+      kubeProxy: { mode: 'iptables' },
       network: { cni: CILIUM, podSubnet: '10.233.64.0/18', dnsDomain: 'prod.local' },
       encryption: { resources: ['secrets'] },
       hosts: [
@@ -169,6 +170,7 @@ ndots: 2
       'group_vars/all/all.yml:2 https_proxy': says('secret'),
       'group_vars/all/all.yml:3 vault_word': says('no counterpart'),
       'group_vars/all/vault.yml:1 document': says('Ansible Vault'),
+      [`${main}:4 kube_proxy_mode`]: says('deprecated'),
       [`${main}:8 kube_service_addresses`]: says('template'),
       [`${main}:10 metallb_enabled`]: says('spec.addons'),
       [`${main}:14 ${args}.secure-port`]: says('use spec.controlPlane.apiServerPort'),
@@ -236,6 +238,7 @@ ndots: 2
       says('overridden by --user'),
       says('exactly the control planes'),
       says('neither'),
+      says('IPVS'),
     ]);
     expect(notes).toContain('etcd has 2 members');
   });
@@ -347,6 +350,86 @@ ${Array.from({ length: 100 }, (_, n) => `other_variable_${n}: a`).join('\n')}
     expect(spec.hosts[1].secondaryAddress).toBe('fd00::2');
   });
 
+  it('gives Kubespray’s defaults Calico with VXLAN, and no IPVS', async () => {
+    const { spec, calico, left } = await converted(inventory('kube_proxy_strict_arp: true'));
+    expect([spec.network.cni, spec.kubeProxy]).toEqual([CALICO, { mode: 'iptables' }]);
+    expect(calico.installation.calicoNetwork).toEqual({
+      ipPools: [{ cidr: '10.233.64.0/18', encapsulation: 'VXLAN', natOutgoing: 'Enabled' }],
+      nodeAddressAutodetectionV4: { kubernetes: 'NodeInternalIP' },
+      bgp: 'Disabled',
+      linuxDataplane: 'Iptables',
+    });
+    expect(Object.keys(calico)).toEqual(['installation', 'goldmane', 'whisker']);
+    expect(left).toEqual({
+      'Kubespray’s defaults:0 kube_proxy_mode': says('deprecated'),
+      'group_vars/all.yml:1 kube_proxy_strict_arp': says('no effect without IPVS'),
+    });
+  });
+
+  it.each([
+    ['calico_ipip_mode: Always', 'IPIP', 'Enabled'],
+    ['calico_ipip_mode: CrossSubnet\ncalico_vxlan_mode: Never', 'IPIPCrossSubnet', 'Enabled'],
+    ['calico_ipip_mode: Never\ncalico_vxlan_mode: CrossSubnet', 'VXLANCrossSubnet', 'Disabled'],
+    ['calico_vxlan_mode: Never', 'None', 'Enabled'],
+    ['calico_network_backend: bird', 'VXLAN', 'Enabled'],
+  ])('takes Calico’s encapsulation from %j', async (variables, encapsulation, bgp) => {
+    const { calico } = await converted(inventory(variables));
+    expect(calico.installation.calicoNetwork).toMatchObject({ ipPools: [{ encapsulation }], bgp });
+  });
+
+  it('carries over Calico’s pools, MTU, WireGuard and eBPF', async () => {
+    const { spec, calico, lost } = await converted(
+      inventory(`kube_version: 1.35.2
+ipv6_stack: true
+calico_pool_cidr: 10.233.64.0/20
+calico_pool_blocksize: 24
+nat_outgoing_ipv6: false
+calico_mtu: 1500
+calico_veth_mtu: 1440
+calico_ip_auto_method: interface=eth.*,en.*
+calico_wireguard_enabled: true
+calico_bpf_enabled: true`),
+    );
+    expect(spec.kubelet.clusterDNS).toEqual(['169.254.20.10']);
+    expect(spec.network).toMatchObject({ withoutKubeProxy: true, cni: { crds: 'crd.projectcalico.org.v1' } });
+    expect(calico).toMatchObject({
+      installation: {
+        calicoNetwork: {
+          ipPools: [
+            { cidr: '10.233.64.0/20', blockSize: 24, natOutgoing: 'Enabled' },
+            { cidr: says('fd85:'), natOutgoing: 'Disabled' },
+          ],
+          mtu: 1440,
+          nodeAddressAutodetectionV4: { interface: 'eth.*|en.*' },
+          nodeAddressAutodetectionV6: { kubernetes: 'NodeInternalIP' },
+          linuxDataplane: 'BPF',
+        },
+      },
+      kubernetesServiceEndpoint: { host: '10.0.0.1', port: '6443' },
+      defaultFelixConfiguration: { enabled: true, wireguardEnabled: true },
+    });
+    expect(lost).toEqual([]);
+  });
+
+  it('gives Calico the data plane of kube-proxy’s mode', async () => {
+    const { calico } = await converted(inventory('kube_proxy_mode: nftables'));
+    expect(calico.installation.calicoNetwork.linuxDataplane).toBe('Nftables');
+  });
+
+  it.each([
+    ['calico_mtu: jumbo', 'no whole number from 576'],
+    ['calico_pool_blocksize: 16', 'no whole number from 20 to 32'],
+    ['calico_vxlan_mode: constructor', 'none of Always, CrossSubnet, Never'],
+    ['calico_pool_cidr: "fd00::/64"', 'no IPv4 network'],
+    ['calico_ip_auto_method: "interface="', 'no method'],
+    ['calico_ip_auto_method: can-reach=$(NODEIP)', 'no method'],
+    ['peer_with_router: true', 'BGPPeers'],
+  ])('leaves out %s, with file and line', async (variable, reason) => {
+    const { calico, left } = await converted(inventory(variable));
+    expect(left[`group_vars/all.yml:1 ${variable.split(':')[0]}`]).toContain(reason);
+    expect(calico).toEqual((await converted(inventory(''))).calico);
+  });
+
   it('--pod-network replaces Calico, and flannel loses its NetworkPolicies', async () => {
     expect(await converted(inventory(''), '--pod-network', 'cilium')).toMatchObject({
       spec: { network: { cni: CILIUM } },
@@ -357,6 +440,26 @@ ${Array.from({ length: 100 }, (_, n) => `other_variable_${n}: a`).join('\n')}
       lost: ['kube_network_plugin'],
     });
   });
+});
+
+it.each([
+  ['{ mtu: 0, vxlanPort: 4789, wireguard: false }', { ipPools: [{ encapsulation: 'VXLAN' }], bgp: 'Disabled' }],
+  ['{ mode: bird, mtu: 1400 }', { ipPools: [{ encapsulation: 'IPIP' }], bgp: 'Enabled', mtu: 1400 }],
+  ['{ mode: bird, overlay: Never }', { ipPools: [{ encapsulation: 'None' }], bgp: 'Enabled' }],
+  ['{ overlay: CrossSubnet }', { ipPools: [{ encapsulation: 'VXLANCrossSubnet' }] }],
+  ['{ ipAutodetectionMethod: "cidr=10.0.0.0/24" }', { nodeAddressAutodetectionV4: { cidrs: ['10.0.0.0/24'] } }],
+])('carries over the Calico of k0s: %s', async (settings, calicoNetwork) => {
+  const { spec, calico, left } = await converted({
+    'k0sctl.yaml': `apiVersion: k0sctl.k0sproject.io/v1beta1
+kind: Cluster
+spec:
+  hosts: [{ role: single, ssh: { address: 10.0.0.1 } }]
+  k0s: { config: { spec: { network: { provider: calico, calico: ${settings}, kubeProxy: { mode: ipvs } } } } }
+`,
+  });
+  expect([spec.network.cni, spec.kubeProxy]).toEqual([CALICO, { mode: 'iptables' }]);
+  expect(calico.installation.calicoNetwork).toMatchObject(calicoNetwork);
+  expect(Object.values(left)).toEqual([says('IPVS')]);
 });
 
 it('takes KubeOne’s machines from Terraform’s outputs, and Cilium’s settings from its file', async () => {
@@ -457,7 +560,7 @@ features:
     kubernetesVersion: DEFAULT_VERSION,
     pki: { ...pki, signKubelets: true },
     ssh: { user: 'ubuntu', proxyJump: 'ubuntu@192.0.2.9' },
-    kubelet: { containerLogMaxSize: '100Mi', clusterDNS: ['169.254.20.10'] },
+    kubelet: { containerLogMaxSize: '100Mi' },
     addons: ['metrics-server', 'node-local-dns'],
     etcd: { topology: 'stacked' },
     controlPlane: {
@@ -466,7 +569,7 @@ features:
       apiServer: { certSANs: ['k8s.example.com'], extraArgs: [noProfiling] },
       ...unprofiled,
     },
-    kubeProxy: { mode: 'ipvs', ipvs: { strictARP: true } },
+    kubeProxy: { mode: 'iptables' },
     network: { cni: { kind: 'none' } },
     registries: [{ name: 'docker.io', mirrors: ['https://mirror.example.com'] }],
     encryption: { resources: ['secrets'] },
@@ -485,6 +588,7 @@ features:
     'kubeone.yaml:4 versions.kubernetes': says(`cluster.yaml has ${DEFAULT_VERSION} instead`),
     'kubeone.yaml:5 cloudProvider': says('cloud provider'),
     'kubeone.yaml:13 staticWorkers.hosts[0].publicAddress': says('is empty'),
+    'kubeone.yaml:19 clusterNetwork.kubeProxy.ipvs': says('deprecated'),
     'KubeOne’s defaults:0 tlsCipherSuites': says('spec.hardening'),
     'KubeOne’s defaults:0 cni.canal': says('pod network'),
     'kubeone.yaml:25 containerRuntime.containerd.registries["docker.io"].auth': says('keelson login'),

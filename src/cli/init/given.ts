@@ -7,6 +7,7 @@ import { type Host, parseHost, ROLES } from './in-flags.ts';
 export type Given = Readonly<Record<string, unknown>>;
 
 const TOPOLOGIES = ['external', 'stacked'] as const;
+export const POD_NETWORKS = ['flannel', 'cilium', 'calico'] as const;
 export const SOURCES = ['packages', 'bundle', 'preinstalled'] as const;
 
 /** Throws if `--source bundle` is given without `--bundle`, or if `--bundle` is given with another source. */
@@ -64,6 +65,11 @@ export function topologyOf(given: Given, hosts: readonly Host[]): Pick<ClusterAn
   return {
     topology: said ?? (hosts.length > 0 && hosts.every(({ role }) => role !== 'etcd') ? 'stacked' : 'external'),
   };
+}
+
+export function podNetwork(value: unknown): Pick<ClusterAnswers, 'podNetwork'> {
+  const name = POD_NETWORKS.find((one) => one === value);
+  return name === undefined ? {} : { podNetwork: name };
 }
 
 export function word(value: unknown): string | undefined {

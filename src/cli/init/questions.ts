@@ -1,6 +1,16 @@
 import type { ClusterAnswers } from '../../operations/init.ts';
 import type { Session } from '../session.ts';
-import { checkVirtualIp, entrance, type Given, SOURCES, source, topologyOf, word } from './given.ts';
+import {
+  checkVirtualIp,
+  entrance,
+  type Given,
+  POD_NETWORKS,
+  podNetwork,
+  SOURCES,
+  source,
+  topologyOf,
+  word,
+} from './given.ts';
 import { HOST_FLAGS, type Host, inFlags, parseHosts, ROLES } from './in-flags.ts';
 
 type Preset = Omit<ClusterAnswers, 'name' | 'hosts' | 'topology' | 'virtualIp' | 'endpoint'>;
@@ -98,11 +108,12 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
   if (controlPlanes > 0 && given.podNetwork === undefined)
     await ask(
       '--pod-network',
-      'Pod network: cilium, which needs helm, or flannel, which ignores NetworkPolicies',
+      'Pod network: cilium or calico, which need helm, or flannel, which ignores NetworkPolicies',
       'flannel',
-      (podNetwork) => {
-        if (podNetwork !== 'flannel' && podNetwork !== 'cilium') throw new Error('Write cilium or flannel');
-        return { podNetwork };
+      (answer) => {
+        const chosen = podNetwork(answer);
+        if (chosen.podNetwork === undefined) throw new Error(`Write one of ${POD_NETWORKS.join(', ')}`);
+        return chosen;
       },
     );
   if (given.user === undefined)

@@ -5,8 +5,8 @@ import { isEmpty, isOff, isProtection, isSecret, isTemplate, placeOf, type Setti
 /** In a path, this stands for a new item at the end of a list. */
 export const NEXT = -1;
 
-/** Paths that begin with this lead into the values of Cilium's chart instead of cluster.yaml. */
-export const CILIUM_VALUES: Path = ['cilium'];
+/** Paths that begin with this lead into the values of the pod network's chart instead of cluster.yaml. */
+export const CHART_VALUES: Path = ['values'];
 
 /** A value that is proposed for cluster.yaml. It stays only if keelson's own validation accepts it. */
 export interface Proposal {
@@ -48,6 +48,8 @@ export class Draft {
   user: string | undefined;
   /** The value of the `--pod-network` flag. */
   podNetwork: string | undefined;
+  /** The name of the new cluster's pod network, such as `calico`. */
+  network: string | undefined;
   readonly #byPath = new Map<string, Proposal>();
   readonly #used = new Set<string>();
 

@@ -7,6 +7,7 @@ import { LOCAL_DNS } from '../fields/addons.ts';
 import { parseEndpoint } from '../fields/address.ts';
 import { networkDefaults } from '../fields/network.ts';
 import { parseNewConfig, placedProblems } from '../parse.ts';
+import { chartNetwork } from '../pod-networks.ts';
 import { componentMistakes } from '../rules/component-settings.ts';
 import { plannedRules } from '../rules/planned.ts';
 import { API_VERSION, type ClusterConfig, ClusterFile, defaults } from '../schema.ts';
@@ -14,7 +15,7 @@ import { flannelFor, NEW_PKI } from '../template.ts';
 import { flow } from '../yaml/flow.ts';
 import { formatPath, quote } from '../yaml/path.ts';
 import type { ConfigProblem } from '../yaml/problem.ts';
-import { CILIUM_VALUES, type Draft, effectOf, NEXT, type Proposal } from './draft.ts';
+import { CHART_VALUES, type Draft, effectOf, NEXT, type Proposal } from './draft.ts';
 import { placeOf, wordOf } from './setting.ts';
 
 // keelson's own validation decides which imported values go into cluster.yaml. So the importers need not know the rules, and the result is always valid.
@@ -38,12 +39,14 @@ export function complete(draft: Draft, name: string, flannelImage?: string): voi
   }
   // kube-proxy's mode is written explicitly, as in every new cluster.yaml.
   if (at('spec.network.withoutKubeProxy') === undefined) add('spec.kubeProxy.mode', 'iptables');
-  // The cache can intercept queries only with kube-proxy's iptables and nftables modes. Otherwise the kubelets must send pods to it.
+  // The cache can intercept queries only beside kube-proxy. Otherwise the kubelets must send pods to it.
   const hasCache = draft.proposals.some(({ path, value }) => path[1] === 'addons' && value === 'node-local-dns');
-  const isBypassed = at('spec.kubeProxy.mode') === 'ipvs' || at('spec.network.withoutKubeProxy') === true;
+  const isBypassed = at('spec.network.withoutKubeProxy') === true;
   if (hasCache && isBypassed && !/^[^,]*:/.test(wordOf(at('spec.network.serviceSubnet'))))
     add('spec.kubelet.clusterDNS', [LOCAL_DNS]);
   for (const [field, value] of Object.entries(NEW_PKI)) add(`spec.pki.${field}`, value);
+  const chart = chartNetwork(draft.network)?.cni(wordOf(at('spec.kubernetesVersion')));
+  if (chart !== undefined) add('spec.network.cni', chart);
   if ((at('spec.network.cni') ?? at('spec.network.cni.kind')) === undefined)
     for (const [field, value] of Object.entries(flannelFor(at('spec.software.source'), flannelImage)))
       add(`spec.network.cni.${field}`, value);
@@ -61,8 +64,8 @@ export function complete(draft: Draft, name: string, flannelImage?: string): voi
 interface Finished {
   text: string;
   config: ClusterConfig;
-  /** The imported values for Cilium's chart. */
-  cilium: Fields;
+  /** The imported values for the pod network's chart. */
+  values: Fields;
 }
 
 /**
@@ -70,9 +73,9 @@ interface Finished {
  * Throws if validation refuses a machine, or the cluster as a whole. `addresses` has the IP address of each machine that is listed by DNS name.
  */
 export function finish(draft: Draft, addresses: ReadonlyMap<string, string>): Finished {
-  const isOfCilium = ({ path }: Proposal) => path[0] === CILIUM_VALUES[0];
-  const cilium = (built(draft.proposals.filter(isOfCilium)).file.cilium ?? {}) as Fields;
-  let proposals: readonly Proposal[] = draft.proposals.filter((one) => !isOfCilium(one));
+  const isOfChart = ({ path }: Proposal) => path[0] === CHART_VALUES[0];
+  const values = (built(draft.proposals.filter(isOfChart)).file.values ?? {}) as Fields;
+  let proposals: readonly Proposal[] = draft.proposals.filter((one) => !isOfChart(one));
   for (;;) {
     const { file, paths } = built(proposals);
     const text = compactText(file);
@@ -85,7 +88,7 @@ export function finish(draft: Draft, addresses: ReadonlyMap<string, string>): Fi
         )
       : parsed.problems;
     if (parsed.ok && problems.length === 0)
-      return { text: compactText(shortened(file)), config: parsed.config, cilium };
+      return { text: compactText(shortened(file)), config: parsed.config, values };
     const refused = new Map(
       problems
         .flatMap((problem) => causesOf(problem, paths).map((one) => [one, problem] as const))

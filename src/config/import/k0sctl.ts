@@ -1,4 +1,5 @@
 import type { Path } from '../yaml/path.ts';
+import { k0sCalico } from './calico.ts';
 import type { Draft } from './draft.ts';
 import {
   ADDON,
@@ -6,6 +7,7 @@ import {
   addresses,
   CONTROLLERS,
   carry,
+  carryValues,
   clusterName,
   commandLine,
   each,
@@ -21,8 +23,10 @@ import {
   keepTaint,
   kubeletFlag,
   labels,
+  OF_IPVS,
   only,
   podNetwork,
+  proxyMode,
   type Rule,
   SCHEDULER,
   subnets,
@@ -122,8 +126,8 @@ const K0S: Table = {
   'storage.etcd.externalCluster': why('names an etcd that already runs; keelson creates its own'),
   'network.clusterDomain': 'network.dnsDomain',
   'network.kubeProxy.disabled': ifOn(withoutKubeProxy),
-  'network.kubeProxy.mode': 'kubeProxy.mode',
-  'network.kubeProxy.ipvs': fields('kubeProxy.ipvs'),
+  'network.kubeProxy.mode': proxyMode,
+  'network.kubeProxy.ipvs': OF_IPVS,
   'network.kubeProxy.iptables': fields('kubeProxy.iptables'),
   'network.kubeProxy.nftables': fields('kubeProxy.nftables'),
   'network.kubeProxy.metricsBindAddress': 'kubeProxy.metricsBindAddress',
@@ -178,4 +182,6 @@ export function readK0sctl(documents: readonly Setting[], draft: Draft): void {
   carry(defaults, { profiling: everywhere('profiling') }, draft);
   const provider = at(spec, 'network.provider') ?? at(defaults, 'provider');
   podNetwork(draft, textOf(provider).replace('custom', 'a pod network'), provider);
+  const calico = at(spec, 'network.calico');
+  if (provider?.value === 'calico') carryValues('calico', calico, k0sCalico(calico), draft);
 }

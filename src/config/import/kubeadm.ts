@@ -11,9 +11,11 @@ import {
   ifOn,
   imageRepository,
   kubeletFlag,
+  OF_IPVS,
   only,
   ownTaints,
   podNetwork,
+  proxyMode,
   type Rule,
   subnet,
   type Table,
@@ -139,7 +141,11 @@ const KINDS: Readonly<Record<string, Rule>> = {
     authorization: GUARDED,
     clusterDNS: why('is an address of the old cluster; kubeadm derives the new one from the Service subnet'),
   }),
-  KubeProxyConfiguration: configuration('kubeProxy', { clusterCIDR: subnet('podSubnet') }),
+  KubeProxyConfiguration: configuration('kubeProxy', {
+    clusterCIDR: subnet('podSubnet'),
+    mode: proxyMode,
+    ipvs: OF_IPVS,
+  }),
 };
 
 export function readKubeadm(documents: readonly Setting[], draft: Draft): void {
@@ -150,7 +156,7 @@ export function readKubeadm(documents: readonly Setting[], draft: Draft): void {
     rule(document, draft, ['spec']);
   }
   podNetwork(draft, 'a pod network');
-  // kubeadm gives nodes no podCIDR without a subnet. Both networks of --pod-network need one.
+  // kubeadm gives nodes no podCIDR without a subnet. The networks of --pod-network need one.
   if (draft.podNetwork === undefined && draft.proposalAt(['spec', 'network', 'podSubnet']) === undefined)
     carry(defaultsOf('kubeadm', { podSubnet: 'none' }), { podSubnet: 'network.podSubnet' }, draft);
 }

@@ -10,7 +10,7 @@ import {
   CLOUD,
   CONTROLLERS,
   carry,
-  carryCilium,
+  carryValues,
   clusterName,
   DUAL_STACK,
   each,
@@ -20,6 +20,7 @@ import {
   flag,
   flags,
   hostName,
+  IPVS,
   ifOn,
   jumpHost,
   labels,
@@ -161,13 +162,6 @@ const CILIUM: Table = {
   enableLocalRedirectPolicy: turnsOn('localRedirectPolicies.enabled', true),
 };
 
-function proxyMode(mode: string): Rule {
-  return (setting, draft, base) => {
-    draft.propose({ path: ['spec', 'kubeProxy', 'mode'], value: mode });
-    (isEmpty(setting) ? used : fields(`kubeProxy.${mode}`))(setting, draft, base);
-  };
-}
-
 const mirrors = each((registry, draft, base) => {
   const write = to('registries.+', (urls) => ({ name: keyOf(registry), mirrors: urls }));
   carry(
@@ -196,8 +190,9 @@ const CLUSTER: Table = {
   'clusterNetwork.podSubnetIPv6': DUAL_STACK,
   'clusterNetwork.serviceSubnetIPv6': DUAL_STACK,
   'clusterNetwork.kubeProxy.skipInstallation': ifOn(withoutKubeProxy),
-  'clusterNetwork.kubeProxy.ipvs': proxyMode('ipvs'),
-  'clusterNetwork.kubeProxy.iptables': proxyMode('iptables'),
+  'clusterNetwork.kubeProxy.ipvs': IPVS,
+  'clusterNetwork.kubeProxy.iptables': (setting, ...rest) =>
+    (isEmpty(setting) ? used : fields('kubeProxy.iptables'))(setting, ...rest),
   'controlPlaneComponents.apiServer.flags': flags(API),
   'controlPlaneComponents.controllerManager.flags': flags(CONTROLLERS),
   'controlPlaneComponents.scheduler.flags': flags(SCHEDULER),
@@ -264,7 +259,7 @@ export function readKubeOne([cluster, ...others]: readonly Setting[], draft: Dra
   const [cni] = [at(cluster, 'clusterNetwork.cni'), at(defaults, 'cni')].flatMap((one) => one?.parts ?? []);
   const name = cni === undefined ? '' : keyOf(cni);
   podNetwork(draft, name.replace('external', 'a pod network'), cni);
-  if (name === 'cilium') carryCilium(cni, CILIUM, draft);
+  if (name === 'cilium') carryValues(name, cni, CILIUM, draft);
   // An encrypted Weave Net is more than a pod network that is missing.
   carry(
     cni,

@@ -21,7 +21,9 @@ import {
   kubeletFlag,
   labels,
   number,
+  OF_IPVS,
   only,
+  proxyMode,
   type Rule,
   SCHEDULER,
   subnets,
@@ -181,10 +183,10 @@ export function kubeletTable(variables: Setting): Table {
 }
 
 const PROXY: Table = {
-  kube_proxy_mode: 'kubeProxy.mode',
-  kube_proxy_strict_arp: turnsOn('kubeProxy.ipvs.strictARP', true),
-  kube_proxy_scheduler: 'kubeProxy.ipvs.scheduler',
-  kube_proxy_exclude_cidrs: fields('kubeProxy.ipvs.excludeCIDRs'),
+  kube_proxy_mode: proxyMode,
+  kube_proxy_strict_arp: ifOn(OF_IPVS),
+  kube_proxy_scheduler: OF_IPVS,
+  kube_proxy_exclude_cidrs: OF_IPVS,
   kube_proxy_masquerade_all: turnsOn('kubeProxy.iptables.masqueradeAll', true),
   kube_proxy_metrics_bind_address: 'kubeProxy.metricsBindAddress',
   kube_proxy_healthz_bind_address: 'kubeProxy.healthzBindAddress',

@@ -1,4 +1,5 @@
 import type { Role } from '../schema.ts';
+import { kubesprayCalico } from './calico.ts';
 import type { Draft, Effect } from './draft.ts';
 import { type Inventory, readInventory } from './inventory.ts';
 import {
@@ -16,7 +17,7 @@ import {
   API,
   addresses,
   carry,
-  carryCilium,
+  carryValues,
   DUAL_STACK,
   endpoint,
   hostName,
@@ -193,12 +194,13 @@ function readCluster(variables: Setting, draft: Draft): void {
   const plugin = at(variables, 'kube_network_plugin');
   const name = textOf(plugin);
   podNetwork(draft, name, plugin);
-  if (name === 'cilium') carryCilium(variables, ciliumTable(variables), draft);
+  if (name === 'cilium') carryValues(name, variables, ciliumTable(variables), draft);
+  if (name === 'calico') carryValues(name, variables, kubesprayCalico(variables), draft);
   // These pod networks can do the work of kube-proxy. Kubespray then installs none.
   const ofNetwork = { calico: 'calico_bpf_enabled', 'kube-router': 'kube_router_run_service_proxy' }[name];
   for (const key of [
     'kube_proxy_remove',
-    ...(draft.podNetwork === undefined && typeof ofNetwork === 'string' ? [ofNetwork] : []),
+    ...(draft.network === name && typeof ofNetwork === 'string' ? [ofNetwork] : []),
   ])
     carry(variables, { [key]: ifOn(withoutKubeProxy) }, draft);
   carry(variables, clusterTable(variables), draft);

@@ -1,9 +1,9 @@
 import { isMap } from '../../model/fields.ts';
 import { urlHost } from '../../model/ip.ts';
 import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
-import { CILIUM } from '../cilium.ts';
+import { chartNetwork, type PodNetworkName } from '../pod-networks.ts';
 import type { Path } from '../yaml/path.ts';
-import { CILIUM_VALUES, type Draft, effectOf, NEXT, TEMPLATE } from './draft.ts';
+import { CHART_VALUES, type Draft, effectOf, NEXT, TEMPLATE } from './draft.ts';
 import {
   at,
   isEmpty,
@@ -340,15 +340,16 @@ export function jumpHost(user: Setting | undefined, port: Setting | undefined): 
 }
 
 /**
- * Chooses the pod network, unless `--pod-network` does. keelson can configure flannel and Cilium; any other network becomes `none`. The import does not fall
+ * Chooses the pod network, unless `--pod-network` does. keelson can configure flannel, Cilium and Calico; any other network becomes `none`. The import does not fall
  * back to flannel, because flannel ignores NetworkPolicies. `from` names the old network; its parts are left to other rules.
  */
 export function podNetwork(draft: Draft, old: string, from?: Setting): void {
   const name = draft.podNetwork ?? old;
-  if (name === 'cilium') draft.propose({ path: ['spec', 'network', 'cni'], value: CILIUM });
-  if (name === 'cilium' || name === 'flannel') {
+  const isChart = chartNetwork(name) !== undefined;
+  draft.network = name;
+  if (isChart || name === 'flannel') {
     if (name === old) draft.use(from?.parts.length === 0 ? from : undefined);
-    else if (from !== undefined && name === 'cilium') draft.leave(from, 'is overridden by --pod-network');
+    else if (from !== undefined && isChart) draft.leave(from, 'is overridden by --pod-network');
     else if (from !== undefined)
       draft.leave(from, 'is overridden by --pod-network, and flannel ignores NetworkPolicies', 'protection');
     return;
@@ -360,10 +361,19 @@ export function podNetwork(draft: Draft, old: string, from?: Setting): void {
   );
 }
 
-/** Imports settings into the values of Cilium's chart, if that is the new pod network. */
-export function carryCilium(section: Setting | undefined, table: Table, draft: Draft): void {
-  if (draft.proposalAt(['spec', 'network', 'cni'])?.value === CILIUM) carry(section, table, draft, CILIUM_VALUES);
+/** Imports settings into the values of a network's chart, if that is the new pod network. */
+export function carryValues(network: PodNetworkName, section: Setting | undefined, table: Table, draft: Draft): void {
+  if (draft.network === network) carry(section, table, draft, CHART_VALUES);
 }
+
+/** Leaves out a setting of kube-proxy's IPVS mode. A new cluster would have to leave that mode again within a few versions. */
+export const IPVS = why('is for IPVS, which Kubernetes has deprecated; kube-proxy gets the mode iptables');
+
+export const proxyMode: Rule = (setting, ...rest) =>
+  (setting.value === 'ipvs' ? IPVS : to('kubeProxy.mode'))(setting, ...rest);
+
+/** The rule for a setting that only the IPVS mode reads. */
+export const OF_IPVS: Rule = (setting, draft) => draft.leave(setting, 'has no effect without IPVS', 'none');
 
 export const withoutKubeProxy: Rule = (from, draft) =>
   draft.propose({ path: ['spec', 'network', 'withoutKubeProxy'], value: true, from });
