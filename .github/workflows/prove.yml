@@ -20,6 +20,8 @@ jobs:
       fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-26.04]
+        # The lab cannot build Calico, so its pods run only here. The runners have helm.
+        network: [flannel, calico]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
@@ -56,7 +58,7 @@ jobs:
       - name: Create, back up, upgrade, restore and reset a cluster
         run: |
           read -r address _ < <(hostname --all-ip-addresses)
-          make prove ARGS="--yes --directory $RUNNER_TEMP/proof --user prove --control-plane cp-0=$address"
+          make prove ARGS="--yes --directory $RUNNER_TEMP/proof --user prove --pod-network ${{ matrix.network }} --control-plane cp-0=$address"
 
       # The other files of the proof contain keys, so none is uploaded.
       - name: Publish the report

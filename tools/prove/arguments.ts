@@ -17,7 +17,7 @@ Use only throw-away machines. One machine is enough, and it may be this computer
   --directory DIR                a new directory for cluster.yaml, the vault, backups and report.md (default: a temporary one)
   --resume DIR                   go on with the stage that has failed; takes no other flag but --yes
 
-All other flags go to keelson init. Exit code 0 means that all stages have passed, 1 that one has failed, and 2 that no machine was touched.`;
+All other flags go to keelson init, such as --pod-network calico, which needs helm. Exit code 0 means that all stages have passed, 1 that one has failed, and 2 that no machine was touched.`;
 
 export interface Arguments {
   readonly help: boolean;

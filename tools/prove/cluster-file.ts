@@ -17,6 +17,9 @@ export interface ClusterFile {
     readonly ssh: Login;
     readonly software: { readonly source: string };
     readonly controlPlane?: { readonly loadBalancer?: { readonly kind: string } };
+    readonly network?: {
+      readonly cni?: { readonly kind?: string; readonly chart?: string; readonly version?: string };
+    };
     readonly backup?: object;
     readonly hosts: readonly { name: string; address: string; roles: readonly string[] }[];
   };

@@ -25,9 +25,10 @@ function setUp() {
     prove(
       readArguments(args.includes('--resume') ? args : [...MACHINE, ...VERSIONS, '--directory', directory, ...args]),
       {
-        keelson: async (_directory, [command = ''], into) => {
+        keelson: async (_directory, [command = '', ...flags], into) => {
           const hosts = [{ name: 'cp-0', address: '10.0.0.11', role: 'control-plane' }] as const;
           const answers = { name: 'proof', kubernetesVersion: 'v1.35.1', hosts, user: 'root' };
+          if (flags.includes('calico')) Object.assign(answers, { podNetwork: 'calico' });
           if (command === 'init')
             writeFileSync(file, clusterTemplate({ ...answers, topology: 'stacked', source: 'packages' }));
           if (into !== undefined) writeFileSync(into, JSON.stringify(CHECKED));
@@ -74,6 +75,13 @@ it('applies both versions with the suggested lines and the settings, and reports
   expect(commands().at(-1)).toBe('reset');
   expect(report()).toMatch(/has passed.*control-plane: Rocky 9\.6.*own settings: software\n.*check\.swap/s);
   expect(report()).not.toMatch(/secret|10\.0\.0|cp-0/);
+});
+
+it('passes the pod network to init, and names it in the report', async () => {
+  const { run, specsAt, report } = setUp();
+  expect(await run(['--yes', '--pod-network', 'calico'])).toBe(true);
+  expect(specsAt('apply').map(({ network }) => network.cni.name)).toEqual(['calico', 'calico']);
+  expect(report()).toMatch(/pod network: Calico v3\./);
 });
 
 it('stops at a failure, leaves the machines alone, and resumes with that stage', async () => {

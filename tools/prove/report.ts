@@ -1,3 +1,4 @@
+import { CHART_NETWORKS } from '../../src/config/pod-networks.ts';
 import type { CheckReport } from '../../src/operations/report-types.ts';
 import { type ClusterFile, changedBy, type Recipe } from './cluster-file.ts';
 import { stagesOf } from './stages.ts';
@@ -21,6 +22,13 @@ export function hasPassed({ attempts }: Proof, name: string): boolean {
   return attempts.some(({ stage, failure }) => stage === name && failure === undefined);
 }
 
+/** Names only the networks that init writes, because another chart's address may be private. */
+function networkOf({ spec }: ClusterFile): string {
+  const { kind = 'flannel', chart, version } = spec.network?.cni ?? {};
+  const known = Object.values(CHART_NETWORKS).find(({ entry }) => entry.chart === chart);
+  return known === undefined ? kind : `${known.title} ${version}`;
+}
+
 /** Returns the report as Markdown. It is meant to be published, so it has no name, address, message or value of a setting. */
 export function reportOf(proof: Proof, file: ClusterFile, origin: string): string {
   const { versions, attempts, checked } = proof;
@@ -34,7 +42,7 @@ export function reportOf(proof: Proof, file: ClusterFile, origin: string): strin
     `## The proof has ${missing.length === 0 ? 'passed' : `failed at "${missing[0]}"`}`,
     '',
     `- ${origin}`,
-    `- Kubernetes ${versions[0]}, then ${versions[1]}; source: ${software.source}; load balancer: ${controlPlane?.loadBalancer?.kind ?? 'none'}`,
+    `- Kubernetes ${versions[0]}, then ${versions[1]}; source: ${software.source}; load balancer: ${controlPlane?.loadBalancer?.kind ?? 'none'}; pod network: ${networkOf(file)}`,
     ...hosts.map(({ name, roles }) => `- ${roles.join(', ')}: ${about(name)}`),
     `- suggested lines: ${proof.suggested ? 'on' : 'off'}; own settings: ${listed(changedBy(proof.settings, versions[0]))}`,
     ...(findings === undefined ? [] : [`- errors and warnings of the last check: ${listed(findings)}`]),
