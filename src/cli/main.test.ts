@@ -223,7 +223,7 @@ describe('questions', () => {
       Control: ['cp-0', 'cp-0=10.0.0.1 cp-1=10.0.0.2', 'cp-0=10.0.0.1 cp-1=10.0.0.2 cp-2=10.0.0.3'],
       'Workers:': ['cp-0=10.0.0.4', 'worker-0=10.0.0.3', 'worker-0=10.0.0.4'],
       Virtual: ['10.0.0', '10.0.0.2', ''],
-      'Name and port': ['', 'not an endpoint', '10.0.0.1:6443', 'api.example.com:6443'],
+      'Name and port': ['not an endpoint', '10.0.0.1:6443', 'api.example.com:6443'],
       Pod: ['weave', 'cilium'],
       SSH: ['-x', 'root'],
       Where: ['floppy', 'packages'],
@@ -238,6 +238,15 @@ describe('questions', () => {
     const { code } = await run(['init', '-f', '-'], { interactive: true }, { ...noQuestion, text });
     expect(taken).toEqual(Object.fromEntries(Object.entries(answers).map(([key, all]) => [key, [all.at(-1)]])));
     expect(code).toBe(0);
+  });
+  it('choose a haproxy on each node if the virtual IP and the endpoint stay empty', async () => {
+    const text: Prompter['text'] = async (question, initial, check) => {
+      const answer = question.startsWith('Control') ? 'cp-0=10.0.0.1 cp-1=10.0.1.1 cp-2=10.0.2.1' : (initial ?? '');
+      expect(check?.(answer)).toBeUndefined();
+      return answer;
+    };
+    const { out } = await run(['init', '-f', '-'], { interactive: true }, { ...noQuestion, text });
+    expect(out).toMatch(/^ +kind: local$/m);
   });
   it('are not asked with -o json, not even at a terminal', async () => {
     const { code, err } = await run(['init', '-o', 'json', '-f', join(folder, 'json.yaml')], { interactive: true });
@@ -336,6 +345,18 @@ describe('init', () => {
       expect(readFileSync(join(own, 'calico.yaml'), 'utf8')).toContain('{cidr: 10.244.0.0/16, encapsulation: VXLAN');
     }
   });
+  it.each([
+    ['cilium', 'k8sServiceHost: "127.0.0.1"\nk8sServicePort: 7445'],
+    ['calico', 'kubernetesServiceEndpoint: { host: "127.0.0.1", port: "7445" }'],
+  ])('gives several control planes without an endpoint a haproxy on each node, and tells %s', async (name, lines) => {
+    const own = mkdtempSync(join(folder, 'local-'));
+    const more = ['--control-plane', 'cp-1=10.0.1.1', '--control-plane', 'cp-2=10.0.2.1', '--pod-network', name];
+    expect(await run(['init', '-f', join(own, 'cluster.yaml'), ...cluster, ...more])).toMatchObject({ code: 0 });
+    expect(readFileSync(join(own, 'cluster.yaml'), 'utf8')).toMatch(
+      /controlPlane:\n +loadBalancer:\n +# .*loopback.*\n +# .*--virtual-ip.*\n +kind: local\n/,
+    );
+    expect(readFileSync(join(own, `${name}.yaml`), 'utf8')).toContain(lines);
+  });
   it('makes a file for a cluster', async () => {
     const { code, out } = await run(['init', '-f', '-', ...cluster]);
     expect(code).toBe(0);
@@ -344,7 +365,6 @@ describe('init', () => {
   });
   it.each([
     [['--control-plane', 'cp-1=10.0.0.3'], '--control-plane: has 2 machines with the role control-plane'],
-    [['--control-plane', 'cp-1=10.0.0.3'], 'several control planes need an endpoint'],
     [['--endpoint', 'not an endpoint'], '--endpoint: "not an endpoint" is not an endpoint'],
     [['--endpoint', '10.0.0.1:8443'], '--endpoint: has port 8443'],
     [

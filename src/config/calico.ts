@@ -88,9 +88,9 @@ function networkLines({ spec }: ClusterConfig, { network = {}, pools = {} }: Imp
   ];
 }
 
-/** With kube-proxy, Calico finds the API by its Service, and so needs no edit when the endpoint changes. */
+/** Calico needs the endpoint without kube-proxy, and gains the health checks of a local load balancer. Otherwise it uses the API's Service, which never changes. */
 function endpointLines({ spec }: ClusterConfig, endpoint: string): string[] {
-  if (spec.network.withoutKubeProxy !== true) return [];
+  if (spec.network.withoutKubeProxy !== true && spec.controlPlane?.loadBalancer?.kind !== 'local') return [];
   const { host, port = 6443 } = parseEndpoint(endpoint) ?? {};
   return [
     '# Calico’s pods on the host network reach the API here. They start before CoreDNS, so they use the machine’s DNS.',

@@ -95,6 +95,7 @@ describe.each([
     given: { ...cluster, endpoint: 'api.example.com:8443', source: 'preinstalled' },
   },
   { what: 'a cluster with a virtual IP', given: { ...available, source: 'packages' } },
+  { what: 'a cluster with a haproxy on each node', given: { ...cluster, hosts: available.hosts, source: 'packages' } },
   { what: 'a cluster with IPv6 addresses', given: ipv6 },
   {
     what: 'etcd with an IPv6 address',

@@ -16,7 +16,7 @@ export interface ClusterAnswers {
   kubernetesVersion: string;
   hosts: readonly { name: string; address: string; role: Role }[];
   topology: 'external' | 'stacked';
-  /** The control plane's endpoint: `api.example.com:6443`. By default it is the virtual IP. */
+  /** The control plane's endpoint: `api.example.com:6443`. By default it is the virtual IP. Several control planes without either get a load balancer on each node. */
   endpoint?: string;
   /** The virtual IP of haproxy and keepalived. Both run on the machines with the role load-balancer, or on the control planes if no machine has that role. */
   virtualIp?: string;
@@ -49,12 +49,20 @@ const NEXT = {
 /** The comments of the short template, by the line that they explain. */
 const REMARKS = new Map([
   [
+    'kind: local',
+    [
+      'Each node reaches the API servers through a haproxy on its own loopback, so no address has to move.',
+      'For one address that also serves people, give keelson init --virtual-ip or --endpoint instead.',
+    ],
+  ],
+  [
     'source: packages',
     ['If the distribution has too old a containerd, as Debian has, keelson check says what to add here.'],
   ],
 ]);
 
-function withRemarks(line: string): string[] {
+/** Returns a line of cluster.yaml, after the comment that explains it. */
+export function withRemarks(line: string): string[] {
   const indent = line.slice(0, line.length - line.trimStart().length);
   return [...(REMARKS.get(line.trim()) ?? []).map((text) => `${indent}# ${text}`), line];
 }
@@ -109,6 +117,7 @@ function givenSpec(answers: ClusterAnswers): Given {
     ...(isEtcdAlone(answers) || !hasProxy ? {} : { kubeProxy: { mode: 'iptables' } }),
     ...(isEtcdAlone(answers) ? {} : { hardening: 'cis' }),
     ...(endpointFor(answers) === undefined ? {} : { controlPlane: controlPlaneOf(answers) }),
+    ...(isLocal(answers) ? { controlPlane: { loadBalancer: LOCAL_BALANCER } } : {}),
     ...(isEtcdAlone(answers) ? {} : { network }),
     pki: isEtcdAlone(answers) ? { autoRenew: NEW_PKI.autoRenew } : NEW_PKI,
   };
@@ -138,7 +147,7 @@ function isEtcdAlone({ hosts, ...answers }: ClusterAnswers): boolean {
 /** The port of haproxy when it runs on control planes, where the API server already uses 6443. */
 const HAPROXY_PORT = 8443;
 
-/** Returns the endpoint that the user gave, or else builds one from the virtual IP. Returns undefined when clients use the address of the only control plane. */
+/** Returns the endpoint that the user gave, or else builds one from the virtual IP. Returns undefined if cluster.yaml needs none. */
 export function endpointFor({
   endpoint,
   virtualIp,
@@ -156,6 +165,12 @@ export function controlPlaneOf(answers: Pick<ClusterAnswers, 'endpoint' | 'virtu
   return { endpoint: endpointFor(answers), ...loadBalancer };
 }
 
+export const LOCAL_BALANCER = { kind: 'local' } as const;
+
+function isLocal(answers: ClusterAnswers): boolean {
+  return endpointFor(answers) === undefined && answers.hosts.filter(({ role }) => role === 'control-plane').length > 1;
+}
+
 function hasOwnBalancers(hosts: ClusterAnswers['hosts']): boolean {
   return hosts.some(({ role }) => role === 'load-balancer');
 }
@@ -171,7 +186,8 @@ const OF_CONTROL_PLANES: readonly string[] = [...ofControlPlanes, 'monitoring'];
  * is written separately.
  */
 function omitted(spec: JsonSchema, answers: ClusterAnswers): JsonSchema {
-  const { hosts: _hosts, software = {}, ...others } = made(spec, 'spec', givenSpec(answers)).properties ?? {};
+  const hidden = [...ONLY_WITH_OTHERS, ...(isLocal(answers) ? NOT_WITH_LOCAL : [])];
+  const { hosts: _hosts, software = {}, ...others } = made(spec, 'spec', givenSpec(answers), hidden).properties ?? {};
   const nodes = answers.hosts.some(({ role }) => role !== 'etcd') || endpointFor(answers) !== undefined;
   const rest = Object.fromEntries(
     Object.entries(others).filter(([name]) => nodes || !OF_CONTROL_PLANES.includes(name)),
@@ -197,16 +213,23 @@ const ONLY_WITH_OTHERS = [
   'spec.network.withoutKubeProxy',
 ];
 
+const NOT_WITH_LOCAL = [
+  'spec.controlPlane.endpoint',
+  ...['hosts', 'virtualIP', 'interface', 'runAs', 'keepalived', 'images'].map(
+    (field) => `spec.controlPlane.loadBalancer.${field}`,
+  ),
+];
+
 /**
- * Returns the schema without the fields in `ONLY_WITH_OTHERS`, unless `given` sets them. Those fields are valid or useful only when another field has a
+ * Returns the schema without the fields in `hidden`, unless `given` sets them. Those fields are valid or useful only when another field has a
  * certain value.
  */
-function made(schema: JsonSchema, path: string, given: Given | undefined): JsonSchema {
+function made(schema: JsonSchema, path: string, given: Given | undefined, hidden: readonly string[]): JsonSchema {
   if (schema.properties === undefined) return schema;
   const properties = Object.entries(schema.properties)
     .map(([key, field]) => ({ key, at: `${path}.${key}`, field }))
-    .filter(({ key, at }) => !ONLY_WITH_OTHERS.includes(at) || given?.[key] !== undefined)
-    .map(({ key, at, field }) => [key, made(field, at, given?.[key] as Given | undefined)] as const);
+    .filter(({ key, at }) => !hidden.includes(at) || given?.[key] !== undefined)
+    .map(({ key, at, field }) => [key, made(field, at, given?.[key] as Given | undefined, hidden)] as const);
   return { ...schema, properties: Object.fromEntries(properties) };
 }
 

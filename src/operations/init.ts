@@ -44,7 +44,8 @@ export function clusterFile(
       'endpoint.one-machine',
       `the endpoint is ${owner}’s own address: if that one control plane fails, nobody can reach the API`,
       {
-        action: 'Give --virtual-ip with an unused address, or --endpoint with the name or address of a load balancer.',
+        action:
+          'Leave --endpoint out for a haproxy on each node. Or give --virtual-ip with an unused address, or the endpoint of a load balancer.',
       },
     );
   if (parsed.ok) return text;

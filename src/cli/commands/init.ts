@@ -71,7 +71,7 @@ export const init: Handler = async (session, _args, options) => {
     const flannelImage = await flannelIn(answers.bundle, file);
     return clusterFile({ ...answers, flannelImage, full }, file === '-' ? 'cluster.yaml' : file, (problem) => {
       const told = inFlags(problem, answers);
-      return told === null ? null : [told.flag, told.message].filter((part) => part !== '').join(': ');
+      return told === null ? null : `${told.flag}: ${told.message}`;
     });
   }
 };

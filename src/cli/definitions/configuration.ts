@@ -48,7 +48,7 @@ export const initCommand: CommandSpec = {
     {
       flags: '--endpoint <HOST:PORT>',
       description:
-        'where the API is reached: a name that leads to the virtual IP, or a load balancer of your own (default: the virtual IP, else the control plane’s address)',
+        'where the API is reached: a name that leads to the virtual IP, or a load balancer of your own (default: the virtual IP, else a haproxy on each node, or the address of the only control plane)',
     },
     {
       flags: '--topology <TOPOLOGY>',
@@ -84,12 +84,16 @@ export const initCommand: CommandSpec = {
       line: 'keelson init --name lab --control-plane cp-0=10.77.0.20 --worker worker-0=10.77.0.30 --worker worker-1=10.77.0.31 --bundle ./bundle',
     },
     {
+      says: 'Three control planes in any networks, with a haproxy on each node, and Calico',
+      line: 'keelson init --name lab --control-plane cp-0=10.77.0.20 --control-plane cp-1=10.77.1.20 --control-plane cp-2=10.77.2.20 --pod-network calico',
+    },
+    {
       says: 'Three control planes behind a virtual IP, and a worker',
       line: 'keelson init --name lab --control-plane cp-0=10.77.0.20 --control-plane cp-1=10.77.0.21 --control-plane cp-2=10.77.0.22 --worker worker-0=10.77.0.30 --virtual-ip 10.77.0.100',
     },
     {
       says: 'From an inventory of Kubespray',
-      line: 'keelson init --from inventory/prod/inventory.ini --virtual-ip 10.77.0.100',
+      line: 'keelson init --from inventory/prod/inventory.ini',
     },
     { says: 'An etcd on Kubernetes, in etcd.yaml', line: 'keelson init --kind EtcdCluster --namespace storage' },
     { says: 'To standard output', line: 'keelson init -f - --name lab --host etcd-0=10.77.0.10' },

@@ -24,7 +24,7 @@ const FLAGS: readonly (readonly [field: RegExp, flag: string])[] = [
 ];
 
 interface FlagProblem {
-  /** The flag with the wrong value, such as `--virtual-ip` or `--worker, machine 2, its address`. Empty if the problem is a missing flag. */
+  /** The flag with the wrong value, such as `--virtual-ip` or `--worker, machine 2, its address`. */
   flag: string;
   message: string;
 }
@@ -33,11 +33,6 @@ interface FlagProblem {
 export function inFlags({ code, path, message, action }: ConfigProblem, answers: ClusterAnswers): FlagProblem | null {
   // This endpoint was derived from the virtual IP. The same problem is already reported for the virtual IP.
   if (path === 'spec.controlPlane.endpoint' && answers.endpoint === undefined) return null;
-  if (code === 'config.control-plane-endpoint' && answers.endpoint === undefined)
-    return {
-      flag: '',
-      message: `several control planes need an endpoint that survives the failure of any one of them: ${ACTIONS[code]}`,
-    };
   const what = message.replace(/spec\.hosts\[(\d+)\](?:\.\w+)?/g, (_path, index) => machineOf(Number(index), answers));
   return { flag: flagOf(path, code, answers), message: `${what}; ${ACTIONS[code] ?? action}` };
 }
@@ -47,7 +42,7 @@ const ACTIONS: Partial<Record<ConfigProblem['code'], string>> = {
   'config.even-members':
     'use an odd number; for an even one, make the file with one machine less, then add the last machine to the file, and give the reason in spec.etcd.allowEvenMembers',
   'config.control-plane-endpoint':
-    'give --virtual-ip with an unused address of their subnet, or --endpoint with the name or address and port of a load balancer of your own',
+    'give --virtual-ip with an unused address of their subnet, or --endpoint with the name or address and port of a load balancer of your own, or neither',
   'config.load-balancer-port':
     'choose another port, such as 8443, or give haproxy machines of its own with --load-balancer',
 };

@@ -41,8 +41,7 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
   /** Validates the answers in `next`. Returns the message of the problem that concerns `flag`, or undefined if there is none. */
   function wrong(flag: string, next: ClusterAnswers): string | undefined {
     const told = answerProblems(next).flatMap((problem) => inFlags(problem, next) ?? []);
-    // The problem of a missing endpoint names no flag, so it is assigned to the `--endpoint` question, which comes last.
-    return told.find((problem) => (problem.flag.split(',')[0] || '--endpoint') === flag)?.message;
+    return told.find((problem) => problem.flag.split(',')[0] === flag)?.message;
   }
 
   async function ask(
@@ -85,7 +84,7 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
     else if (!has('worker')) await askMachines('worker', 'Workers: NAME=ADDRESS, separated by spaces, or nothing', '');
   }
 
-  // The next two questions determine the API endpoint: a virtual IP or an existing load balancer. keelson asks now, because adding an endpoint to a running
+  // The next two questions determine the API endpoint: a virtual IP, an existing load balancer, or else one on each node. keelson asks now, because adding an endpoint to a running
   // cluster would change all kubeconfigs.
   const controlPlanes = answers.hosts.filter(({ role }) => role === 'control-plane').length;
   if (controlPlanes > 0 && given.virtualIp === undefined)
@@ -100,7 +99,7 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
         ? 'Endpoint of the API: the virtual IP, or a DNS name that resolves to it'
         : controlPlanes === 1
           ? 'Name and port of the API server, or nothing for the control plane’s address'
-          : 'Name and port of your own load balancer';
+          : 'Name and port of your own load balancer, or nothing for a haproxy on each node';
     const initial = virtualIp === undefined ? '' : (endpointFor(answers) ?? '');
     await ask('--endpoint', question, initial, (endpoint) => entrance(virtualIp, endpoint));
   }
