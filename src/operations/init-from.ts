@@ -5,7 +5,7 @@ import { complete, ENDPOINT_ADVICE, finish } from '../config/import/finish.ts';
 import { isIni } from '../config/import/inventory.ts';
 import type { VariablesFile } from '../config/import/kubespray.ts';
 import { at, readSettings, type Setting, type SourceFile, wordOf } from '../config/import/setting.ts';
-import { type ClusterAnswers, controlPlaneOf } from '../config/template.ts';
+import { type ClusterAnswers, controlPlaneOf, withRemarks } from '../config/template.ts';
 import { formatPath } from '../config/yaml/path.ts';
 import { endpointOwner } from '../desired/kubeadm-cluster.ts';
 import { KeelsonError } from '../model/errors.ts';
@@ -99,7 +99,7 @@ export async function importCluster(file: string, flags: ImportFlags): Promise<I
             ? 2
             : 1;
   return {
-    text: `${schemaLine('cluster')}# Made from a file of ${format}, for a new cluster: it does not take over a running one.\n${text}`,
+    text: `${schemaLine('cluster')}# Made from a file of ${format}, for a new cluster: it does not take over a running one.\n${text.split('\n').flatMap(withRemarks).join('\n')}`,
     format,
     // Removes duplicates: `left` repeats a variable of a host group for each machine in that group.
     notCarriedOver: [

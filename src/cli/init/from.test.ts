@@ -219,8 +219,30 @@ ndots: 2
         node04:
 `;
 
-  it('asks for an endpoint if several control planes have none, and writes nothing', async () => {
-    expect(await init({ 'hosts.yaml': YAML })).toMatchObject({ code: 1, text: null, err: says('Give --virtual-ip') });
+  it.each(['', 'loadbalancer_apiserver_localhost: true'])('keeps the proxy on each node: %j', async (variables) => {
+    const files = { 'hosts.yaml': YAML, 'group_vars/all.yml': variables };
+    const { spec, left, notes } = await converted(files);
+    expect(spec.controlPlane.loadBalancer).toEqual({ kind: 'local' });
+    expect(spec.controlPlane).not.toHaveProperty('endpoint');
+    expect(Object.keys(left).join()).not.toContain('loadbalancer');
+    expect(notes).toContain('its own haproxy');
+    expect((await init(files)).text).toMatch(/# .*--virtual-ip.*\n +kind: local/);
+  });
+
+  it.each([
+    ['kube_apiserver_endpoint: https://api.example.com', [], 'api.example.com:443'],
+    ['loadbalancer_apiserver: { address: 10.0.0.100, port: 8383 }', [], '10.0.0.100:8383'],
+    ['', ['--endpoint', 'api.example.com:6443'], 'api.example.com:6443'],
+  ])('prefers an endpoint to the proxy on each node: %j %j', async (variables, flags, endpoint) => {
+    const all = `loadbalancer_apiserver_localhost: true\n${variables}`;
+    const { spec, left } = await converted({ 'hosts.yaml': YAML, 'group_vars/all.yml': all }, ...flags);
+    expect(spec.controlPlane).toMatchObject({ endpoint, loadBalancer: { kind: 'external' } });
+    expect(left['group_vars/all.yml:1 loadbalancer_apiserver_localhost']).toContain('spec.controlPlane.endpoint');
+  });
+
+  it('asks for an endpoint if that of the file is refused, and writes nothing', async () => {
+    const files = { 'hosts.yaml': YAML, 'group_vars/all.yml': 'loadbalancer_apiserver: { address: "no address" }' };
+    expect(await init(files)).toMatchObject({ code: 1, text: null, err: says('Give --virtual-ip') });
   });
 
   it('moves etcd to the control planes if it shares only some machines with them', async () => {
@@ -460,6 +482,21 @@ spec:
   expect([spec.network.cni, spec.kubeProxy]).toEqual([CALICO, { mode: 'iptables' }]);
   expect(calico.installation.calicoNetwork).toMatchObject(calicoNetwork);
   expect(Object.values(left)).toEqual([says('IPVS')]);
+});
+
+it.each([
+  ['{ enabled: true, type: EnvoyProxy }', { kind: 'local' }],
+  ['{ type: EnvoyProxy }', undefined],
+])('carries over nodeLocalLoadBalancing of k0s: %s', async (settings, loadBalancer) => {
+  const { spec, left } = await converted({
+    'k0sctl.yaml': `apiVersion: k0sctl.k0sproject.io/v1beta1
+kind: Cluster
+spec:
+  hosts: [{ role: single, ssh: { address: 10.0.0.1 } }]
+  k0s: { config: { spec: { network: { provider: calico, nodeLocalLoadBalancing: ${settings} } } } }
+`,
+  });
+  expect([spec.controlPlane.loadBalancer, left]).toEqual([loadBalancer, {}]);
 });
 
 it('takes KubeOne’s machines from Terraform’s outputs, and Cilium’s settings from its file', async () => {

@@ -11,7 +11,7 @@ import { chartNetwork } from '../pod-networks.ts';
 import { componentMistakes } from '../rules/component-settings.ts';
 import { plannedRules } from '../rules/planned.ts';
 import { API_VERSION, type ClusterConfig, ClusterFile, defaults } from '../schema.ts';
-import { flannelFor, NEW_PKI } from '../template.ts';
+import { flannelFor, LOCAL_BALANCER, NEW_PKI } from '../template.ts';
 import { flow } from '../yaml/flow.ts';
 import { formatPath, quote } from '../yaml/path.ts';
 import type { ConfigProblem } from '../yaml/problem.ts';
@@ -59,6 +59,10 @@ export function complete(draft: Draft, name: string, flannelImage?: string): voi
   const endpoint = parseEndpoint(wordOf(at('spec.controlPlane.endpoint')))?.host;
   if (endpoint !== undefined && !draft.hosts.some((_, n) => at(`spec.hosts.${n}.address`) === endpoint))
     add('spec.controlPlane.loadBalancer', { kind: 'external' });
+  if (at('spec.controlPlane.endpoint') === undefined && count('control-plane') > 1) {
+    add('spec.controlPlane.loadBalancer', LOCAL_BALANCER);
+    draft.notes.add('Each node reaches the API through its own haproxy; --virtual-ip or --endpoint changes that.');
+  }
 }
 
 interface Finished {

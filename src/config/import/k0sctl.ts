@@ -23,6 +23,7 @@ import {
   keepTaint,
   kubeletFlag,
   labels,
+  localBalancer,
   OF_IPVS,
   only,
   podNetwork,
@@ -113,7 +114,6 @@ const featureGate: Rule = (gate, draft, base) => {
 };
 
 const FRAME: Table = { apiVersion: used, kind: used };
-const BALANCER = unlessOff(why('is a load balancer of k0s; --virtual-ip makes keelson run one'));
 
 const K0S: Table = {
   'api.port': 'controlPlane.apiServerPort',
@@ -132,8 +132,7 @@ const K0S: Table = {
   'network.kubeProxy.nftables': fields('kubeProxy.nftables'),
   'network.kubeProxy.metricsBindAddress': 'kubeProxy.metricsBindAddress',
   'network.kubeProxy.nodePortAddresses': 'kubeProxy.nodePortAddresses',
-  'network.controlPlaneLoadBalancing': BALANCER,
-  'network.nodeLocalLoadBalancing': BALANCER,
+  'network.controlPlaneLoadBalancing': unlessOff(why('is a virtual IP of k0s; --virtual-ip makes keelson run one')),
   'extensions.helm.charts': each(ADDON),
   featureGates: each(featureGate),
 };
@@ -175,6 +174,9 @@ export function readK0sctl(documents: readonly Setting[], draft: Draft): void {
   for (const one of given) if (keyOf(one) !== 'disable-components') draft.leaveRest(one);
   carry(config, { ...FRAME, 'metadata.name': used }, draft);
   carry(spec, { ...K0S, 'api.externalAddress': endpoint(at(spec, 'api.port')) }, draft);
+  // A section without `enabled: true` has no effect in k0s.
+  const onEachNode = at(spec, 'network.nodeLocalLoadBalancing');
+  if (onEachNode !== undefined) (isOn(at(onEachNode, 'enabled')) ? localBalancer : used)(onEachNode, draft, ['spec']);
   readSubnets(at(spec, 'network'), draft);
   const defaults = defaultsOf('k0s', { provider: 'kuberouter', 'metrics-server': 'metrics-server', profiling: false });
   if (!disabled.some(({ value }) => value === 'metrics-server'))

@@ -24,10 +24,13 @@ import {
   ifOn,
   jumpHost,
   keepTaint,
+  localBalancer,
   podNetwork,
+  type Rule,
   type Table,
   to,
   used,
+  why,
   withoutKubeProxy,
 } from './rules.ts';
 import {
@@ -206,6 +209,31 @@ function readCluster(variables: Setting, draft: Draft): void {
   carry(variables, clusterTable(variables), draft);
   const hasProxy = draft.proposalAt(['spec', 'network', 'withoutKubeProxy']) === undefined;
   carry(variables, proxyTable(variables, hasProxy), draft);
+  readEndpoint(variables, draft);
+  carry(variables, ENTRANCE, draft);
+}
+
+/** Imports a URL such as `https://api.example.com:6443` as the endpoint. */
+const endpointUrl: Rule = (setting, ...rest) => {
+  const url = URL.parse(textOf(setting));
+  const rule = to('controlPlane.endpoint', () => `${url?.hostname}:${url?.port || 443}`);
+  (url?.protocol === 'https:' ? rule : why('is no URL that begins with https://'))(setting, ...rest);
+};
+
+const OWN_PROXY: Rule = (setting, draft) =>
+  draft.leave(setting, 'is for Kubespray’s proxy on each node; keelson’s has no settings', 'none');
+
+/** The rules for the other ways to the API. Nodes prefer the internal endpoint. */
+const ENTRANCE: Table = {
+  kube_apiserver_cluster_internal_endpoint: endpointUrl,
+  kube_apiserver_endpoint: endpointUrl,
+  loadbalancer_apiserver_localhost: ifOn(localBalancer),
+  loadbalancer_apiserver_type: OWN_PROXY,
+  loadbalancer_apiserver_port: OWN_PROXY,
+  loadbalancer_apiserver_healthcheck_port: OWN_PROXY,
+};
+
+function readEndpoint(variables: Setting, draft: Draft): void {
   const balancer = at(variables, 'loadbalancer_apiserver');
   const port = at(balancer, 'port') ?? at(variables, 'kube_apiserver_port');
   const hasKubeVip = ['kube_vip_enabled', 'kube_vip_controlplane_enabled'].every((one) => isOn(at(variables, one)));

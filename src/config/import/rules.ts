@@ -2,6 +2,7 @@ import { isMap } from '../../model/fields.ts';
 import { urlHost } from '../../model/ip.ts';
 import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
 import { chartNetwork, type PodNetworkName } from '../pod-networks.ts';
+import { LOCAL_BALANCER } from '../template.ts';
 import type { Path } from '../yaml/path.ts';
 import { CHART_VALUES, type Draft, effectOf, NEXT, TEMPLATE } from './draft.ts';
 import {
@@ -316,6 +317,13 @@ export function endpoint(port: Setting | undefined): Rule {
     );
   };
 }
+
+/** Imports a proxy of the API on each node. An endpoint of the flags or of the file wins, so call this after the rules that import one. */
+export const localBalancer: Rule = (setting, draft, base) => {
+  const hasEndpoint = draft.proposalAt(['spec', 'controlPlane', 'endpoint']) !== undefined;
+  const unused = why('is not used: the nodes reach the API through spec.controlPlane.endpoint');
+  (hasEndpoint ? unused : to('controlPlane.loadBalancer', () => LOCAL_BALANCER))(setting, draft, base);
+};
 
 /**
  * Imports a machine's private address (`inner`) and its address for SSH (`outer`); either may be missing. Sets `address` to `inner`, or else to `outer`. Sets
