@@ -225,12 +225,12 @@ export class SimCluster {
   /** Installs the machine's system anew, with another machine id and another host key. Nobody tells keelson. */
   reinstall(id: HostId): SimMachine {
     this.powerOff(id);
-    const address = this.machines.get(id)?.address;
-    if (address === undefined) throw new Error(`there is no machine ${id}`);
-    const made = this.#newMachine({ name: id, address });
+    const old = this.machines.get(id);
+    if (old === undefined) throw new Error(`there is no machine ${id}`);
+    const made = this.#newMachine({ name: id, address: old.address });
     made.hasOtherHostKey = true;
-    const [next, later] = ['anew', 'anew again'].map((when) => createHash('md5').update(`${id} ${when}`).digest('hex'));
-    made.machineId = (this.machines.get(id)?.machineId === next ? later : next) ?? '';
+    // Each id is derived from the one before, so none comes back: the vault may still record any earlier one.
+    made.machineId = createHash('md5').update(`${old.machineId} anew`).digest('hex');
     this.machines.set(id, made);
     this.watch.gone(id);
     this.kube.machineGone(id);

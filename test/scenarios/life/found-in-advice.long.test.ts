@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { recordReplaced } from '../../../src/operations/machines/replacement.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
+import type { LifeEvent } from './events.ts';
 import { liveAsTold } from './play.ts';
 import {
   aMinute,
@@ -24,6 +25,7 @@ const of = (text: string): Shape => shapeOf(text, 'preinstalled');
 const older = (text: string): Shape => ({ ...shapeOf(text, 'packages'), version: 'v1.35.4' });
 const upgrade = edits({ version: 'v1.36.3' });
 const twoLost = [destroy('cp-1'), destroy('cp-2')];
+const replaced = (host: string): LifeEvent[] => [destroy(host), strikes({ is: 'replace', host })];
 
 const found: readonly Found[] = [
   { what: 'two of three control planes are permanently lost', shape: of('stacked-3+1'), events: twoLost },
@@ -172,6 +174,11 @@ const found: readonly Found[] = [
     what: 'the certificates of one of two members expire, and it is to leave',
     shape: of('3'),
     events: [edits({ removes: 'etcd-2' }), applies, days(370), edits({ removes: 'etcd-1' })],
+  },
+  {
+    what: 'a replacement is itself replaced twice before the next apply',
+    shape: of('3'),
+    events: [...replaced('etcd-1'), applies, ...replaced('etcd-1'), ...replaced('etcd-1')],
   },
 ];
 
