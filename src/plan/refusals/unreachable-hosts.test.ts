@@ -35,6 +35,14 @@ it('leaves a refused login its own advice', () => {
   expect(refused('host.auth', 'handed-over')?.action).toBe(errorCodes['host.auth'].action);
 });
 
+it('offers to give up machines that have not joined, however many they are', () => {
+  const lost = ['cp-1', 'cp-2'];
+  const leaving = [{ name: 'cp-8' }, { name: 'cp-9' }];
+  const view = leavingView({ leaving, silent: lost, ill: lost, unlisted: lost, unrecorded: lost });
+  const removal = expect.stringMatching(/remove it from cluster\.yaml, and run keelson apply\.$/);
+  expect(unreachableHosts(view, { kind: 'apply' }).map(({ action }) => action)).toEqual([removal, removal]);
+});
+
 it('offers to give a machine up where the cluster can be rid of it', () => {
   const actionsIn = (scene: LeavingScene) =>
     unreachableHosts(leavingView({ leaving: [], ...scene }), { kind: 'apply' }).map(({ action }) => action);

@@ -79,7 +79,7 @@ function withoutMember(view: View, host: HostId): Advice | '' {
   const silent = others.map((member) => member.host).filter((other) => isUnreachable(view, other));
   const also = silent.length === 0 ? '' : `, and ${joinWords(silent)} too`;
   const [stays] = leaving.filter((one) => one.member !== null && !isUnreachable(view, one.host));
-  if (stays !== undefined && silent.length === 0 && servesReads(view))
+  if (stays !== undefined && silent.every((other) => isSpare(view, other)) && servesReads(view))
     return advise` ${ifLost(host)}, ${putHostBack(stays.host)}, ${removeHost(host)}, and ${run('apply')}.`;
   // The silent members still run if etcd has its quorum.
   if (silent.length > 0 && servesReads(view)) return '';
@@ -96,6 +96,11 @@ function withoutMember(view: View, host: HostId): Advice | '' {
 function servesReads({ facts: { etcd } }: View): boolean {
   const endpoints = etcd.is === 'known' ? [...etcd.value.endpoints.values()] : [];
   return endpoints.some(({ linearizableRead }) => linearizableRead.is === 'ok');
+}
+
+/** Whether etcd works, and this member has no vote in it, as before its join. Its loss then costs no quorum. */
+function isSpare(view: View, host: HostId): boolean {
+  return servesReads(view) && !voters(view).some((member) => member.host === host);
 }
 
 /** Describes the state of etcd while the machine is unreachable. */
@@ -128,7 +133,9 @@ function canLeave(view: View, host: HostId): boolean {
   if (members.some((member) => member.host === host)) {
     const on = restoredOn(view);
     const isRestored = on !== undefined && (servesReads(view) || (isThere(on) && holdsData(view, on)));
-    return isRestored || members.filter((member) => isThere(member.host)).length * 2 > members.length;
+    const there = members.filter((member) => isThere(member.host));
+    const missed = members.filter((member) => !isThere(member.host) && !isSpare(view, member.host));
+    return isRestored || there.length > (isSpare(view, host) ? 0 : missed.length);
   }
   if (!nodes.some((one) => one.host === host)) {
     const ownMachines = loadBalancer?.kind === 'haproxy-keepalived' ? loadBalancer.hosts : [];

@@ -180,6 +180,21 @@ const found: readonly Found[] = [
     shape: of('3'),
     events: [...replaced('etcd-1'), applies, ...replaced('etcd-1'), ...replaced('etcd-1')],
   },
+  {
+    what: 'two new control planes are lost before they join',
+    shape: of('stacked-3+1'),
+    events: [edits({ replaces: ['cp-0'] }), destroy('cp-3'), edits({ adds: 'cp' }), destroy('cp-4')],
+  },
+  {
+    what: 'the replacements of all control planes are lost before they join',
+    shape: of('stacked-3+1'),
+    events: [edits({ replaces: ['cp-0', 'cp-1', 'cp-2'] }), destroy('cp-3'), destroy('cp-4'), destroy('cp-5')],
+  },
+  {
+    what: 'two of three new members are lost before they join',
+    shape: of('3'),
+    events: [edits({ replaces: ['etcd-0', 'etcd-1', 'etcd-2'] }), destroy('etcd-3'), destroy('etcd-4')],
+  },
 ];
 
 it('the only control plane can be replaced if an external etcd has the data', async () => {
