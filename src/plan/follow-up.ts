@@ -17,7 +17,7 @@ import {
   wantedResources,
 } from '../state/keys/encryption.ts';
 import { hasExpiredServer } from '../state/keys/expired-server.ts';
-import { formerKeyStillSigns } from '../state/keys/kubelet-keys.ts';
+import { formerKeyStillSigns, leaverMayPublish } from '../state/keys/kubelet-keys.ts';
 import { isKnown } from '../state/last-applied.ts';
 import { isUnreachable } from '../state/nodes/leaving-machine.ts';
 import { situationOf } from '../state/situation.ts';
@@ -110,6 +110,7 @@ export const leftBySteps: readonly FollowUpReason[] = [
     after: [inventory],
     left: (view) => formerKeyStillSigns(view) && when('no control plane signs with the old keys'),
   },
+  { after: [inventory], left: (view) => leaverMayPublish(view) && when('no control plane publishes outdated CAs') },
   { after: [inventory], left: (view) => isRestored(view) && when('the restored cluster answers') },
   { after: [inventory], left: whenBootstrapped },
   // The settings of an object can be compared with cluster.yaml only when it exists.

@@ -68,13 +68,21 @@ export function kubeletLacks(view: View, on: HostId): KubeletLacks {
 }
 
 /**
+ * Whether a control plane that still runs is to leave during a key rotation. It gets no new keys, so it may have those of an earlier pass. Its controller
+ * manager and its API server would keep writing their CAs into the cluster's objects.
+ */
+export function leaverMayPublish(view: View): boolean {
+  const { keyRotation, leaving } = view.desired;
+  if (keyRotation === undefined || situationOf(view).etcd === 'stopped') return false;
+  return leaving.some(({ host, role }) => role === 'control-plane' && !isUnreachable(view, host));
+}
+
+/**
  * Whether a key rotation has switched to the new keys, but a leaving control plane may still run with the old ones. That control plane would hand out outdated
  * tokens and CAs. So the current plan does not update kubelets and pods, and leaves that to the next plan.
  */
 export function formerKeyStillSigns(view: View): boolean {
-  const { keyRotation, leaving } = view.desired;
-  if (keyRotation?.pass !== 'issue' || situationOf(view).etcd === 'stopped') return false;
-  return leaving.some(({ host, role }) => role === 'control-plane' && !isUnreachable(view, host));
+  return view.desired.keyRotation?.pass === 'issue' && leaverMayPublish(view);
 }
 
 export function needsRestart({ kubeconfig, certificate, restart, tokens }: KubeletLacks): boolean {

@@ -26,6 +26,13 @@ const older = (text: string): Shape => ({ ...shapeOf(text, 'packages'), version:
 const upgrade = edits({ version: 'v1.36.3' });
 const twoLost = [destroy('cp-1'), destroy('cp-2')];
 const replaced = (host: string): LifeEvent[] => [destroy(host), strikes({ is: 'replace', host })];
+const pass = {
+  ...applies,
+  is: 'run',
+  intent: { kind: 'rotate', keys: ['kubernetes-ca', 'service-account'] },
+} satisfies LifeEvent;
+/** The call must come after the vault has recorded the pass, and before cp-1 has its keys. */
+const passKilledAt = (at: number): LifeEvent => ({ ...pass, cuts: [{ at, form: 'reply-lost' }] });
 
 const found: readonly Found[] = [
   { what: 'two of three control planes are permanently lost', shape: of('stacked-3+1'), events: twoLost },
@@ -194,6 +201,21 @@ const found: readonly Found[] = [
     what: 'two of three new members are lost before they join',
     shape: of('3'),
     events: [edits({ replaces: ['etcd-0', 'etcd-1', 'etcd-2'] }), destroy('etcd-3'), destroy('etcd-4')],
+  },
+  {
+    what: 'a control plane leaves while the first pass of a rotation is interrupted',
+    shape: of('stacked-3+1@pods'),
+    events: [passKilledAt(180), edits({ removes: 'cp-1' })],
+  },
+  {
+    what: 'a control plane leaves while the last pass of a rotation is interrupted',
+    shape: of('stacked-3+1@pods'),
+    events: [pass, pass, passKilledAt(260), edits({ removes: 'cp-1' })],
+  },
+  {
+    what: 'a control plane is replaced while the first pass of a rotation is interrupted',
+    shape: of('stacked-3+1@pods'),
+    events: [passKilledAt(180), edits({ replaces: ['cp-1'] })],
   },
 ];
 

@@ -17,7 +17,10 @@ import { balancerLosesMachine, removeFromBalancer } from '../tasks/load-balancer
 import { reachableLeavers } from '../tasks/machines.ts';
 import type { PlanContext } from './prepare-hosts.ts';
 
-/** Lists the removals from a Kubernetes cluster. They wait until the load balancer has dropped the machines, and pods have the keys of a rotation. */
+/**
+ * Lists the removals from a Kubernetes cluster. They wait until the load balancer has dropped the machines. Unless a control plane leaves, they also wait until
+ * pods have the keys of a rotation.
+ */
 export function removeNodes(context: PlanContext, verified: StepKeys, after: StepKeys): StepKeys {
   const { view, add } = context;
   // `initControlPlane` leaves the load balancer alone while the old control planes are being replaced.

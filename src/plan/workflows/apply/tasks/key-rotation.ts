@@ -2,7 +2,7 @@ import { rotates } from '../../../../desired/key-rotation.ts';
 import type { View } from '../../../../facts/types.ts';
 import { OPERATOR } from '../../../../model/ids.ts';
 import { lastRotationOf } from '../../../../state/keys/cluster-trust.ts';
-import { formerKeyStillSigns } from '../../../../state/keys/kubelet-keys.ts';
+import { formerKeyStillSigns, leaverMayPublish } from '../../../../state/keys/kubelet-keys.ts';
 import { workersAtOnce } from '../../../../state/nodes/worker-budget.ts';
 import { formerKeysCleared } from '../../../../steps/rotation/former-keys-cleared.ts';
 import { kubeletKeys } from '../../../../steps/rotation/kubelet-keys.ts';
@@ -31,12 +31,12 @@ export function updateKubeletKeys(view: View, after: StepKeys, add: AddStep): St
 
 /**
  * Lists the key rotation step that updates the CAs and tokens in the cluster's objects, and restarts system pods. In a rotation of the Kubernetes CA, the step
- * is postponed while a worker is down, because pods cannot restart on that worker.
+ * is postponed while a worker is down, because pods cannot restart on that worker. While a control plane leaves, the step is left to the next plan.
  */
 export function publishKeys(view: View, after: StepKeys, add: AddStep): StepKeys {
   const { desired } = view;
   if (desired.keyRotation === undefined) return after;
-  const waits = formerKeyStillSigns(view) || (desired.away.length > 0 && rotates(desired, 'kubernetes-ca'));
+  const waits = leaverMayPublish(view) || (desired.away.length > 0 && rotates(desired, 'kubernetes-ca'));
   return waits ? after : [add(trustPublished, OPERATOR, after, 'pods have to trust the API servers')];
 }
 
