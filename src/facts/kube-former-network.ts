@@ -1,6 +1,7 @@
 import { APPLIED } from '../desired/network.ts';
 import { chartNetworkName } from '../desired/pod-network.ts';
 import type { Desired } from '../desired/types.ts';
+import type { KubeObject } from '../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { FLANNEL_DAEMON_SET } from '../render/flannel.ts';
@@ -24,6 +25,16 @@ export async function readFormerNetwork(
   return isMissing && !desired.releases.some(({ isPodNetwork }) => isPodNetwork)
     ? ownCilium(desired, kube, call)
     : undefined;
+}
+
+/** Returns when the newest DaemonSet among these objects was created. */
+export function newestDaemonSet(objects: readonly KubeObject[]): string | undefined {
+  return objects
+    .flatMap(({ kind, metadata: { creationTimestamp } }) =>
+      kind === 'DaemonSet' && typeof creationTimestamp === 'string' ? [creationTimestamp] : [],
+    )
+    .toSorted()
+    .at(-1);
 }
 
 async function hasOwnFlannel({ network, addons }: Desired, kube: KubeApi, call: KubeCall): Promise<boolean> {

@@ -13,7 +13,7 @@ import { readAddons } from './kube-addons.ts';
 import { AT_A_TIME, askFor, digestsOf, foundIn } from './kube-applied.ts';
 import { changedLimits, changesIn } from './kube-changes.ts';
 import { DNS, dnsFact, readDnsLists } from './kube-dns.ts';
-import { readFormerNetwork } from './kube-former-network.ts';
+import { newestDaemonSet, readFormerNetwork } from './kube-former-network.ts';
 import { readHooks } from './kube-hooks.ts';
 import { readInstalled } from './kube-installed.ts';
 import { readLocalhostUsers } from './kube-localhost.ts';
@@ -168,7 +168,9 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       desired.releases.flatMap(({ id, isPodNetwork }) =>
         isPodNetwork === ofNetwork ? (releases.get(id)?.workloads ?? []) : [],
       );
-    const own = [...there, ...network.map(({ found }) => found), ...ofCharts(true)];
+    const ofPodNetwork = [...network.map(({ found }) => found), ...ofCharts(true)];
+    const networkSince = newestDaemonSet(ofPodNetwork);
+    const own = [...there, ...ofPodNetwork];
     // A key rotation restarts the workloads in `clients`. A Deployment of the pod network's chart is left out if some of its pods are not ready, because its
     // rollout could never finish. For example, Cilium's operator always lacks a pod in a one-node cluster.
     const isWeak = (one: KubeObject): boolean =>
@@ -191,6 +193,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       ...(joinServer === undefined ? {} : { joinServer }),
       ...(formerServer === undefined ? {} : { formerServer }),
       ...(formerNetwork === undefined ? {} : { formerNetwork }),
+      ...(networkSince === undefined ? {} : { networkSince }),
       ...(localhostUsers.length === 0 ? {} : { localhostUsers }),
       ...(lastRotation === undefined ? {} : { lastRotation }),
       ...(trust === undefined ? {} : { trust }),

@@ -519,6 +519,8 @@ export interface KubeClusterFact {
   formerServer?: string;
   /** The name of a pod network that keelson has installed, and that cluster.yaml does not name. */
   formerNetwork?: string;
+  /** When the newest DaemonSet of cluster.yaml's pod network was created, in ISO 8601; absent if there is none. */
+  networkSince?: string;
   /** The objects that make DaemonSets look for the API on localhost. Read only in an adopted cluster; absent when there is none. */
   localhostUsers?: readonly LocalhostUser[];
   /** The start time of the last key rotation that was applied to the cluster's objects; absent if there was none. */

@@ -88,6 +88,11 @@ export const backupCodes = {
     action:
       'If an etcd member answers, keelson first saves the current data in the working directory. To return to this data later, run keelson restore --undo.',
   },
+  'restore.network': {
+    exit: 0,
+    when: 'This is a warning before a restore: the backup may have a pod network that has been replaced since. keelson then removes that network again without a further question, and all pods restart. The warning is left out if the cluster shows that its pod network is older than the backup.',
+    action: 'If you have replaced the pod network, prefer a backup from after that change. Otherwise nothing is to do.',
+  },
   'restore.stolen': {
     exit: 0,
     when: 'This is a warning before a restore: the backup was made while the cluster still trusted keys that are now recorded as stolen in the vault.',

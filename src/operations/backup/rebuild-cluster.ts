@@ -2,8 +2,8 @@ import type { Ports } from '../../engine/types.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
-import { theftWarnings } from '../../plan/refusals/backup.ts';
 import { rebuildRefusals } from '../../plan/refusals/etcd/rebuild.ts';
+import { backupWarnings } from '../../plan/workflows/restore.ts';
 import type { InventoryHost, Seed, VaultState } from '../../ports/vault.ts';
 import { wasCleared } from '../../state/control-plane/control-plane.ts';
 import { holdsData } from '../../state/etcd/new-member.ts';
@@ -86,7 +86,7 @@ export async function planRebirth(
     // keelson still knows that machine and removes it properly.
     if (staying.length > 0) await ports.vault.saveJoining(staying);
   };
-  return { plan, seed, former: hosts, warnings: theftWarnings(view, intent), begin };
+  return { plan, seed, former: hosts, warnings: backupWarnings(view, intent), begin };
 }
 
 type OpenVault = Extract<VaultState, { is: 'open' }>;

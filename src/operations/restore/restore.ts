@@ -159,7 +159,7 @@ async function applyRest(
 ): Promise<RunReport | null> {
   try {
     await using target = await reopen();
-    // The backup may have a pod network that has been replaced since.
+    // The backup may have a pod network that has been replaced since. The restore's plan has announced that (`restore.network`).
     const agreed = { confirm: async () => true, network: async () => true };
     return await apply(sparingWorkers(target), { ...job, skipBackup: false, ...agreed });
   } catch (error) {

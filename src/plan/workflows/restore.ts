@@ -1,8 +1,9 @@
 import { KUBELET } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
-import { finding } from '../../model/finding.ts';
+import { type Finding, finding } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { isSameMinor } from '../../model/version.ts';
+import { liveCluster } from '../../state/cluster-view.ts';
 import { wasCleared } from '../../state/control-plane/control-plane.ts';
 import { wantedEtcd } from '../../state/etcd/etcd-change.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
@@ -11,6 +12,7 @@ import { canPutBack, copiedTo, hasUnused, keptOn } from '../../state/etcd/set-as
 import { factIfKnown } from '../../state/fact.ts';
 import { returnsToOwnKeys, stolenAfter } from '../../state/keys/backup-keys.ts';
 import { hasUselessCertificate } from '../../state/keys/certificates.ts';
+import { networkChange } from '../../state/network/network-change.ts';
 import { isKnownMachine } from '../../state/nodes/known-machine.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { joinedControlPlanes } from '../../state/software/upgrade.ts';
@@ -145,5 +147,28 @@ export function restoreWarnings(view: View, intent: RestoreIntent) {
   const minutes = Math.ceil((Date.parse(at) - Date.parse(backup.createdAt)) / 60_000);
   const age = minutes < 2 ? 'minute' : minutes < 120 ? `${minutes} minutes` : `${Math.round(minutes / 60)} hours`;
   const message = `the restore discards everything that was written in the ${age} since the backup of ${backup.createdAt}: deleted objects come back, and newer objects disappear with their pods`;
-  return [finding('restore.loses', 'warning', message), ...theftWarnings(view, intent)];
+  return [finding('restore.loses', 'warning', message), ...backupWarnings(view, intent)];
+}
+
+/** Returns the warnings that hold for a restore and for a rebuild. */
+export function backupWarnings(view: View, intent: RestoreIntent): readonly Finding[] {
+  return [...theftWarnings(view, intent), ...networkWarnings(view, intent)];
+}
+
+/**
+ * Announces the replacement of the pod network to which the `apply` after a restore agrees by itself. Neither a backup's manifest nor the vault says which
+ * network the backup has, so only the age of the running network can rule that out.
+ */
+function networkWarnings(view: View, { backup }: RestoreIntent): readonly Finding[] {
+  const change = networkChange(view);
+  if (change !== null) {
+    const message = `after the restore, keelson finishes the replacement of the pod network ${change.name}, and all pods restart`;
+    return [finding('restore.network', 'warning', message, { action: 'Expect pods to have no network meanwhile.' })];
+  }
+  const { nodes, podNetwork } = view.desired;
+  const since = liveCluster(view)?.networkSince;
+  const isOlder = since !== undefined && Date.parse(since) < Date.parse(backup.createdAt);
+  if (nodes.length === 0 || !podNetwork.isInstalled || isOlder) return [];
+  const message = `if the pod network was replaced after ${backup.createdAt}, the backup brings the old one back: keelson then replaces it again, and all pods restart`;
+  return [finding('restore.network', 'warning', message)];
 }

@@ -3,6 +3,7 @@ import { networkOf } from '../../../src/desired/network.ts';
 import { noFiles } from '../../../src/desired/operator-files.ts';
 import { CLUSTER_INFO } from '../../../src/facts/kube-trust.ts';
 import { hostId } from '../../../src/model/ids.ts';
+import { makePlan } from '../../../src/operations/run/run.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import { operatorOf } from '../keys/operator.ts';
 import { describeApplied } from '../sim/apply.ts';
@@ -99,6 +100,34 @@ describe('a backup from before the replacement of flannel', () => {
         .map(({ metadata }) => metadata.name);
     return { sim, shape, subject, restore, agents };
   }
+
+  it('is announced, unless the new network is older than the backup', async () => {
+    const { sim, shape, subject } = await replaced();
+    const agent = storeOf(sim)
+      .all('DaemonSet')
+      .find(({ metadata }) => metadata.name === 'agent');
+    if (agent === undefined) throw new Error('the new network has no DaemonSet');
+    const creationTimestamp = '2026-01-01T00:10:00Z';
+    storeOf(sim).put({ ...agent, metadata: { ...agent.metadata, creationTimestamp } }, 'the server');
+    const warnings = async (createdAt: string) => {
+      const clusterUid = sim.vault.identity?.clusterUid ?? '';
+      const file = { file: '/a.backup', sha256: '', bytes: 1, revision: '1', etcdVersion: '3.6.8' };
+      const backup = { ...file, cluster: subject.config.metadata.name, clusterUid, createdAt };
+      const intent = { kind: 'restore', backup, destroyed: [] } as const;
+      const { signal } = new AbortController();
+      const { result } = await sim.clock.drive(makePlan(subject, sim.process().ports, intent, signal, policy));
+      return result.warnings.flatMap(({ code, message }) => (code === 'restore.network' ? message : []));
+    };
+    const announced = [expect.stringContaining('keelson then replaces it again, and all pods restart')];
+    expect(await warnings('2026-01-01T00:09:59.000Z')).toEqual(announced);
+    expect(await warnings('2026-01-01T00:10:00.500Z')).toEqual([]);
+    byHand(sim, ...networkOf(configOf(shape), subject.software, noFiles).map(({ object }) => object));
+    expect(await warnings('2026-01-01T00:10:00.500Z')).toEqual([expect.stringContaining('finishes the replacement')]);
+    // Without an API server, the age of the network is unknown.
+    sim.wipe(hostId('cp-0'), '/var/lib/etcd');
+    await sim.clock.advance(60_000);
+    expect(await warnings('2026-01-01T00:10:00.500Z')).toEqual(announced);
+  });
 
   it('is restored without flannel', async () => {
     const { sim, shape, subject, restore, agents } = await replaced();
