@@ -8,6 +8,7 @@ import type { WriteCommand } from '../../ports/command.ts';
 import { tryKubelet } from '../../ports/commands/upgrade/other-version.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { factOf } from '../../state/fact.ts';
+import { KUBELET_FLAG_FILES } from '../../state/nodes/kubelet-flags.ts';
 import { needsManualInstall } from '../../state/software/awaited-programs.ts';
 import { folderOf } from './new-manifests.ts';
 import { nextKubeletConfig } from './next-kubelet-config.ts';
@@ -39,7 +40,7 @@ export async function tryKubeletConfig(ctx: StepContext, view: View, on: HostId,
   const folder = folderOfKubelet(view, on, to);
   if (folder === null) return;
   // The advice names files on the machine, because cluster.yaml cannot set kubelet flags.
-  const action = `Remove what the kubelet refuses from KUBELET_EXTRA_ARGS on ${on}, which is in /etc/default/kubelet, /etc/sysconfig/kubelet or a drop-in of kubelet.service. If it is a field of ${paths.nodeKubeletConfig}, correct it there, or correct spec.kubelet and apply that with the current version first. Then run the same command again.`;
+  const action = `Remove what the kubelet refuses from its flags on ${on}, which are in ${KUBELET_FLAG_FILES}. If it is a field of ${paths.nodeKubeletConfig}, correct it there, or correct spec.kubelet and apply that with the current version first. Then run the same command again.`;
   const trial = tryKubelet(folder, goneKubeletFlags(to), nextKubeletConfig(view, on, to));
   await parseOrThrow(ctx, on, `the kubelet ${to}`, trial, action);
 }
