@@ -521,6 +521,18 @@ const found: readonly Found[] = [
     shape: of(text),
     events: [edits({ removes: 'etcd-2' }), edits({ changes: 'the address of etcd-1' })],
   })),
+  {
+    what: 'a colleague takes over in the moment in which a restore ends, and undoes it with the older vault',
+    shape: of('5'),
+    events: [
+      { ...restores, file: 'the-first.backup', whole: false },
+      { is: 'colleague', at: 'desk-2', takes: 'cluster.yaml' },
+      strikes({ is: 'power-off', host: 'etcd-3', backMs: 900_000 }),
+      ...['etcd-0', 'etcd-1', 'etcd-2', 'etcd-4'].map(wipe),
+      { ...restores, file: '--undo', whole: false },
+      { is: 'colleague', at: 'desk', takes: 'cluster.yaml' },
+    ],
+  },
   ...[[wipe('etcd-0')], []].map((loss) => ({
     what: `a member ${loss.length > 0 ? 'without' : 'with'} data is restored while one key is missing and other certificates are due`,
     shape: of('1'),

@@ -152,8 +152,8 @@ export class Life {
 
   /** Works with another checkout from now on. */
   take({ shape, applied, vault }: Checkout): void {
+    this.watch.seeVaultGo();
     this.sim.vault = { ...vault };
-    this.watch.sawOtherVault();
     this.applied = applied;
     this.write(shape);
   }

@@ -30,13 +30,15 @@ export class MemberWatch {
     this.begin();
   }
 
-  /** Says that another copy of the vault is in use, which may know other machines. */
-  sawOtherVault(): void {
+  /** Says that another copy of the vault is about to be used, which may know other machines and an earlier etcd cluster. */
+  seeVaultGo(): void {
+    this.#seeCluster();
     this.#recorded = [];
   }
 
   /** Says that a command is about to begin. */
   seeCommand(): void {
+    this.#seeCluster();
     this.seeForgotten();
     this.#awayAtCommand = [...this.#sim.machines.keys()].filter((id) => !this.#sim.answers(id));
   }
@@ -75,11 +77,16 @@ export class MemberWatch {
     }
   }
 
+  /** Notes the etcd cluster that the vault names. One that went unseen between two looks would later count as the newest. */
+  #seeCluster(): void {
+    const { clusterId } = this.#sim.vault.identity?.etcd ?? {};
+    if (clusterId !== undefined) this.#named.add(clusterId);
+  }
+
   /** Only one cluster may serve, and never one that a restore has replaced. API servers answer with what their etcd serves: this holds for them, too. */
   #checkOneServes(): void {
-    const { etcd, vault } = this.#sim;
-    const { clusterId } = vault.identity?.etcd ?? {};
-    if (clusterId !== undefined) this.#named.add(clusterId);
+    const { etcd } = this.#sim;
+    this.#seeCluster();
     // An older copy of the vault may have taken its place since.
     const now = [...this.#named].at(-1);
     const serving = new Map(etcd.serving().map((host) => [etcd.data(host)?.clusterId ?? '', host]));
