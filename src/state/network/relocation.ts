@@ -8,12 +8,14 @@ import { parseIp } from '../../model/ip.ts';
 import { rememberedByIdentity } from '../../model/memoize.ts';
 import { needsConversion } from '../adoption/conversion.ts';
 import { isLocalhost } from '../adoption/own-proxies.ts';
+import { countsInVain } from '../etcd/lost-member.ts';
 import { currentLists } from '../etcd/member-lists.ts';
 import { presentMembers } from '../etcd/new-member.ts';
 import { restoredOn } from '../etcd/restored-on.ts';
 import { factIfKnown } from '../fact.ts';
 
-// A relocation is a change of addresses that the ordinary steps cannot follow: that of a control plane, of a load balancer machine, or of all members of etcd.
+// A relocation is a change of addresses that the ordinary steps cannot follow: that of a control plane, of a load balancer machine, or of all members of etcd
+// that still have their data.
 
 export interface Move {
   host: HostId;
@@ -37,9 +39,11 @@ export const movesIn = rememberedByIdentity((view: View): readonly Move[] => {
   if (moves.length === 0 || cluster.seed !== null || restoredOn(view) !== undefined || needsConversion(view)) return [];
   if (moves.some(({ host }) => controlPlanes.has(host))) return moves;
   const members = presentMembers(view).map(({ host }) => host);
+  const moved = members.filter((on) => moves.some(({ host }) => host === on));
+  // Moved members find each other only through one that stays, and a member without usable data does not start.
   const isPending =
     moves.some(({ host, role }) => role === 'load-balancer' || known.get(host)?.movedFrom !== undefined) ||
-    (members.length > 1 && members.every((on) => moves.some(({ host }) => host === on)));
+    (moved.length > 1 && members.every((on) => moved.includes(on) || countsInVain(view, on)));
   return isPending ? moves.filter(({ role }) => role !== 'worker') : [];
 });
 

@@ -521,6 +521,25 @@ const found: readonly Found[] = [
     shape: of(text),
     events: [edits({ removes: 'etcd-2' }), edits({ changes: 'the address of etcd-1' })],
   })),
+  ...['3', 'external-3+2+1'].map((text) => ({
+    what: `of ${text} one member moves, and another one loses its data`,
+    shape: of(text),
+    events: [edits({ changes: 'the address of etcd-1' }), wipe('etcd-2')],
+  })),
+  ...['3', '5', 'external-3+2+1'].map((text) => ({
+    what: `of ${text} two members move, and one that stays loses its data`,
+    shape: of(text),
+    events: [edits({ changes: 'the addresses of etcd-1 and etcd-2' }), wipe('etcd-0')],
+  })),
+  {
+    what: 'two members move, and two machines join in the same edit',
+    shape: of('3'),
+    events: [
+      edits({ changes: 'the addresses of etcd-1 and etcd-2' }),
+      edits({ adds: 'etcd' }),
+      edits({ adds: 'etcd' }),
+    ],
+  },
   {
     what: 'a colleague takes over in the moment in which a restore ends, and undoes it with the older vault',
     shape: of('5'),

@@ -1,13 +1,16 @@
+import type { Member } from '../../../../desired/types.ts';
 import type { View } from '../../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
 import { quorumOf } from '../../../../model/quorum.ts';
 import { isBootstrapped } from '../../../../ports/vault.ts';
-import { lossOf } from '../../../../state/etcd/lost-member.ts';
+import { countsInVain, lossOf } from '../../../../state/etcd/lost-member.ts';
 import { memberHealth } from '../../../../state/etcd/member-health.ts';
 import { currentLists } from '../../../../state/etcd/member-lists.ts';
-import { formerPeerUrl } from '../../../../state/etcd/moved-member.ts';
+import { cannotVote, formerPeerUrl } from '../../../../state/etcd/moved-member.ts';
 import { isToJoin } from '../../../../state/etcd/new-member.ts';
+import { possibleVoters } from '../../../../state/etcd/possible-voters.ts';
 import { careOrder } from '../../../../state/etcd/quorum.ts';
+import { isUnreachable } from '../../../../state/nodes/leaving-machine.ts';
 import { bootstrapBegins } from '../../../../steps/etcd/cluster-identity.ts';
 import { etcdCertificates } from '../../../../steps/etcd/etcd-certificates.ts';
 import { etcdBootstrapped, etcdHandover } from '../../../../steps/etcd/etcd-cluster.ts';
@@ -80,16 +83,32 @@ function reconcileMembers(view: View, claimOf: ClaimOf, add: AddStep): StepKeys 
   };
   const isUnhealthy = (on: HostId): boolean => memberHealth(view, on) !== null;
   const ill = standing.filter(isUnhealthy);
-  // Two members cannot find each other if both have new addresses. So at first, only as many moved members start as the quorum needs. With that quorum, the
-  // member list gets all new addresses. Then the remaining members start.
-  const moved = toldLater ? ill.filter((on) => formerPeerUrl(view, on) !== null) : [];
-  const late = moved.slice(Math.max(0, quorumOf(hosts.length) - (hosts.length - moved.length)));
+  const late = startingLate(view, ill);
   const run = ill.filter((on) => !late.includes(on)).flatMap((on) => keep(on, []));
   const told = toldLater ? ill.map((on) => address(on, run)) : [];
   const back = [...run, ...told, ...late.flatMap((on) => keep(on, told))];
   const joined = joinMembers(view, joining, { claimOf, repaired, after: [...cleared, ...back] }, add);
   const first = joining.length > 0 ? joined : [...cleared, ...(repaired.size > 0 ? back : [])];
   return [...joined, ...standing.filter((on) => !isUnhealthy(on)).flatMap((on) => keep(on, first))];
+}
+
+/**
+ * Returns the moved members that start only after etcd has a quorum again. Two members cannot find each other if both have new addresses. So at first, only as
+ * many moved members start as the quorum needs. With that quorum, the member list gets all new addresses.
+ */
+function startingLate(view: View, ill: readonly HostId[]): readonly HostId[] {
+  if (currentLists(view).length > 0) return [];
+  const moved = ill.filter((on) => formerPeerUrl(view, on) !== null);
+  const all = possibleVoters(view);
+  const others = all.filter((member) => !moved.includes(member.host) && willVote(view, member));
+  return moved.slice(Math.max(0, quorumOf(all.length) - others.length));
+}
+
+/** Whether a voter runs, or this plan starts it. keelson starts no member that has lost its data, and none that leaves. */
+function willVote(view: View, member: Member): boolean {
+  const { host } = member;
+  if (isUnreachable(view, host)) return false;
+  return view.desired.members.includes(member) ? !countsInVain(view, host) : !cannotVote(view, host);
 }
 
 /** Returns the etcd members that have to join: first the members that lost their data, then the new members. */
