@@ -7,6 +7,7 @@ import { wasEverComplete } from './cluster-complete.ts';
 import { liveCluster } from './cluster-view.ts';
 import { lossOf } from './etcd/lost-member.ts';
 import { currentLists, memberLists } from './etcd/member-lists.ts';
+import { cannotVote } from './etcd/moved-member.ts';
 import { holdsData, presentMembers } from './etcd/new-member.ts';
 import { restoredOn } from './etcd/restored-on.ts';
 import { factIfKnown } from './fact.ts';
@@ -27,7 +28,7 @@ type Goal =
 export type Situation = Goal & {
   /**
    * - `needs-certificates`: the plan only replaces etcd's damaged or expired certificates.
-   * - `stopped`: no member answers, and some members were removed from cluster.yaml. The plan starts etcd, and removes no machine yet.
+   * - `stopped`: etcd has no quorum, and some members were removed from cluster.yaml. The plan starts etcd, and removes no machine yet.
    * - `usable`: the ordinary steps deal with whatever state etcd is in.
    */
   etcd: 'usable' | 'needs-certificates' | 'stopped';
@@ -90,25 +91,26 @@ function needsCertificates(view: View): boolean {
 }
 
 /**
- * Whether the plan must get etcd running again before it removes any machine, because only a running etcd can list its members. This is true when a member is
- * to be removed, no member answers, and the plan can repair etcd. It can in three cases:
- * - The members' certificates have expired.
+ * Whether the plan must get etcd running again before it removes any machine, because only a quorum can remove a member. This is true when a member is
+ * to be removed, etcd has no quorum, and the plan can repair etcd. It can in three cases:
+ * - No member answers, and the members' certificates have expired.
  * - The member that a restore has started is stopped, and no other has joined it yet.
- * - The members of an external etcd are stopped, as after an interrupted restore, and enough of them stay for a quorum.
+ * - Members of an external etcd have moved or are stopped, as after an interrupted restore, and enough of them stay for a quorum.
  */
 function isStopped(view: View): boolean {
   const { config, leaving } = view.desired;
   const former = leaving.filter(({ member }) => member !== null);
-  if (former.length === 0 || memberLists(view).length > 0) return false;
+  if (former.length === 0 || currentLists(view).length > 0) return false;
   const present = presentMembers(view);
+  const able = present.filter(({ host }) => holdsData(view, host));
+  const all = new Set([...present, ...former].map(({ host }) => host));
+  const suffices = config.spec.etcd.topology === 'external' && able.length >= quorumOf(all.size);
+  if (memberLists(view).length > 0) return suffices && able.some(({ host }) => cannotVote(view, host));
   // One member with damaged or expired certificates that keelson can replace is enough. Once repaired, that member reports etcd's member list even without a
   // quorum.
   if (present.some(({ host }) => hasRepairableCertificates(view, host))) return true;
-  const able = present.filter(({ host }) => holdsData(view, host));
   const [only, ...others] = able.map(({ host }) => host);
   const isAlone = only !== undefined && only === restoredOn(view) && others.length === 0;
   if (isAlone && factIfKnown(view.facts, only, 'etcdProcess')?.is === 'absent') return true;
-  if (config.spec.etcd.topology !== 'external') return false;
-  const all = new Set([...present, ...former].map(({ host }) => host));
-  return able.length >= quorumOf(all.size);
+  return suffices;
 }

@@ -541,6 +541,22 @@ const found: readonly Found[] = [
     ],
   },
   {
+    what: 'one member moves, and two lost ones leave in the same edit',
+    shape: of('5'),
+    events: [
+      ...['etcd-3', 'etcd-4'].flatMap((host) => [destroy(host), edits({ removes: host })]),
+      edits({ changes: 'the address of etcd-1' }),
+    ],
+  },
+  {
+    what: 'one member is stopped, and two lost ones leave',
+    shape: of('5'),
+    events: [
+      ...['etcd-3', 'etcd-4'].flatMap((host) => [destroy(host), edits({ removes: host })]),
+      strikes({ is: 'drift', host: 'etcd-1', drift: 'remove manifest' }),
+    ],
+  },
+  {
     what: 'a colleague takes over in the moment in which a restore ends, and undoes it with the older vault',
     shape: of('5'),
     events: [
