@@ -7,10 +7,11 @@ import { readAt } from './certificates.ts';
 
 /** Whether a certificate of the API server on this control plane has expired. */
 export function hasExpiredServer(view: View, on: HostId): boolean {
-  const files = factIfKnown(view.facts, on, 'files');
-  if (files === undefined) return false;
-  return controlPlaneCertificateFiles.some(({ certPath }) => {
-    const certificate = tryParseCertificate(files.text.get(certPath) ?? '');
-    return certificate !== null && Date.parse(certificate.notAfter) <= readAt(view, on);
-  });
+  return controlPlaneCertificateFiles.some(({ certPath }) => hasExpired(view, on, certPath));
+}
+
+/** Whether the certificate in this file has expired; false if it cannot be read. */
+export function hasExpired(view: View, on: HostId, path: string): boolean {
+  const certificate = tryParseCertificate(factIfKnown(view.facts, on, 'files')?.text.get(path) ?? '');
+  return certificate !== null && Date.parse(certificate.notAfter) <= readAt(view, on);
 }

@@ -1,5 +1,6 @@
 import { parseEndpoint } from '../../config/fields/address.ts';
 import { componentManifests } from '../../desired/components.ts';
+import { API_SERVER_CERTIFICATE } from '../../desired/node-certificates.ts';
 import { paths } from '../../desired/paths.ts';
 import { KUBELET } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
@@ -10,6 +11,7 @@ import { systemctl } from '../../ports/commands/services.ts';
 import { currentLists } from '../../state/etcd/member-lists.ts';
 import { holdsData } from '../../state/etcd/new-member.ts';
 import { factOf } from '../../state/fact.ts';
+import { hasExpired } from '../../state/keys/expired-server.ts';
 import { adminPlaces, certifiedNames } from '../../state/network/endpoint-change.ts';
 import { haveAllMoved, movedServer, moveOf, withNewAddresses } from '../../state/network/relocation.ts';
 import { etcdCertificates } from '../etcd/etcd-certificates.ts';
@@ -43,10 +45,17 @@ export const machineMoved = defineStep({
   title: (_params, on) => `let ${on} use the new addresses`,
   reads: (_params, on) => [...(['files', 'units', 'node', 'etcdData'] as const).map((fact) => ({ on, fact })), 'vault'],
   judge: (_params, view, on) => {
-    const { files, servers, edits, restartsPods, saved, starts } = workOn(view, on);
-    if (!edits && !starts) return { is: 'satisfied' };
-    if (!edits) return { is: 'needed', risk: 'safe', changes: [{ summary: `start ${KUBELET}` }] };
+    const { files, servers, edits, restartsPods, saved, starts, renews } = workOn(view, on);
+    if (!edits && !starts && !renews) return { is: 'satisfied' };
+    const renewal = renews ? [{ summary: `issue ${API_SERVER_CERTIFICATE} anew: it has expired` }] : [];
+    if (!edits)
+      return {
+        is: 'needed',
+        risk: 'safe',
+        changes: [...renewal, ...(starts ? [{ summary: `start ${KUBELET}` }] : [])],
+      };
     const changes = [
+      ...renewal,
       ...(saved === '' ? [] : [{ summary: `copy etcd’s data to ${saved}/${BEFORE_MOVE}` }]),
       ...(restartsPods ? [{ summary: `issue the certificates in ${paths.pkiDirectory} for the new address` }] : []),
       ...servers.map(({ path, url }) => ({ summary: `set the server in ${path} to ${url}` })),
@@ -56,9 +65,9 @@ export const machineMoved = defineStep({
     return { is: 'needed', changes, risk: restartsPods ? 'disruptive' : 'safe' };
   },
   apply: async (_params, ctx, view, on) => {
-    const { files, servers, edits, restartsPods, saved } = workOn(view, on);
+    const { files, servers, edits, restartsPods, saved, renews } = workOn(view, on);
     if (restartsPods && view.desired.hosts.has(on)) await etcdCertificates.bind({}, on).apply(ctx, view);
-    if (restartsPods && view.desired.controlPlanes.has(on))
+    if (renews || (restartsPods && view.desired.controlPlanes.has(on)))
       await issueCertificates(ctx, view, on, ['apiserver'], keptNames(view, on));
     if (edits) await runOrThrow(ctx, systemctl('stop', [KUBELET]));
     if (restartsPods) await runOrThrow(ctx, stopMovedPods(saved));
@@ -87,7 +96,10 @@ function workOn(view: View, on: HostId) {
   const restartsPods = edits && isCutOff && (controlPlanes.has(on) || hosts.has(on));
   const saves = restartsPods && holdsData(view, on) && currentLists(view).length === 0;
   const starts = isSetUp && ['inactive', 'failed'].includes(factOf(view, on, 'units').get(KUBELET)?.active ?? '');
-  return { files, servers, edits, restartsPods, starts, saved: saves ? config.spec.etcd.dataDir : '' };
+  // An earlier run may have moved the machine long ago. The relocation waits for its API server, so the renewal cannot be left to the next plan.
+  const renews =
+    isSetUp && isCutOff && !restartsPods && controlPlanes.has(on) && hasExpired(view, on, API_SERVER_CERTIFICATE);
+  return { files, servers, edits, restartsPods, starts, renews, saved: saves ? config.spec.etcd.dataDir : '' };
 }
 
 /**

@@ -629,6 +629,19 @@ const found: readonly Found[] = [
       ],
     },
   ]),
+  ...(
+    [
+      ['stacked-3+1', 'the address of cp-0'],
+      ['stacked-3+1@pods', 'the network of all machines'],
+      ['external-3+2+1@kube-vip', 'the network of all machines'],
+    ] as const
+  ).map(
+    ([text, changes]): Found => ({
+      what: `moved, expired: ${text}, ${changes}, with the vault from before the move`,
+      shape: of(text),
+      events: [edits({ changes }), applies, days(366), { is: 'colleague', at: 'desk-2', takes: 'cluster.yaml' }],
+    }),
+  ),
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

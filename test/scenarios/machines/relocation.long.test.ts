@@ -9,6 +9,7 @@ import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { adopted, applyIn, subjectIn } from '../adoption/adopting.ts';
 import { machineIn } from '../adoption/by-hand.ts';
 import { byHand, editSpec, statusOf } from '../adoption/owner.ts';
+import { age } from '../sim/ageing.ts';
 import { type ApplyOptions, apply, describeApplied } from '../sim/apply.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { storeOf } from '../sim/tuned.ts';
@@ -151,6 +152,14 @@ describe('a move to another network', () => {
   it('replaces an external member that has lost its data', async () => {
     const { sim, shape } = await moved('external-3+2+1@kube-vip', ALL);
     sim.wipe(hostId('etcd-1'), '/var/lib/etcd');
+    expect(await applied(sim, shape)).toBe('done');
+    await expectAtRest(sim, shape, OLD[ALL]);
+  });
+
+  it('is resumed after the certificates of the moved machines have expired', async () => {
+    const { sim, shape } = await moved('stacked-3+1', ALL);
+    expect(await interrupted(sim, shape, 5)).toMatch(/^interrupted/);
+    await age(sim, 366);
     expect(await applied(sim, shape)).toBe('done');
     await expectAtRest(sim, shape, OLD[ALL]);
   });

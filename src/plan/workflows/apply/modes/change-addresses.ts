@@ -41,9 +41,9 @@ export function changeAddresses({ view, after, add }: ModeInput): void {
     then(reconcileBalancer(view, last, claims(last, add), add));
     for (const on of servers) then(updateKubeVip(view, [on], last, add));
   };
-  // The members that stay need valid certificates too, or no quorum can change the member list.
-  const staying = view.desired.members.map(({ host }) => host).filter((on) => isKnown(view, on) && !moveOf(view, on));
-  then([...repairCertificates(view, staying, () => recorded, add).values()]);
+  // Without valid certificates no quorum can change the member list. `machineMoved` issues none for a member that stays, or that an earlier run has moved.
+  const known = view.desired.members.map(({ host }) => host).filter((on) => isKnown(view, on));
+  then([...repairCertificates(view, known, () => recorded, add).values()]);
   // Without an API server, a load balancer's static pods are replaced only when `machineMoved` restarts them.
   const isDown = liveCluster(view) === null;
   if (isDown) balance();
