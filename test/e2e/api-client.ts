@@ -22,6 +22,8 @@ export interface ApiClient {
 
 export interface ApiAccess {
   readonly server: string;
+  /** The name that the server's certificate must have; by default the host of `server`. */
+  readonly servername?: string;
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
@@ -61,8 +63,8 @@ const LIST_TIMEOUT_MS = 20_000;
 const PAGE = 1_000;
 
 export function apiClient(access: ApiAccess, { label, timeoutMs = 1_000 }: ApiClientOptions): ApiClient {
-  const { server, ca, cert, key } = access;
-  const newAgent = (): Agent => new Agent({ keepAlive: true, maxSockets: 1, ca, cert, key });
+  const { server, ...tls } = access;
+  const newAgent = (): Agent => new Agent({ keepAlive: true, maxSockets: 1, ...tls });
   let agent = newAgent();
   let asked = 0;
   const ask = async (method: string, path: string, body?: object, withinMs = timeoutMs): Promise<Answer> => {

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import { apiClient, operatorAccess } from './api-client.ts';
-import type { TestCluster } from './harness.ts';
+import { specOf, type TestCluster } from './harness.ts';
 import { ended, KILLED } from './keelson-process.ts';
 import { applyKilledAt } from './killed-apply.ts';
 import { holderOf, kubectl } from './nodes.ts';
@@ -43,4 +43,27 @@ export async function changeVirtualIp(cluster: TestCluster): Promise<void> {
     const found = await machine.exec(['sh', '-c', 'grep -lF "$0" /etc/kubernetes/*.conf || true', old]);
     expect(found.stdout, machine.name).toBe('');
   }
+}
+
+/** Moves a cluster from haproxy and keepalived to local load balancers, and back. Each time nothing of the other kind may be left. */
+export async function changeToLocalAndBack(cluster: TestCluster): Promise<void> {
+  const { controlPlane } = specOf(cluster);
+  const { virtualIP } = controlPlane.loadBalancer;
+  const changeTo = async (wanted: object, gone: string): Promise<void> => {
+    cluster.editConfig(({ spec }) => {
+      spec.controlPlane = { ...controlPlane, ...wanted };
+    });
+    await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 600_000 });
+    await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
+    const objects = ['get', 'configmaps,daemonsets', '--all-namespaces', '-o', 'json'];
+    expect(await kubectl(cluster.machine('cp-0'), ...objects)).not.toContain(gone);
+    for (const machine of cluster.machines()) {
+      const script = 'grep -lF "$0" /etc/kubernetes/*.conf /etc/haproxy/*.cfg; ss -Hltn | grep -F "$0"; true';
+      expect((await machine.exec(['sh', '-c', script, gone])).stdout, machine.name).toBe('');
+    }
+  };
+  await changeTo({ endpoint: undefined, loadBalancer: { kind: 'local' } }, virtualIP);
+  expect(await holderOf(cluster, virtualIP)).toEqual([]);
+  await changeTo({}, '127.0.0.1:7445');
+  expect(await holderOf(cluster, virtualIP)).toEqual(['cp-0']);
 }

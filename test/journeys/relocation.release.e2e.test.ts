@@ -1,6 +1,6 @@
 import { changeToCompanyCas } from '../e2e/company-ca.ts';
 import { deletedNamespaceComesBack } from '../e2e/deleted-namespace.ts';
-import { changeVirtualIp } from '../e2e/endpoint-change.ts';
+import { changeToLocalAndBack, changeVirtualIp } from '../e2e/endpoint-change.ts';
 import { configureForUse, putToUse, survives, survivesOutage } from '../e2e/in-use/index.ts';
 import { createNodes, withVirtualIp } from '../e2e/nodes.ts';
 import { expectMoveToAnotherNetwork } from '../e2e/relocation-cases.ts';
@@ -39,5 +39,9 @@ journey(create, [
   {
     name: 'the virtual IP changes, and pods go on',
     run: (cluster) => survives(cluster, () => changeVirtualIp(cluster)),
+  },
+  {
+    name: 'local load balancers replace the virtual IP, which then comes back, and pods go on',
+    run: (cluster) => survives(cluster, () => changeToLocalAndBack(cluster)),
   },
 ]);

@@ -1,0 +1,61 @@
+import { expect } from 'vitest';
+import { apiClient, operatorAccess } from '../../e2e/api-client.ts';
+import { type ApiLoad, type Gaps, startApiLoad } from '../../e2e/api-load.ts';
+import { seconds, tell } from '../../e2e/ha-cluster.ts';
+import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
+
+const PAUSE_MS = 100;
+const RELAY = { unit: 'writer-relay', port: 17_445 };
+
+/** A client that reads and writes through the worker's own load balancer. */
+export interface Writer {
+  /** Runs an action and some further writes. Prints and returns the longest gaps, and the requests that have failed. */
+  readonly measure: (what: string, action: () => Promise<unknown>) => Promise<Gaps & { failed: readonly string[] }>;
+}
+
+/** Runs `action` under a writer on worker-0, and expects that each control plane has all acknowledged writes afterwards. `label` must be new in the cluster. */
+export async function underWriter(
+  cluster: TestCluster,
+  label: string,
+  action: (writer: Writer) => Promise<unknown>,
+): Promise<void> {
+  const worker = cluster.machine('worker-0');
+  const access = await operatorAccess(cluster);
+  // The client runs on this computer, so a relay carries its connections to the worker's loopback.
+  const relay = ['socat', `TCP-LISTEN:${RELAY.port},fork,reuseaddr,nodelay`, 'TCP:127.0.0.1:7445,nodelay'];
+  await worker.exec(['systemd-run', '--collect', `--unit=${RELAY.unit}`, ...relay]);
+  try {
+    await expect.poll(async () => (await worker.exec(['ss', '-Hltn'])).stdout).toContain(`:${RELAY.port} `);
+    const server = `https://${worker.address}:${RELAY.port}`;
+    const load = await startApiLoad(
+      { ...access, server, servername: 'kubernetes' },
+      { name: label, pauseMs: PAUSE_MS },
+    );
+    await action({ measure: (what, act) => measure(load, what, act) }).finally(load.stop);
+    tell(`${load.acknowledged.size} writes were acknowledged`);
+    for (const { address } of hostsOf(cluster, 'control-plane')) {
+      const client = apiClient({ ...access, server: `https://${address}:6443` }, { label });
+      expect(await load.lost(client).finally(client.close), address).toEqual([]);
+    }
+  } finally {
+    await worker.exec(['systemctl', 'stop', RELAY.unit]);
+  }
+}
+
+async function measure(load: ApiLoad, what: string, action: () => Promise<unknown>): ReturnType<Writer['measure']> {
+  const [before, began] = [new Map(load.failures), performance.now()];
+  load.begin();
+  await action();
+  // A request that hangs counts as failed only after its time limit of 5 s.
+  const wanted = load.acknowledged.size + 6_000 / PAUSE_MS;
+  await expect.poll(() => load.acknowledged.size, { timeout: 120_000 }).toBeGreaterThanOrEqual(wanted);
+  const { reads, writes } = load.longest();
+  const failed = [...load.failures].flatMap(([why, count]) => {
+    const more = count - (before.get(why) ?? 0);
+    return more === 0 ? [] : [`${more} × ${why}`];
+  });
+  const gaps = `longest gap of reads ${seconds(reads)}, of writes ${seconds(writes)}`;
+  tell(`${what}: ${seconds(performance.now() - began)}; ${gaps}; failed: ${failed.join(', ') || 'none'}`);
+  expect(load.wrong).toEqual([]);
+  return { reads, writes, failed };
+}
