@@ -17,19 +17,21 @@ export function kubeconfigServers(config: ClusterConfig, given?: string): readon
   return [first ?? `https://${controlPlaneEndpoint(config)}`, ...others];
 }
 
+/** A loopback address is allowed, because the user may have a tunnel to a control plane. */
 function urlOf({ spec }: ClusterConfig, given: string): string {
-  const parsed = parseEndpoint(given.replace(/^https:\/\/|\/$/g, ''));
-  if (parsed === null)
-    throw new KeelsonError('usage', `--server ${given} is no name or address of an API server`, {
-      action: 'Write it like api.example.com:6443, with or without https://.',
-    });
-  return `https://${urlHost(parsed.host)}:${parsed.port ?? spec.controlPlane?.apiServerPort ?? API_SERVER_PORT}`;
+  const [, host, port = spec.controlPlane?.apiServerPort ?? API_SERVER_PORT] =
+    /^(?:https:\/\/)?([\w.-]+|\[[\da-f:]+\])(?::(\d+))?\/?$/i.exec(given) ?? [];
+  const url = `https://${host?.toLowerCase()}:${port}`;
+  if (host !== undefined && URL.canParse(url)) return url;
+  throw new KeelsonError('usage', `--server ${given} is no name or address of an API server`, {
+    action: 'Write it like api.example.com:6443 or [fd00::20]:6443, with or without https://.',
+  });
 }
 
 /** Returns a warning if the API servers' certificates lack the name of a server that the user has chosen. */
 export function uncertifiedName(config: ClusterConfig, server: string): string | null {
   const { controlPlane, hosts } = config.spec;
-  const host = parseEndpoint(server.replace('https://', ''))?.host ?? '';
+  const host = new URL(server).hostname.replace(/^\[|\]$/g, '');
   const certified = [
     parseEndpoint(controlPlaneEndpoint(config))?.host,
     controlPlane?.loadBalancer?.virtualIP,

@@ -82,10 +82,11 @@ export async function openKubeconfig(options: OpenOptions, request: KubeconfigRe
   const clock = systemClock;
   const sources = { config: located.config, vault: openVault(located), issuer: createIssuer({ clock }), clock };
   const servers = kubeconfigServers(located.config, request.server);
-  const server = (servers.length > 1 ? await firstListening(servers) : undefined) ?? servers[0];
-  const made = await makeKubeconfig(sources, { ...request, server });
-  const report = servers.length > 1 ? { ...made, otherServers: servers.filter((one) => one !== server) } : made;
-  const uncertified = uncertifiedName(located.config, server);
+  const server = servers.length > 1 ? await firstListening(servers) : undefined;
+  const made = await makeKubeconfig(sources, { ...request, ...(server !== undefined && { server }) });
+  const otherServers = servers.filter((one) => one !== made.server);
+  const report = otherServers.length === 0 ? made : { ...made, otherServers };
+  const uncertified = request.server === undefined ? null : uncertifiedName(located.config, made.server);
   if (uncertified !== null) request.warn?.(uncertified);
   // The kubeconfig has already been written. So an error while asking the API server is ignored, and does not fail the command.
   if (request.warn !== undefined && (await refusesVault(report.server, sources).catch(() => false)))

@@ -82,6 +82,19 @@ it('status names a stopped load balancer as the cause, and apply starts it', asy
   expect((await asked(sim, file.subject, readStatus)).healthy).toBe(true);
 });
 
+it.each([paths.localHaproxyConfig, paths.localHaproxyUnit])(
+  'status names a lost %s, and apply puts it back',
+  async (path) => {
+    const file = fileWith('stacked-1+1@local');
+    const sim = await running(file);
+    sim.machines.get(WORKER)?.remove(path);
+    const { healthy, findings } = await asked(sim, file.subject, readStatus);
+    expect([healthy, findings[0]?.message]).toEqual([false, expect.stringContaining(path)]);
+    await arrives(sim, file);
+    expect((await asked(sim, file.subject, readStatus)).healthy).toBe(true);
+  },
+);
+
 it('the only control plane is replaced, and the worker never lacks the API', async () => {
   const sim = await running(fileWith('external-3+1+1@local'));
   const { watch, dead } = watchWorker(sim);
