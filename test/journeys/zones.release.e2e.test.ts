@@ -29,10 +29,12 @@ journey(createZones, [
   {
     name: 'each control plane loses power in turn, and the worker has the API again within 5 s',
     run: (cluster) =>
-      underWriter(cluster, 'power', async ({ measure }) => {
+      underWriter(cluster, 'power', async ({ measure, cutPower }) => {
         for (const machine of CONTROL_PLANES.map(cluster.machine)) {
           try {
-            const { reads, writes } = await measure(`${machine.name} loses power`, machine.powerOff);
+            const { reads, writes } = await measure(`${machine.name} loses power`, async () =>
+              expect.soft(await cutPower(machine)).toBeLessThanOrEqual(5_000),
+            );
             expect.soft(Math.max(reads, writes), machine.name).toBeLessThanOrEqual(5_000);
             await expectKubeconfigWorks(cluster);
           } finally {

@@ -1,5 +1,8 @@
-import { expect } from 'vitest';
-import { apiClient, operatorAccess } from '../../e2e/api-client.ts';
+import { once } from 'node:events';
+import { connect, type TLSSocket } from 'node:tls';
+import { expect, vi } from 'vitest';
+import type { Machine } from '../../../lab/index.ts';
+import { type ApiAccess, apiClient, operatorAccess } from '../../e2e/api-client.ts';
 import { type ApiLoad, type Gaps, startApiLoad } from '../../e2e/api-load.ts';
 import { seconds, tell } from '../../e2e/ha-cluster.ts';
 import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
@@ -11,6 +14,8 @@ const RELAY = { unit: 'writer-relay', port: 17_445 };
 export interface Writer {
   /** Runs an action and some further writes. Prints and returns the longest gaps, and the requests that have failed. */
   readonly measure: (what: string, action: () => Promise<unknown>) => Promise<Gaps & { failed: readonly string[] }>;
+  /** Cuts a control plane's power. Returns the milliseconds until the worker's haproxy has closed an idle connection to it, such as a kubelet's watch. */
+  readonly cutPower: (machine: Machine) => Promise<number>;
 }
 
 /** Runs `action` under a writer on worker-0, and expects that each control plane has all acknowledged writes afterwards. `label` must be new in the cluster. */
@@ -31,7 +36,15 @@ export async function underWriter(
       { ...access, server, servername: 'kubernetes' },
       { name: label, pauseMs: PAUSE_MS },
     );
-    await action({ measure: (what, act) => measure(load, what, act) }).finally(load.stop);
+    const cutPower = async (machine: Machine): Promise<number> => {
+      const socket = await vi.waitFor(() => connectionTo(machine, worker, access), { timeout: 60_000, interval: 0 });
+      const closed = new Promise((resolve) => socket.on('error', () => {}).on('close', resolve));
+      const began = performance.now();
+      const [ms] = await Promise.all([closed.then(() => performance.now() - began), machine.powerOff()]);
+      tell(`the connection to ${machine.name} was closed after ${seconds(ms)}`);
+      return ms;
+    };
+    await action({ measure: (what, act) => measure(load, what, act), cutPower }).finally(load.stop);
     tell(`${load.acknowledged.size} writes were acknowledged`);
     for (const { address } of hostsOf(cluster, 'control-plane')) {
       const client = apiClient({ ...access, server: `https://${address}:6443` }, { label });
@@ -40,6 +53,15 @@ export async function underWriter(
   } finally {
     await worker.exec(['systemctl', 'stop', RELAY.unit]);
   }
+}
+
+/** Connects through the worker's load balancer, and rejects if that has chosen another API server. */
+async function connectionTo(server: Machine, worker: Machine, { ca }: ApiAccess): Promise<TLSSocket> {
+  const socket = connect({ host: worker.address, port: RELAY.port, servername: 'kubernetes', ca });
+  await once(socket, 'secureConnect');
+  if (socket.getPeerX509Certificate()?.checkHost(server.name) !== undefined) return socket.resume();
+  socket.destroy();
+  throw new Error(`the load balancer has not chosen ${server.name}`);
 }
 
 async function measure(load: ApiLoad, what: string, action: () => Promise<unknown>): ReturnType<Writer['measure']> {
