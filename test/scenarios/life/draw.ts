@@ -10,7 +10,7 @@ import { backupFiles } from '../sim/restoring.ts';
 import type { CallEvent, UnderFire } from '../sim/under-fire.ts';
 import { type ConfigChange, type Shape, shapeOf } from '../sim/world.ts';
 import { takeovers } from './desks.ts';
-import { endpointEdits } from './draw-endpoint.ts';
+import { endpointEdits, withLocalBalancers } from './draw-endpoint.ts';
 import { drawKeysShape, keyFeatures } from './draw-keys.ts';
 import { drawMove } from './draw-move.ts';
 import { drawOutage, outageFeatures } from './draw-outage.ts';
@@ -294,7 +294,7 @@ export function fateOf(seed: number): Fate {
   const isPlain = shape === plain && !changesVersion && ['stacked-3+1', 'external-3+2+1'].includes(text);
   const isAdopted = isPlain && !isNew && rng(seed ^ 0x5be0cd19).chance(0.5);
   // An adopted cluster has a pod network that keelson has not installed.
-  const first: Shape = isAdopted ? { ...shape, changed: ['the pod network'] } : shape;
+  const first: Shape = isAdopted ? { ...shape, changed: ['the pod network'] } : withLocalBalancers(seed, shape);
   return {
     seed,
     shape: first,

@@ -8,6 +8,7 @@ const [OLD_VERSION, NEW_VERSION] = ['v1.35.4', 'v1.36.3'];
 export const clusters = {
   stacked: { ...shapeOf('stacked-3+2@services', 'packages'), version: OLD_VERSION },
   external: { ...shapeOf('external-3+2+2', 'bundle'), version: OLD_VERSION },
+  local: { ...shapeOf('stacked-3+2@local', 'packages'), version: OLD_VERSION },
   single: { ...shapeOf('stacked-1+2@services', 'packages'), version: OLD_VERSION },
 } satisfies Record<string, Shape>;
 export type ClusterName = keyof typeof clusters;
@@ -26,17 +27,19 @@ export interface Change {
 export const changes = {
   'all machines move': { edit: { changes: 'the network of all machines' } },
   'a control plane moves': { edit: { changes: 'the address of cp-0' }, host: 'cp-0' },
-  'a worker moves': { edit: { changes: 'the address of worker-0' }, host: 'worker-0', in: ['stacked'] },
-  'the endpoint changes': { edit: { changes: 'the address of the endpoint' } },
+  'a worker moves': { edit: { changes: 'the address of worker-0' }, host: 'worker-0', in: ['stacked', 'local'] },
+  'the endpoint changes': { edit: { changes: 'the address of the endpoint' }, in: ['stacked', 'external', 'single'] },
+  'local load balancers replace the virtual IP': { edit: { balancer: 'local' }, in: ['stacked'] },
+  'a virtual IP replaces the local load balancers': { edit: { balancer: 'services' }, in: ['local'] },
   'the pod network is replaced': { edit: (shape) => ({ becomes: { ...shape, otherNetwork: true } }), in: ['stacked'] },
   'Kubernetes is upgraded': { edit: { version: NEW_VERSION } },
-  'etcd’s CA is rotated': { command: ['rotate', 'etcd-ca'] },
+  'etcd’s CA is rotated': { command: ['rotate', 'etcd-ca'], in: ['stacked', 'external', 'single'] },
   'Kubernetes’ CA is rotated': { command: ['rotate', 'kubernetes-ca'], in: ['stacked', 'single'] },
-  'Secrets are encrypted': { edit: { encrypts: ['secrets'] } },
-  'a worker joins': { edit: { adds: 'worker' }, host: 'worker-2', in: ['stacked'] },
+  'Secrets are encrypted': { edit: { encrypts: ['secrets'] }, in: ['stacked', 'external', 'single'] },
+  'a worker joins': { edit: { adds: 'worker' }, host: 'worker-2', in: ['stacked', 'local'] },
   'a control plane joins': { edit: { adds: 'cp' } },
   'a worker is removed': { edit: { removes: 'worker-0' }, host: 'worker-0', in: ['stacked'] },
-  'a control plane is removed': { edit: { removes: 'cp-0' }, host: 'cp-0', in: ['stacked', 'external'] },
+  'a control plane is removed': { edit: { removes: 'cp-0' }, host: 'cp-0', in: ['stacked', 'external', 'local'] },
 } satisfies Record<string, Change>;
 export type ChangeName = keyof typeof changes;
 
@@ -51,10 +54,11 @@ export type FaultName = keyof typeof faults;
 
 export const RESTORE = 'an earlier backup is restored';
 
-/** The machines that faults strike in each change. One cluster is enough for workers. */
+/** The machines that faults strike in each change. Workers matter once with a shared endpoint, and once with their own. */
 const victims: Readonly<Record<ClusterName, readonly string[]>> = {
   stacked: ['worker-1', 'cp-1'],
   external: ['etcd-1'],
+  local: ['worker-1', 'cp-1'],
   single: ['cp-0'],
 };
 
