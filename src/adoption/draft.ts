@@ -1,3 +1,4 @@
+import { LOCAL_PLACE } from '../config/fields/local-endpoint.ts';
 import { networkDefaults } from '../config/fields/network.ts';
 import { API_VERSION, defaults } from '../config/schema.ts';
 import { DEFAULT_CRI_SOCKET } from '../desired/desire.ts';
@@ -14,6 +15,7 @@ import { manifestImage, manifestVersion } from '../render/manifest.ts';
 import { ignoresKubeadm } from '../state/adoption/adopted.ts';
 import { addedFlags } from '../state/adoption/adopted-kubelet.ts';
 import { addedSettings } from '../state/adoption/kubeadm-drop-in.ts';
+import { isLocalhost } from '../state/adoption/own-proxies.ts';
 import { kubeletSettingsOf } from './kubelets.ts';
 import { isBalanced } from './load-balancer.ts';
 import { extraNames } from './names.ts';
@@ -94,6 +96,8 @@ export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Dra
   )?.algorithm;
   const [member] = listed.filter(({ role }) => role === 'etcd');
   const endpoint = endpointOf(survey, first);
+  // The kubelets of Kubespray's control planes need the SAN 127.0.0.1, whatever the endpoint is later.
+  const needsLoopback = endpoint === LOCAL_PLACE && listed.some(({ seen }) => isLocalhost(seen.servers.get('kubelet')));
   const versions = listed.flatMap((one) => serverVersion(one) ?? []).toSorted(compareVersions);
   const spec = {
     // If an upgrade has stopped halfway, the API servers have different versions. The newest is chosen, so that the first apply finishes the upgrade.
@@ -104,8 +108,9 @@ export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Dra
     kubelet: kubelets.common,
     etcd: etcdOf(listed, member ?? first),
     controlPlane: {
-      endpoint,
-      loadBalancer: isBalanced(endpoint, survey) ? { kind: 'external' } : undefined,
+      ...(endpoint === LOCAL_PLACE
+        ? { loadBalancer: { kind: 'local' } }
+        : { endpoint, loadBalancer: isBalanced(endpoint, survey) ? { kind: 'external' } : undefined }),
       apiServerPort: unless(
         Number(flag('kube-apiserver', 'secure-port') ?? defaults.ports.apiServer),
         defaults.ports.apiServer,
@@ -115,7 +120,7 @@ export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Dra
         KUBEADM_REPOSITORY,
       ),
       featureGates: kubeadm.featureGates,
-      apiServer: { certSANs: extraNames(listed, 'apiserver.crt', [endpoint]) },
+      apiServer: { certSANs: extraNames(listed, 'apiserver.crt', needsLoopback ? [] : [endpoint]) },
     },
     network: {
       podSubnet: flag('kube-controller-manager', 'cluster-cidr') ?? at(kubeadm, ['networking', 'podSubnet']) ?? 'none',
