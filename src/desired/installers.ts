@@ -48,3 +48,11 @@ export const rootDirectories = ['/etc/kubernetes', paths.manifestDirectory, path
 export function inPki(text: string): string {
   return text.replaceAll(/\/etc\/kubernetes\/ssl(?![\w.-])/g, paths.pkiDirectory);
 }
+
+/** The file names that Kubespray and KubeKey give to the manifest of a worker's proxy for the API. */
+export const PROXY_MANIFESTS = ['nginx-proxy.yml', 'haproxy.yml', 'haproxy.yaml'];
+
+/** Returns the path at which keelson keeps such a manifest after it has stopped the proxy. */
+export function setAsidePath(file: string): string {
+  return `/etc/kubernetes/${file}.set-aside`;
+}

@@ -88,12 +88,10 @@ async function usersIn(
     const ports = sourcesOf(container, PORT).flatMap(({ name: map, key }) => data.get(map)?.[key] ?? []);
     const port = variable(container, PORT)?.value ?? ports.at(-1) ?? '443';
     if (isServer(variable(container, HOST)?.value ?? '', port))
-      return [{ name: `${workload.kind} ${namespace}/${name}` }];
-    for (const { name: map, key } of sourcesOf(container, HOST)) {
-      const source = key === HOST ? { from: { namespace, configMap: map, daemonSet: name } } : {};
+      return [{ name: `${workload.kind} ${namespace}/${name}`, port: Number(port) }];
+    for (const { name: map, key } of sourcesOf(container, HOST))
       if (isServer(data.get(map)?.[key] ?? '', port))
-        found.set(map, { name: `ConfigMap ${namespace}/${map}`, ...source });
-    }
+        found.set(map, { name: `ConfigMap ${namespace}/${map}`, port: Number(port) });
   }
   return [...found.values()];
 }

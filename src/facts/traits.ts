@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { hostFilesOf } from '../desired/host-files.ts';
+import { PROXY_MANIFESTS, setAsidePath } from '../desired/installers.ts';
 import { paths } from '../desired/paths.ts';
 import { secretKeysFile } from '../desired/secret-keys.ts';
 import { parseIp } from '../model/ip.ts';
@@ -14,6 +15,7 @@ import type { TraitsFact } from './types.ts';
 
 /** The usual configuration files of load balancers in front of API servers. */
 const BALANCERS = [paths.haproxyConfig, '/etc/kubekey/haproxy/haproxy.cfg', '/etc/nginx/nginx.conf'];
+const SET_ASIDE = PROXY_MANIFESTS.map(setAsidePath);
 
 /** Reads what the owner of an adopted cluster has set up on a machine besides kubeadm. If the cluster was not adopted, the probe runs no command. */
 export const traitsProbe = defineProbe<TraitsFact | null>({
@@ -21,7 +23,7 @@ export const traitsProbe = defineProbe<TraitsFact | null>({
     if (cluster.adoptedAt === undefined) return [];
     const name = endpoint === null || parseIp(endpoint.host) !== null ? '' : endpoint.host.toLowerCase();
     const own = controlPlanes.has(on) ? traits(name, secretKeysFile(config) ?? '', hostFilesOf(config)) : null;
-    return [survey(), own ?? traits(name, '', []), readFiles(BALANCERS)];
+    return [survey(), own ?? traits(name, '', []), readFiles([...BALANCERS, ...SET_ASIDE])];
   },
   parse: ([surveyed, own, balancers]) => {
     if (surveyed === undefined) return null;
@@ -31,11 +33,14 @@ export const traitsProbe = defineProbe<TraitsFact | null>({
     const pods = [...parseTexts(all('manifest').join('\n'))]
       .map(([path, text]) => [posix.basename(path), text] as const)
       .filter(([file]) => !STATIC_PODS.some((pod) => file.startsWith(`${pod}.`)));
-    const settings = [...pods, ...parseTexts(balancers?.stdout ?? '')].map(([, text]) => text.replaceAll(/#.*/g, ''));
+    const texts = parseTexts(balancers?.stdout ?? '');
+    const configs = [...texts].filter(([path]) => BALANCERS.includes(path));
+    const settings = [...pods, ...configs].map(([, text]) => text.replaceAll(/#.*/g, ''));
     return {
       servers: new Map(pairs('server')),
       staticPods: new Map(pods.map(([file, text]) => [file, /\/etc\/kubernetes\/[\w-]+\.conf\b/.test(text)])),
       backends: new Set(settings.join('\n').match(/(?:\[[\da-f:]+\]|[\w.-]+):\d+/g)),
+      hadProxy: SET_ASIDE.some((path) => texts.has(path)),
       packageSources: packageSourcesIn(all('source')),
       renewalJobs: pairs('job').flatMap(([does, job]) =>
         does === 'renewal' && !job.startsWith('keelson-') ? job : [],

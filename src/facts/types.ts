@@ -302,6 +302,8 @@ export interface TraitsFact {
   staticPods: ReadonlyMap<string, boolean>;
   /** Each `host:port` in these static pods, and in the configuration of haproxy and nginx. */
   backends: ReadonlySet<string>;
+  /** Whether keelson has set the manifest of an installer's proxy aside. */
+  hadProxy: boolean;
   /** The repository URLs in each of the owner's source files of apt and dnf. */
   packageSources: ReadonlyMap<string, readonly string[]>;
   /** The cron files and timers that renew certificates, without keelson's. */
@@ -310,9 +312,9 @@ export interface TraitsFact {
   endpointInHosts: readonly string[];
   /** Whether the endpoint's name resolves. Tested only on a machine that is not a node. */
   resolvesEndpoint: boolean;
-  /** The open TCP ports. Read only on a machine that is not a node. */
+  /** The open TCP ports. Read only on a machine without an API server. */
   ports: readonly number[];
-  /** The programs with a connection to localhost; `port` is null if they could not be listed. Read only on a worker with static pods. */
+  /** The programs with a connection to localhost; `port` is null if they could not be listed. Read only on a worker with static pods or a local load balancer. */
   localClients: readonly { port: number | null; program: string }[];
   /** The sockets of the KMS plug-ins in the encryption configuration, and whether each plug-in listens. */
   kmsSockets: ReadonlyMap<string, boolean>;
@@ -326,8 +328,8 @@ export interface TraitsFact {
 export interface LocalhostUser {
   /** The object's kind, namespace and name, for messages. */
   name: string;
-  /** Set if a ConfigMap has the address in `KUBERNETES_SERVICE_HOST`, as Calico's does. */
-  from?: { namespace: string; configMap: string; daemonSet: string };
+  /** The port that the pods use; undefined if the object could not be read. */
+  port?: number;
 }
 
 export interface HostFacts {

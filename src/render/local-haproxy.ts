@@ -64,6 +64,11 @@ backend ${HAPROXY_BACKEND}
 ${serverLines(servers)}`;
 }
 
+/** Returns each `address:port` at which this configuration listens. */
+export function localHaproxyBinds(config: string): readonly string[] {
+  return config.match(/(?<=^ {2}bind )\S+/gm) ?? [];
+}
+
 /**
  * Returns the unit of a node's own haproxy. It leaves haproxy.service free for the machine's other work. The kubelet depends on it, so it starts before the
  * kubelet, stops after it, always starts again, and is protected from a lack of CPU and memory as containerd is.

@@ -83,6 +83,7 @@ import { nodeReassigned } from './kubernetes/node/node-reassigned.ts';
 import { nodeSettings } from './kubernetes/node/node-settings.ts';
 import { nodesReady } from './kubernetes/node/nodes-ready.ts';
 import { ownProxyRemoved } from './kubernetes/node/own-proxy-removed.ts';
+import { ownProxyReplaced } from './kubernetes/node/own-proxy-replaced.ts';
 import { podSubnet } from './kubernetes/node/pod-subnet.ts';
 import type { Service, Step, StepTraits } from './lib/types.ts';
 import { balancerRemoved } from './load-balancer/balancer-removed.ts';
@@ -209,6 +210,7 @@ export const stepKinds: readonly Step[] = [
   endpointLeft,
   endpointChangeEnded,
   ownProxyRemoved,
+  ownProxyReplaced,
   etcdClientCertificate,
   secretKeys,
   encryptionMoved,

@@ -187,7 +187,12 @@ function endpoint({ survey, managed }: InspectInput): readonly Finding[] {
   const own = machineAt(`https://${name}`);
   if (own !== undefined) {
     const message = `the endpoint ${sanitizedLine(place.address)} is the machine ${own.id}: without it, no node can join, and kubeconfigs with that address stop working`;
-    return [fragile(message, 'Give your clients an address that leads to all API servers.')];
+    return [
+      fragile(
+        message,
+        'Give your clients an address that leads to all API servers. After an adoption, loadBalancer: { kind: local } does that for the nodes.',
+      ),
+    ];
   }
   if (servers.length < 2) return [];
   const where = isLoopback(place.address) ? 'a load balancer on each machine' : sanitizedLine(place.address);

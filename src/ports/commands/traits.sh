@@ -14,13 +14,15 @@ fi
 # Only a machine that has yet to join asks DNS, because a lookup can take seconds.
 if [ ! -s /etc/kubernetes/kubelet.conf ]; then
   if [ -n "$name" ] && timeout 10 getent hosts "$name" >/dev/null; then echo resolves=yes; fi
-  cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk '$4 == "0A" { sub(/.*:/, "", $2); print "port=" $2 }'
 fi
 
-if [ ! -f /etc/kubernetes/manifests/kube-apiserver.yaml ] && [ -n "$(ls /etc/kubernetes/manifests 2>/dev/null)" ]; then
-  connections=$(ss -Htnp state established 2>/dev/null) || echo 'client=|whatever ss could not list'
-  printf '%s\n' "$connections" |
-    awk '$4 ~ /^(127\.|\[::1\]|\[::ffff:127\.)/ && split($0, quoted, "\"") > 1 { sub(/.*:/, "", $4); print "client=" $4 "|" quoted[2] }' | sort -u
+if [ ! -f /etc/kubernetes/manifests/kube-apiserver.yaml ]; then
+  cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk '$4 == "0A" { sub(/.*:/, "", $2); print "port=" $2 }'
+  if [ -n "$(ls /etc/kubernetes/manifests 2>/dev/null)" ] || systemctl is-active --quiet haproxy-local.service 2>/dev/null; then
+    connections=$(ss -Htnp state established 2>/dev/null) || echo 'client=|whatever ss could not list'
+    printf '%s\n' "$connections" |
+      awk '$4 ~ /^(127\.|\[::1\]|\[::ffff:127\.)/ && split($0, quoted, "\"") > 1 { sub(/.*:/, "", $4); print "client=" $4 "|" quoted[2] }' | sort -u
+  fi
 fi
 
 # Only the socket's path is printed, because the file contains keys. A container may see the socket in another directory, so its file name is looked for.

@@ -19,12 +19,12 @@ import { convertsKubelet, hasInstallersDirectories, isEtcdSystemdUnit } from './
 import {
   apiPortOf,
   hasLastingEndpoint,
-  isLocalhost,
   mayLeaveProxies,
-  movingCommands,
   otherProxyUsers,
+  ownProxyOn,
   usesOwnProxies,
 } from './own-proxies.ts';
+import { getsNamedPorts, namedPorts } from './proxy-port.ts';
 
 /** A trait of an adopted cluster that cluster.yaml cannot express. keelson keeps it, and refuses the operations that would lose or break it. */
 export interface Hold {
@@ -173,13 +173,12 @@ const installerDirectories: Row = (view) => {
 const nodeBalancer: Row = (view) => {
   const { config, controlPlanes } = view.desired;
   const serverPort = apiPortOf(view);
-  const proxyUrl = liveCluster(view)?.kubeProxy?.server;
-  const [proxy] = isLocalhost(proxyUrl) ? parseHostPorts(proxyUrl) : [];
-  const isNamed = liveCluster(view)?.localhostUsers !== undefined;
+  const ports = namedPorts(view);
+  const lacksPort = (on: HostId): boolean => ports.length > 0 && !getsNamedPorts(view, on);
   const has = (on: HostId): boolean => {
     const server = kubeletServerOn(view, on);
     if (server === undefined) return false;
-    if (proxy !== undefined || isNamed) return true;
+    if (lacksPort(on)) return true;
     const own = [...placesOf(view, on), `127.0.0.1:${serverPort}`, `localhost:${serverPort}`];
     if (controlPlanes.has(on) && own.includes(server)) return false;
     const pods = controlPlanes.has(on) ? [] : [...(traitsOn(view, on)?.staticPods.keys() ?? [])];
@@ -187,14 +186,15 @@ const nodeBalancer: Row = (view) => {
   };
   const serves = (on: HostId, port: number): boolean =>
     traitsOn(view, on)?.ports.includes(port) === true || (controlPlanes.has(on) && port === serverPort);
-  const needsProxy = isNamed || (proxy !== undefined && !mayLeaveProxies(view));
+  const needsProxy = liveCluster(view)?.localhostUsers !== undefined || (ports.length > 0 && !mayLeaveProxies(view));
+  const isCutOff = (on: HostId): boolean => lacksPort(on) && !ports.every((port) => serves(on, port ?? serverPort));
   return among(
     view,
     (on) => view.desired.nodes.some(({ host }) => host === on) && has(on),
     (hosts) => ({
       what: 'Nodes reach the API through a load balancer of their own, or through another server than the endpoint.',
       blocks: {
-        ...(needsProxy && { 'joining a node': (on) => !serves(on, proxy?.port ?? serverPort) }),
+        ...(needsProxy && { 'joining a node': isCutOff }),
         'removing a control plane': (on) => isNamedBy(view, hosts, on),
       },
       lift: `${leavingBalancers(view, hosts)} Until then, take a control plane out of the nodes’ configuration before it leaves.`,
@@ -202,30 +202,26 @@ const nodeBalancer: Row = (view) => {
   );
 };
 
-/** Says how nodes get to the endpoint. It never names one of several control planes, because all nodes would then depend on that machine. */
+const SET_LOCAL = 'remove spec.controlPlane.endpoint, set loadBalancer: { kind: local } there, and run keelson apply';
+
+/** Says how nodes get to an endpoint that works as long as any control plane does. */
 function leavingBalancers(view: View, hosts: readonly HostId[]): string {
-  const { config, controlPlanes } = view.desired;
-  const users = joinWords([...new Set(hosts.flatMap((on) => otherProxyUsers(view, on)))], 5);
-  const commands = movingCommands(view).join(' && ');
-  const how = commands === '' ? '' : ` (${commands})`;
+  const { config, localBalancer } = view.desired;
+  const [endpoint, port] = [controlPlaneEndpoint(config), `localhost:${apiPortOf(view)}`];
+  if (!hasLastingEndpoint(view))
+    return `In cluster.yaml, ${SET_LOCAL}. keelson’s haproxy on each node then replaces the proxies of Kubespray and KubeKey, also at ${port}.`;
+  const isReplaced = localBalancer !== null && hosts.some((on) => ownProxyOn(view, on) !== undefined);
+  const users = isReplaced ? '' : joinWords([...new Set(hosts.flatMap((on) => otherProxyUsers(view, on)))], 5);
+  const takeOver =
+    localBalancer === null ? SET_LOCAL : 'stop the workers’ own load balancers, and run keelson apply at once';
   const others =
     users === ''
       ? ''
-      : ` The proxies stay for ${users}: replace localhost there with the endpoint, restart the pods${how}, and run keelson apply again. Add new workers after that.`;
-  const moves =
-    'run keelson apply while all machines are up and no rotation is under way, which moves kubelets and kube-proxy from localhost to';
-  if (hasLastingEndpoint(view)) {
-    const endpoint = controlPlaneEndpoint(config);
-    if (usesOwnProxies(view)) return `First ${moves} ${endpoint}.${others}`;
-    const rest = `Point kubelet.conf at ${endpoint}, restart the kubelet, and remove the node’s load balancer. keelson apply removes those of Kubespray and KubeKey.`;
-    return others === '' ? rest : `The endpoint is ${endpoint}.${others}`;
-  }
-  const [only, second] = controlPlanes.keys();
-  const lines =
-    only !== undefined && second === undefined
-      ? `endpoint: ${placesOf(view, only)[1]}`
-      : 'endpoint: ADDRESS:8443 and loadBalancer: { kind: haproxy-keepalived, virtualIP: ADDRESS } with an unused address, or the endpoint of your own load balancer and loadBalancer: { kind: external }';
-  return `The cluster needs an endpoint that works as long as any control plane does. In spec.controlPlane, set ${lines}. Then ${moves} it.${others}`;
+      : ` The proxies stay for ${users}: replace localhost there with the endpoint, restart the pods, and run keelson apply again. Or let keelson serve ${port}: ${takeOver}.`;
+  if (isReplaced || usesOwnProxies(view))
+    return `First run keelson apply while all machines are up and no rotation is under way, which moves kubelets and kube-proxy from localhost to ${endpoint}.${others}`;
+  const rest = `Point kubelet.conf at ${endpoint}, restart the kubelet, and remove the node’s load balancer. keelson apply removes those of Kubespray and KubeKey.`;
+  return others === '' ? rest : `The endpoint is ${endpoint}.${others}`;
 }
 
 const hostsFile: Row = (view) =>
@@ -238,12 +234,16 @@ const hostsFile: Row = (view) =>
         'joining a node': (on) => traitsOn(view, on)?.resolvesEndpoint !== true,
         'removing a control plane': (on) => isNamedBy(view, hosts, on),
       },
-      lift: 'Put the name into DNS, and remove it from /etc/hosts. Until then, add the line on a new machine before it joins, and change lines with the address of a control plane before it leaves.',
+      lift: `Put the name into DNS, and remove it from /etc/hosts. Or add it to apiServer.certSANs, ${SET_LOCAL}. Until then, add the line on a new machine before it joins, and change lines with the address of a control plane before it leaves.`,
     }),
   );
 
 const foreignBalancer: Row = (view) => {
-  const { loadBalancer, controlPlanes } = view.desired;
+  const { loadBalancer, localBalancer, controlPlanes } = view.desired;
+  const leave =
+    localBalancer === null
+      ? `Move the endpoint to a load balancer on other machines, or ${SET_LOCAL}.`
+      : 'The nodes have their own after keelson apply.';
   const isActive = (on: HostId, unit: string): boolean => unitOn(view, on, unit)?.active === 'active';
   const programs = (on: HostId): readonly string[] => [
     ...[...(traitsOn(view, on)?.staticPods.keys() ?? [])].flatMap(
@@ -261,7 +261,7 @@ const foreignBalancer: Row = (view) => {
         'removing a control plane': (on) =>
           isActive(on, KEEPALIVED) || isNamedBy(view, hosts, on) || !hosts.some((one) => controlPlanes.has(one)),
       },
-      lift: 'Move the endpoint to a load balancer on other machines. Until then, before a control plane leaves: run the load balancer on one that stays, take the leaving one out of its backends, and stop keepalived on it.',
+      lift: `${leave} Remove the old load balancer when no client uses it. Until then, before a control plane leaves: run the load balancer on one that stays, take the leaving one out of its backends, and stop keepalived on it.`,
     }),
   );
 };

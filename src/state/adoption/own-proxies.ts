@@ -1,4 +1,5 @@
 import { LOCAL_PLACE } from '../../config/fields/local-endpoint.ts';
+import { PROXY_MANIFESTS } from '../../desired/installers.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import { isLoopback, parseHostPorts } from '../../facts/survey/cluster.ts';
 import type { View } from '../../facts/types.ts';
@@ -8,10 +9,8 @@ import { liveCluster } from '../cluster-view.ts';
 import { factIfKnown } from '../fact.ts';
 import { traitsOn } from './adopted.ts';
 
-// Kubespray and KubeKey give each worker a proxy on localhost that forwards to all API servers. A worker keeps it until the endpoint is as reliable.
-
-/** The file names that Kubespray and KubeKey give to the proxy's manifest. */
-const MANIFESTS = ['nginx-proxy.yml', 'haproxy.yml', 'haproxy.yaml'];
+// Kubespray and KubeKey give each worker a proxy on localhost that forwards to all API servers. A worker keeps it until the endpoint is as reliable. A local load
+// balancer then takes over its port (see proxy-port.ts).
 
 /** Whether the URL leads to an installer's proxy or to the machine's own API server. keelson's local load balancer is an endpoint like any other. */
 export function isLocalhost(url: string | undefined): boolean {
@@ -26,7 +25,7 @@ export function apiPortOf({ desired }: View): number {
 export function ownProxyOn(view: View, on: HostId): string | undefined {
   const traits = view.desired.controlPlanes.has(on) ? null : traitsOn(view, on);
   if (traits?.backends.has(`127.0.0.1:${apiPortOf(view)}`) !== true) return undefined;
-  return MANIFESTS.find((file) => traits.staticPods.has(file));
+  return PROXY_MANIFESTS.find((file) => traits.staticPods.has(file));
 }
 
 /** Whether the machine is a worker whose kubelet reaches the API through localhost. On a control plane, that is its own API server. */
@@ -53,21 +52,6 @@ export function otherProxyUsers(view: View, on: HostId): readonly string[] {
   );
   const named = (liveCluster(view)?.localhostUsers ?? []).map(({ name }) => name);
   return [...named, ...connected.map(({ program }) => `${program} on ${on}`)];
-}
-
-/** Returns the commands that move a pod network such as Calico from localhost to the endpoint. There are none until kubelets and kube-proxy have proven it. */
-export function movingCommands(view: View): readonly string[] {
-  const { endpoint } = view.desired;
-  if (endpoint === null || !hasLastingEndpoint(view) || usesOwnProxies(view)) return [];
-  const data = { KUBERNETES_SERVICE_HOST: endpoint.host, KUBERNETES_SERVICE_PORT: String(endpoint.port) };
-  const commands = (liveCluster(view)?.localhostUsers ?? [])
-    .flatMap(({ from }) => from ?? [])
-    .flatMap(({ namespace, configMap, daemonSet }) => [
-      `kubectl -n ${namespace} patch configmap ${configMap} -p '${JSON.stringify({ data })}'`,
-      `kubectl -n ${namespace} rollout restart daemonset/${daemonSet}`,
-      `kubectl -n ${namespace} rollout status daemonset/${daemonSet}`,
-    ]);
-  return [...new Set(commands)];
 }
 
 /**

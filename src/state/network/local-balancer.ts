@@ -6,6 +6,7 @@ import type { HostId } from '../../model/ids.ts';
 import { type HaproxyServer, haproxyBackends } from '../../render/haproxy.ts';
 import { localHaproxyConfig, localHaproxyUnit } from '../../render/local-haproxy.ts';
 import { apiPortOf } from '../adoption/own-proxies.ts';
+import { inheritedPlaces } from '../adoption/proxy-port.ts';
 import { factIfKnown } from '../fact.ts';
 import { isUnreachable } from '../nodes/leaving-machine.ts';
 import { isMarked } from '../owner.ts';
@@ -39,9 +40,15 @@ export function wantedServers(view: View, on: HostId, former?: 'drop'): readonly
   return [...(view.desired.localBalancer?.servers ?? []), ...leaving];
 }
 
-export function localBalancerFiles(view: View, on: HostId, former?: 'drop'): { config: FileSpec; unit: FileSpec } {
+/** Returns the files of the node's haproxy. It listens at the endpoint, and at `places`. */
+export function localBalancerFiles(
+  view: View,
+  on: HostId,
+  former?: 'drop',
+  places = inheritedPlaces(view, on),
+): { config: FileSpec; unit: FileSpec } {
   const servers = wantedServers(view, on, former);
-  const content = localHaproxyConfig({ binds: [LOCAL_PLACE], servers, socket: paths.localHaproxySocket });
+  const content = localHaproxyConfig({ binds: [LOCAL_PLACE, ...places], servers, socket: paths.localHaproxySocket });
   return {
     config: { path: paths.localHaproxyConfig, mode: '644', content },
     unit: { path: paths.localHaproxyUnit, mode: '644', content: localHaproxyUnit(paths.localHaproxyConfig) },

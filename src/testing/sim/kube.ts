@@ -20,6 +20,7 @@ import { KUBECONFIG, KUBELET_CERTIFICATE, kubeconfigText, type SimKubelet, type 
 import type { SimMachine } from './machine.ts';
 import { NetworkPods } from './network-pods.ts';
 import { outlineOf } from './outline.ts';
+import { runsOwnProxy } from './own-proxy.ts';
 import { PODS_MOVE_MS } from './pod-cgroups.ts';
 import { settlePods, showStaticPod } from './pods.ts';
 import type { RecordedKubernetes } from './recorded.ts';
@@ -38,7 +39,7 @@ const START_MS = 4_000;
 /** The minimum interval between two updates of the simulated machines and controllers. A call to a machine takes about as long. */
 const SETTLE_EVERY_MS = 50;
 const KUBE_VIP = '/etc/kubernetes/manifests/kube-vip.yaml';
-const OWN_PROXIES = ['nginx-proxy.yml', 'haproxy.yaml'].map((file) => `${paths.manifestDirectory}/${file}`);
+
 /** The time until a node reports Ready, counted from when the pod network is installed or the kubelet starts. */
 const READY_MS = 6_000;
 const OF_READINESS: ReadonlySet<string> = new Set(['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']);
@@ -415,7 +416,7 @@ export class SimKube {
     if (local?.binds.includes(endpoint.replace('localhost', '127.0.0.1')))
       return local.servers.flatMap((server) => this.#byAddress.get(server) ?? []);
     if (endpoint === LOCAL_PLACE) return [];
-    return OWN_PROXIES.some((path) => from.files.has(path)) ? undefined : [from];
+    return runsOwnProxy(from) ? undefined : [from];
   }
 
   /** Ends the API server of a machine that is replaced. The next update may come too late, because updates are throttled. */

@@ -4,6 +4,7 @@ import { LOCAL_HAPROXY } from '../../desired/units.ts';
 import { haproxyBackends } from '../../render/haproxy.ts';
 import { keepalivedAddresses } from '../../render/keepalived.ts';
 import { kubeVipAddresses } from '../../render/kube-vip.ts';
+import { localHaproxyBinds } from '../../render/local-haproxy.ts';
 import { bootstrapOf, KUBECONFIG, kubeletOf, type SimKubelet, type SimLogin } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
 
@@ -52,6 +53,5 @@ function outline(machine: SimMachine): Outline {
 
 function localBalancerIn(config: string | undefined): Outline['local'] {
   if (config === undefined) return null;
-  const binds = [...config.matchAll(/^ {2}bind (\S+)/gm)].map(([, place = '']) => place);
-  return { binds, servers: haproxyBackends(config).map(({ address }) => address) };
+  return { binds: localHaproxyBinds(config), servers: haproxyBackends(config).map(({ address }) => address) };
 }

@@ -4,6 +4,7 @@ import { paths } from '../../desired/paths.ts';
 import { LOCAL_HAPROXY } from '../../desired/units.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { SimMachine } from './machine.ts';
+import { runsOwnProxy } from './own-proxy.ts';
 import { podsIn } from './pod-cgroups.ts';
 import { refusedByKubelet, refusedKubeletConfig } from './versions.ts';
 
@@ -192,6 +193,8 @@ function isRejected(machine: SimMachine, name: string): boolean {
   // Only Debian's package of haproxy creates /run/haproxy.
   const haproxy = name === 'haproxy.service' ? machine.files.get('/etc/haproxy/haproxy.cfg')?.content : undefined;
   if (machine.packageManager === 'dnf' && haproxy?.includes('stats socket /run/haproxy/') === true) return true;
+  const local = name === LOCAL_HAPROXY ? machine.files.get(paths.localHaproxyConfig)?.content : undefined;
+  if (local?.includes('bind 127.0.0.1:6443') === true && runsOwnProxy(machine)) return true;
   const { path = '', text } = machine.rejects.get(name) ?? {};
   return text?.test(machine.files.get(path)?.content ?? '') === true;
 }

@@ -1,11 +1,12 @@
 import { base64, text } from './handler.ts';
 import type { SimMachine } from './machine.ts';
+import { runsOwnProxy } from './own-proxy.ts';
 import { unitOf } from './systemd.ts';
 
 /** The file that stands for the connections of other programs to localhost. It has a line `PORT|PROGRAM` for each. */
 export const LOCAL_CLIENTS = '/run/local-clients';
 
-/** Returns what the command `traits` prints. A simulated machine has no DNS and no open ports of others, and a file stands for a plug-in's socket. */
+/** Returns what the command `traits` prints. A simulated machine has no DNS and no open ports but that of a proxy, and a file stands for a plug-in's socket. */
 export function traitsOf(m: SimMachine, [name = '', encryption = '', ...files]: readonly string[]): string {
   const content = (path: string): string => m.files.get(path)?.content ?? '';
   const entries = content('/etc/hosts')
@@ -18,6 +19,7 @@ export function traitsOf(m: SimMachine, [name = '', encryption = '', ...files]: 
     ...(config === undefined ? [] : [`kubelet=${base64(content(config.slice('--config='.length)))}`]),
     ...entries.map(([address]) => `hosts=${address}`),
     ...(entries.length > 0 && !m.files.has('/etc/kubernetes/kubelet.conf') ? ['resolves=yes'] : []),
+    ...(runsOwnProxy(m) ? [`port=${(6443).toString(16)}`] : []),
     ...(content(LOCAL_CLIENTS).match(/.+/g) ?? []).map((line) => `client=${line}`),
     ...sockets.map((socket) => `kms=${socket}|${m.files.has(socket) ? 'listens' : ''}`),
     ...files.filter((file) => !m.files.has(file)).map((file) => `lacks=${file}`),

@@ -106,9 +106,16 @@ export async function adopted(sim: SimCluster, named?: readonly string[]): Promi
   return file;
 }
 
-export async function applyIn(sim: SimCluster, file: string, options: ApplyOptions = {}): Promise<string> {
+export async function applyIn(
+  sim: SimCluster,
+  file: string,
+  options: ApplyOptions = {},
+  process?: SimProcess,
+): Promise<string> {
   const subject = await subjectIn(sim, file, options.subject?.software);
-  const ended = await sim.clock.drive(apply(sim.process(), shapeOf('1', 'preinstalled'), { subject, ...options }));
+  const ended = await sim.clock.drive(
+    apply(process ?? sim.process(), shapeOf('1', 'preinstalled'), { subject, ...options }),
+  );
   return ended.is === 'failed' ? `${ended.error.code}: ${ended.error.message}` : ended.is;
 }
 

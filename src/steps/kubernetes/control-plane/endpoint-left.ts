@@ -5,12 +5,15 @@ import { urlHost } from '../../../model/ip.ts';
 import { joinWords } from '../../../model/text.ts';
 import { ifAnswered, runRead } from '../../../ports/answer.ts';
 import { resolveName } from '../../../ports/commands/load-balancer/load-balancer.ts';
+import { otherProxyUsers } from '../../../state/adoption/own-proxies.ts';
+import { takenPlaces } from '../../../state/adoption/proxy-port.ts';
 import { liveCluster } from '../../../state/cluster-view.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { endpointUrl, placeOf } from '../../../state/network/endpoint-change.ts';
 import {
   balancerShrinks,
   formerAddresses,
+  formerLocalBalancers,
   formerPorts,
   keptNames,
   retiredPlaces,
@@ -73,7 +76,10 @@ export const endpointLeft = defineStep({
     const call = { on: cluster.through, signal: ctx.signal };
     const isOld = (host: string, port: string): boolean => old.includes(`${urlHost(host)}:${port}`);
     const workloads = await readApiUsers(ctx.kube, call, isOld);
-    const users = [...new Set(workloads.map(({ name }) => name)), ...componentsAt(view, old)];
+    const users = [
+      ...new Set([...workloads.map(({ name }) => name), ...proxyClients(view)]),
+      ...componentsAt(view, old),
+    ];
     // A rollout may still be replacing pods.
     const wait = { within: view.desired.config.spec.timeouts.nodeReady, everyMs: 5_000, mayStop: true, tells: true };
     const left =
@@ -88,6 +94,12 @@ export const endpointLeft = defineStep({
 
 function stillNamed(users: readonly string[]): string | null {
   return users.length === 0 ? null : `the old endpoint is still named in ${joinWords(users, 5)}`;
+}
+
+/** Names the clients of an installer's proxy, whose port would close with the local load balancers. */
+function proxyClients(view: View): readonly string[] {
+  const heirs = formerLocalBalancers(view).filter((on) => takenPlaces(view, on).length > 0);
+  return heirs.flatMap((on) => otherProxyUsers(view, on).map((name) => `${name} (as localhost)`));
 }
 
 /** Finds kubeconfigs that somebody has pointed at an old address, and that no step has moved. */

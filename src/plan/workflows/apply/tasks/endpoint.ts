@@ -8,6 +8,7 @@ import {
   ownProxyOn,
   usesOwnProxies,
 } from '../../../../state/adoption/own-proxies.ts';
+import { awaitsProxyPort } from '../../../../state/adoption/proxy-port.ts';
 import { liveCluster } from '../../../../state/cluster-view.ts';
 import { factIfKnown, isUp } from '../../../../state/fact.ts';
 import { endpointChange, isToMove } from '../../../../state/network/endpoint-change.ts';
@@ -31,6 +32,7 @@ import {
 import { endpointLeft, endpointResolved } from '../../../../steps/kubernetes/control-plane/endpoint-left.ts';
 import { kubeProxyConfig } from '../../../../steps/kubernetes/node/kube-proxy-config.ts';
 import { ownProxyRemoved } from '../../../../steps/kubernetes/node/own-proxy-removed.ts';
+import { ownProxyReplaced } from '../../../../steps/kubernetes/node/own-proxy-replaced.ts';
 import { balancerRemoved } from '../../../../steps/load-balancer/balancer-removed.ts';
 import { kubeVip } from '../../../../steps/load-balancer/kube-vip.ts';
 import { loadBalancer } from '../../../../steps/load-balancer/load-balancer.ts';
@@ -134,7 +136,7 @@ function removeOldBalancer(view: View, after: StepKey, why: string, add: AddStep
 
 /**
  * Lists the steps that move kubelets and kube-proxy from localhost to the endpoint. `after` must include all that lets the endpoint survive the loss of a control
- * plane. Workers join afterwards, because a new one has no proxy. Returns the keys of the last steps.
+ * plane. Local load balancers then replace the proxies, one at a time. Workers join afterwards, because a new one has no proxy. Returns the keys of the last steps.
  */
 export function leaveProxies(context: PlanContext, after: StepKeys): StepKeys {
   const { view, add, ready } = context;
@@ -154,13 +156,18 @@ export function leaveProxies(context: PlanContext, after: StepKeys): StepKeys {
   let last = reached;
   for (const on of nodes.filter((one) => kubeletUsesProxy(view, one) || ownProxyOn(view, one) !== undefined))
     last = [add(endpointUsed, on, [...after, ...last, ...ready(on)], 'keelson maintains no proxy on a node', params)];
-  if (!isLocalhost(liveCluster(view)?.kubeProxy?.server)) return last;
-  return [add(kubeProxyConfig, OPERATOR, last, 'a new worker has no proxy on localhost', params)];
+  if (isLocalhost(liveCluster(view)?.kubeProxy?.server))
+    last = [add(kubeProxyConfig, OPERATOR, last, 'a new worker has no proxy on localhost', params)];
+  for (const on of nodes.filter((one) => awaitsProxyPort(view, one)))
+    last = [
+      add(ownProxyReplaced, on, [...after, ...last, ...ready(on)], 'the old proxy learns of no new control plane'),
+    ];
+  return last;
 }
 
-/** Adds the steps that stop the workers' proxies, when all nodes have been seen to work with the endpoint. */
+/** Adds the steps that stop the workers' proxies, when all nodes have been seen to work with an endpoint outside them. */
 export function removeProxies({ view, add }: PlanContext, after: StepKeys): void {
-  if (!mayLeaveProxies(view)) return;
+  if (view.desired.localBalancer !== null || !mayLeaveProxies(view)) return;
   for (const { host } of view.desired.nodes)
     if (ownProxyOn(view, host) !== undefined) add(ownProxyRemoved, host, after, 'nothing uses it any more');
 }
