@@ -2,20 +2,22 @@ import { readdirSync } from 'node:fs';
 import { expect } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
 import { olderKubernetesVersion } from '../../lab/bundle/versions.ts';
+import type { Machine } from '../../lab/index.ts';
+import { paths } from '../../src/desired/paths.ts';
 import { addBareWorker, adopt, configureAdopted, expectContainersKept, expectQuietFinish } from '../e2e/adopt-cases.ts';
 import { etcdGateway } from '../e2e/etcd-gateway.ts';
 import type { ClusterYaml, TestCluster } from '../e2e/harness.ts';
 import { createAsKubespray, ETCD_SSL } from '../e2e/kubespray.ts';
 import { startLoad, violations } from '../e2e/load.ts';
-import { kubectl, withVirtualIp } from '../e2e/nodes.ts';
+import { kubectl } from '../e2e/nodes.ts';
 import { named, sh } from '../e2e/plain-kubeadm.ts';
 import { watchQuorum } from '../e2e/quorum-watch.ts';
-import { expectNewest, wantNewest } from '../e2e/upgrade-cases.ts';
+import { applyObjects, expectNewest, wantNewest } from '../e2e/upgrade-cases.ts';
 import { expectWorkload } from '../e2e/workload.ts';
 import { journey } from './journey.ts';
 import { becomesHealthy } from './settled.ts';
 
-// Kubespray has made three control planes and a worker. The owner types no command on a machine.
+// Kubespray has made three control planes and a worker. They have haproxy's package, and the owner types no command on them.
 
 const PATIENT = { timeout: 240_000, interval: 2_000 };
 
@@ -58,6 +60,42 @@ async function expectKubeletSettings(cluster: TestCluster): Promise<void> {
       systemReserved: { cpu: '500m' },
     });
   }
+}
+
+/** Looks for the API where Kubespray's Calico and Cilium do, and logs whether it answers. */
+const AGENT = `
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: { name: agent }
+spec:
+  selector: { matchLabels: { app: agent } }
+  template:
+    metadata: { labels: { app: agent } }
+    spec:
+      hostNetwork: true
+      terminationGracePeriodSeconds: 0
+      containers:
+        - name: agent
+          image: keelson.dev/lab/busybox:1.35.0
+          env:
+            - { name: KUBERNETES_SERVICE_HOST, value: localhost }
+            - { name: KUBERNETES_SERVICE_PORT, value: "6443" }
+          command: [sh, -c, "while sleep 0.5; do curl -sk -m 5 -o /dev/null https://localhost:6443/livez; echo $(date +%s) $?; done"]
+`;
+
+/** Expects that keelson's haproxy has port 6443 of the worker, and that the agent reaches the API there. Returns the agent's longest outage in seconds. */
+async function expectAgentServed(worker: Machine): Promise<number> {
+  const owners = `for pid in $(ss -Hltnp src 127.0.0.1:6443 | grep -oP 'pid=\\K\\d+'); do cat /proc/$pid/cgroup; done`;
+  expect(await sh(worker, owners)).toContain('haproxy-local.service');
+  const log = () => sh(worker, 'cat /var/log/pods/default_agent-*/agent/0.log 2>/dev/null | cut -d" " -f4-');
+  await expect.poll(log, PATIENT).toMatch(/ 0$/);
+  const times = ((await log()).match(/^\d+(?= 0$)/gm) ?? []).map(Number);
+  return Math.max(0, ...times.slice(1).map((time, n) => time - (times[n] ?? time)));
+}
+
+async function useBundle(cluster: TestCluster): Promise<void> {
+  const { dir } = await ensureBundle({ content: 'cluster', kubernetesVersion: olderKubernetesVersion });
+  cluster.editConfig(({ spec }) => Object.assign(spec.software, { source: 'bundle', bundle: dir }));
 }
 
 const create = () => createAsKubespray('kubespray');
@@ -132,33 +170,44 @@ journey(create, [
     },
   },
   {
-    name: 'the cluster gets a virtual IP, and a bare worker joins',
+    name: 'local load balancers replace the proxy, and its client keeps localhost:6443',
     needed: true,
     run: async (cluster) => {
-      const { dir } = await ensureBundle({ content: 'cluster', kubernetesVersion: olderKubernetesVersion });
-      await addBareWorker(cluster, 'worker-1');
-      cluster.editConfig((file) => {
-        const { controlPlane } = file.spec;
-        withVirtualIp(file, cluster.lab);
-        file.spec.controlPlane = { ...controlPlane, ...file.spec.controlPlane };
-        Object.assign(file.spec.software, { source: 'bundle', bundle: dir });
+      const worker = cluster.machine('worker-0');
+      await applyObjects(cluster.machine('cp-0'), AGENT);
+      await kubectl(cluster.machine('cp-0'), 'rollout', 'status', 'daemonset/agent', '--timeout=120s');
+      cluster.editConfig(({ spec }) => {
+        delete spec.controlPlane.endpoint;
+        spec.controlPlane.loadBalancer = { kind: 'local' };
       });
-      await expectContainersKept(cluster, () => cluster.install());
-      await kubectl(cluster.machine('cp-0'), 'wait', 'node/worker-1', '--for=condition=Ready', '--timeout=0');
-      await expectKubeletSettings(cluster);
-      expect(await sh(cluster.machine('worker-0'), 'ls /etc/kubernetes/manifests')).toBe('');
+      await expectContainersKept(cluster, () => apply(cluster));
+      expect(await sh(worker, 'ls /etc/kubernetes/manifests')).toBe('');
+      const outage = await expectAgentServed(worker);
+      console.log(`the longest time between two answers at localhost:6443: ${outage} s`);
+      expect.soft(outage).toBeLessThan(15);
       expect(await holds(cluster)).toEqual(['host-files']);
     },
   },
   {
-    name: 'one edit upgrades to the next minor version',
-    needed: true,
+    name: 'a bare worker joins, and gets that port too',
     run: async (cluster) => {
+      const worker = await addBareWorker(cluster, 'worker-1');
+      await useBundle(cluster);
+      await expectContainersKept(cluster, () => cluster.install());
+      await kubectl(cluster.machine('cp-0'), 'wait', 'node/worker-1', '--for=condition=Ready', '--timeout=0');
+      await expectKubeletSettings(cluster);
+      await expectAgentServed(worker);
+    },
+  },
+  {
+    name: 'one edit upgrades to the next minor version',
+    run: async (cluster) => {
+      await useBundle(cluster);
       await wantNewest(cluster);
       await apply(cluster);
       await expectNewest(cluster);
       await expectKubeletSettings(cluster);
-      await expectWorkload(cluster.machine('cp-0'), 5);
+      await expectWorkload(cluster.machine('cp-0'), cluster.machines().length);
     },
   },
   {
@@ -183,6 +232,20 @@ journey(create, [
       }
       await first.boot();
       await becomesHealthy(cluster);
+    },
+  },
+  {
+    name: 'the control plane whose address was the endpoint leaves',
+    run: async (cluster) => {
+      cluster.editConfig(({ spec }) => {
+        spec.hosts = spec.hosts.filter(({ name }: ClusterYaml) => name !== 'cp-0');
+        spec.etcd.allowEvenMembers = 'its successor comes later';
+      });
+      await apply(cluster);
+      expect(await kubectl(cluster.machine('cp-1'), 'get', 'nodes', '-o', 'name')).not.toContain('cp-0');
+      const worker = cluster.machine('worker-0');
+      expect(await worker.readFile(paths.localHaproxyConfig)).not.toContain('cp-0');
+      await expectAgentServed(worker);
     },
   },
 ]);
