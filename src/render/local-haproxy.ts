@@ -10,12 +10,16 @@ export interface LocalHaproxy {
 }
 
 /**
- * Returns the configuration of a node's own haproxy, for haproxy 2.4 or newer. Its timeouts for connections are those of `haproxyConfig`.
+ * Returns the configuration of a node's own haproxy, for haproxy 2.4 or newer. It tells three cases apart, because all nodes react at once:
  *
  * - An API server that is shutting down gets no new connections, and keeps its present ones (`L7OKC`). It asks their clients to reconnect when it stops
  *   listening, so no request is cut off.
- * - An API server that is not ready for any other reason, or does not answer, loses its connections after two checks. After a power cut that takes at most
- *   3.5 s: one interval, two checks that wait a second each, and `fastinter` between them.
+ * - A machine without power loses its connections by TCP itself, which a busy API server cannot delay: after two unanswered keep-alive probes, or when data
+ *   stays unacknowledged for `tcp-ut`. That time is just over 2 s, because with 2 s a single lost probe would close a connection.
+ * - An API server that is not ready, or hangs, loses its connections after five checks. Fewer would make every node reconnect and list again whenever the
+ *   control plane is slow for a moment, which makes it slower still.
+ *
+ * Further choices:
  * - `balance random` spreads the nodes' first connections. In a round robin all kubelets would begin with the same API server.
  * - `expose-fd listeners` lets haproxy 2.4 keep its listening socket through a reload. Later versions do that by themselves.
  */
@@ -37,7 +41,8 @@ defaults
   option dontlog-normal
   option dontlognull
   option srvtcpka
-  srvtcpka-idle 60s
+  srvtcpka-idle 1s
+  srvtcpka-intvl 1s
   option redispatch 1
   retries 3
   timeout queue 5s
@@ -60,7 +65,7 @@ backend ${HAPROXY_BACKEND}
   http-check send meth GET uri /readyz
   http-check expect error-status L7OKC ! string "[-]shutdown failed"
   http-check expect status 200
-  default-server check inter 1s fastinter 500ms fall 2 rise 2 verify none on-marked-down shutdown-sessions
+  default-server check inter 1s fall 5 rise 2 verify none tcp-ut 2100ms on-marked-down shutdown-sessions
 ${serverLines(servers)}`;
 }
 

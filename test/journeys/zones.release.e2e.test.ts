@@ -49,10 +49,12 @@ journey(createZones, [
     run: (cluster) =>
       underWriter(cluster, 'restarts', async ({ measure }) => {
         cluster.editConfig(({ spec }) => {
-          spec.controlPlane.apiServer = { extraArgs: [{ name: 'profiling', value: 'false' }] };
+          spec.controlPlane.apiServer = { extraArgs: [{ name: 'event-ttl', value: '2h' }] };
         });
         const { failed } = await measure('all API servers restart', () => cluster.keelsonEnds(0, ['apply', '--yes']));
         expect(failed).toEqual([]);
+        for (const machine of hostsOf(cluster, 'control-plane'))
+          expect((await machine.exec(['pgrep', '-a', 'kube-apiserver'])).stdout).toContain('--event-ttl=2h');
       }),
   },
   {
