@@ -27,6 +27,14 @@ export const modules = {
   'local-path': { path: 'github.com/rancher/local-path-provisioner', version: 'v0.0.37', versionVariables: [] },
   'node-problem-detector': { path: 'k8s.io/node-problem-detector', version: 'v1.34.0', versionVariables: [] },
   'gateway-api': { path: 'sigs.k8s.io/gateway-api', version: 'v1.6.3', versionVariables: [] },
+  // Calico's tags are no versions of its module, so this is the newest commit that Go finds. Tests take only its chart, which is older than that of `init`.
+  calico: {
+    path: 'github.com/projectcalico/calico',
+    version: 'v1.11.0-cni-plugin.0.20250813170300-a0db560f0520',
+    versionVariables: [],
+  },
+  // The operator of the Calico that `init` writes. Tests take only its CRDs.
+  'tigera-operator': { path: 'github.com/tigera/operator', version: 'v1.44.1', versionVariables: [] },
 } as const satisfies Record<string, PinnedModule>;
 
 type ModuleName = keyof typeof modules;
