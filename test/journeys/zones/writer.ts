@@ -7,7 +7,7 @@ import { type ApiLoad, type Gaps, startApiLoad } from '../../e2e/api-load.ts';
 import { seconds, tell } from '../../e2e/ha-cluster.ts';
 import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
 
-const PAUSE_MS = 100;
+const PAUSE_MS = 200;
 const RELAY = { unit: 'writer-relay', port: 17_445 };
 
 /** A client that reads and writes through the worker's own load balancer. */
