@@ -40,6 +40,8 @@ export async function underWriter(
       const socket = await vi.waitFor(() => connectionTo(machine, worker, access), { timeout: 60_000, interval: 0 });
       const closed = new Promise((resolve) => socket.on('error', () => {}).on('close', resolve));
       const began = performance.now();
+      // The kernel of a lab machine outlives its power cut, and would reset the connections of its killed processes. A real machine sends nothing.
+      await machine.exec(['ip', 'link', 'set', 'host0', 'down']);
       const [ms] = await Promise.all([closed.then(() => performance.now() - began), machine.powerOff()]);
       tell(`the connection to ${machine.name} was closed after ${seconds(ms)}`);
       return ms;
