@@ -1,11 +1,14 @@
 import { endpointWatchers, holdersOf } from '../../desired/load-balancer.ts';
+import { paths } from '../../desired/paths.ts';
 import { HAPROXY, KEEPALIVED } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { factIfKnown } from '../../state/fact.ts';
+import { hasMark } from '../../model/mark.ts';
+import { factIfKnown, textOn } from '../../state/fact.ts';
 import { endpointWord } from '../../state/network/endpoint.ts';
+import { endpointChange } from '../../state/network/endpoint-change.ts';
 import { hasAddress } from '../../state/network/virtual-ip.ts';
 import type { Symptom } from '../causes.ts';
 import { joinWords, sanitizedLine } from '../text.ts';
@@ -101,11 +104,14 @@ function endpointFindings(endpoint: string, report: EndpointReport): Symptom[] {
 }
 
 /** Finds machines on which haproxy or keepalived does not run. This fault would otherwise stay unnoticed until the machine with the virtual IP fails. */
-function balancerFindings({ desired, facts }: View, logs: StatusInput['logs']): Finding[] {
+function balancerFindings(view: View, logs: StatusInput['logs']): Finding[] {
+  const { desired, facts } = view;
   if (desired.loadBalancer?.kind !== 'haproxy-keepalived' || desired.loadBalancer.runs.as !== 'service') return [];
   return desired.loadBalancer.hosts.flatMap(({ host }): Finding[] => {
     const units = factIfKnown(facts, host, 'units');
-    if (units === undefined) return [];
+    // The load balancer of a new endpoint has no clients before `apply` has set it up.
+    const isAwaited = endpointChange(view) === 'wanted' && !hasMark(textOn(view, host, paths.keepalivedConfig));
+    if (units === undefined || isAwaited) return [];
     const idle = [HAPROXY, KEEPALIVED].filter((name) => units.get(name)?.active !== 'active');
     if (idle.length === 0) return [];
     const [error] = idle.flatMap((name) => logs.get(host)?.errors.get(name) ?? []);

@@ -29,6 +29,7 @@ const found = [
   'stacked: cp-1 is reinstalled while a control plane moves',
   'stacked: cp-0 is reinstalled while a control plane moves',
   'stacked: worker-1 is down while the endpoint changes',
+  'local: cp-1 is down before a virtual IP replaces the local load balancers',
   'external: cp-0 has an unmounted disk before a control plane moves',
   'single: cp-0 has an unmounted disk after the endpoint changes',
   'single: cp-0 is permanently lost before the endpoint changes',
