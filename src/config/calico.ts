@@ -53,7 +53,7 @@ export function calicoValues(config: ClusterConfig, endpoint: string, imported: 
     'whisker: { enabled: false }',
     imported.felix === undefined
       ? ''
-      : `# These values were converted.\n${stringify({ defaultFelixConfiguration: { enabled: true, ...imported.felix } }, yaml11.write)}`,
+      : `# These settings of Felix were converted.\n${stringify({ defaultFelixConfiguration: { enabled: true, ...imported.felix } }, yaml11.write)}`,
   ].join('\n');
 }
 
@@ -79,7 +79,7 @@ function networkLines({ spec }: ClusterConfig, { network = {}, pools = {} }: Imp
   const dataplane =
     spec.network.withoutKubeProxy === true ? 'BPF' : spec.kubeProxy.mode === 'nftables' ? 'Nftables' : 'Iptables';
   return [
-    '# The pools must lie within spec.network.podSubnet. VXLAN needs no BGP, and works in routed networks and clouds.',
+    `# The pools must lie within spec.network.podSubnet.${needsBgp ? '' : ' VXLAN needs no BGP, and works in routed networks and clouds.'}`,
     ipPools.length === 0 ? 'ipPools: []' : 'ipPools:',
     ...ipPools.map((pool) => `  - ${flow(pool)}`),
     ...Object.entries(fields).map(([name, value]) => `${name}: ${flow(value)}`),

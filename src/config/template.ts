@@ -52,7 +52,7 @@ const REMARKS = new Map([
     'kind: local',
     [
       'Each node reaches the API servers through a haproxy on its own loopback, so no address has to move.',
-      'For one address that also serves people, give keelson init --virtual-ip or --endpoint instead.',
+      'One address that also serves people needs init --virtual-ip, or later another kind and an endpoint here.',
     ],
   ],
   [

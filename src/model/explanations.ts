@@ -308,7 +308,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     'The old endpoint stays while spec.controlPlane.apiServer.certSANs lists its name or virtual IP, and in the following cases. Remove the cause, and run keelson apply again.',
     'A worker is down; kube-proxy does not move either. Start the worker, or remove it.',
     'A node resolves the endpoint’s name, or a name in certSANs, to the old virtual IP. Change the DNS record, and wait for its TTL. Or list the old virtual IP too.',
-    'A DaemonSet, Deployment or pod on the host network has the old endpoint in KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT. Change them, and restart its pods: keelson cannot see what a running pod has read from a ConfigMap. For Cilium, set k8sServiceHost and k8sServicePort.',
+    'A DaemonSet, Deployment or pod on the host network has the old endpoint in KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT. Change them, and restart its pods: keelson cannot see what a running pod has read from a ConfigMap. For Cilium, set k8sServiceHost and k8sServicePort; for Calico, kubernetesServiceEndpoint.',
   ],
 
   // --- upgrades

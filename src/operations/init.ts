@@ -135,12 +135,12 @@ export function schemaLine(name: 'cluster' | 'etcd-cluster'): string {
 }
 
 /** Throws if the file exists. Called before the first question, so that the user does not answer all questions in vain. */
-export async function checkAbsent(file: string): Promise<void> {
+export async function checkAbsent(file: string, otherwise?: string): Promise<void> {
   const there = await access(file).then(
     () => true,
     () => false,
   );
-  if (there) throw exists(file);
+  if (there) throw exists(file, otherwise);
 }
 
 /** Writes the file completely or not at all. An existing file is replaced only with `force`. */
@@ -158,9 +158,9 @@ export async function writeClusterFile(file: string, text: string, force: boolea
   }
 }
 
-function exists(file: string): KeelsonError {
+function exists(file: string, otherwise = 'Choose another file with -f'): KeelsonError {
   return new KeelsonError('usage', `${file} already exists`, {
     where: file,
-    action: 'Choose another file with -f, or use --force to replace this one.',
+    action: `${otherwise}, or use --force to replace this one.`,
   });
 }

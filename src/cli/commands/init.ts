@@ -53,6 +53,7 @@ export const init: Handler = async (session, _args, options) => {
     return 0;
   }
   const valuesFile = values && join(dirname(file), values.name);
+  if (valuesFile && !force) await checkAbsent(valuesFile, 'init writes the chart’s values there. Rename your file');
   if (values && valuesFile) await writeClusterFile(valuesFile, values.text, force);
   await writeClusterFile(file, text, force);
   const origin = made && { from, format: made.format, notCarriedOver: made.notCarriedOver, notes: made.notes };

@@ -88,10 +88,15 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
   // cluster would change all kubeconfigs.
   const controlPlanes = answers.hosts.filter(({ role }) => role === 'control-plane').length;
   if (controlPlanes > 0 && given.virtualIp === undefined)
-    await ask('--virtual-ip', 'Virtual IP: an unused address of their subnet, or nothing for none', '', (virtualIp) => {
-      if (virtualIp === '') checkVirtualIp(answers.hosts, undefined);
-      return entrance(virtualIp, answers.endpoint);
-    });
+    await ask(
+      '--virtual-ip',
+      `Virtual IP: an unused address of their subnet, or nothing for ${controlPlanes === 1 ? 'none' : 'a haproxy on each node'}`,
+      '',
+      (virtualIp) => {
+        if (virtualIp === '') checkVirtualIp(answers.hosts, undefined);
+        return entrance(virtualIp, answers.endpoint);
+      },
+    );
   if (controlPlanes > 0 && given.endpoint === undefined) {
     const { virtualIp } = answers;
     const question =

@@ -17,7 +17,8 @@ export const controlPlaneEndpoint: ConfigRule = (draft) => {
   const section = valueOr(draft.spec, 'controlPlane', null);
   if (section === undefined || (section !== null && 'endpoint' in section)) return [];
   const kind = section?.loadBalancer?.kind;
-  if (kind === 'local') return [];
+  // A kind that cannot be read may be meant as local.
+  if (kind === 'local' || (kind === undefined && section !== null && 'loadBalancer' in section)) return [];
   const balanced = kind !== undefined && kind !== 'external';
   if (count < 2 && !balanced) return [];
   const why = count < 2 ? 'there is a load balancer' : `there are ${count} control planes`;

@@ -85,6 +85,8 @@ export const localBalancer: ConfigRule = (draft) => {
   const isSet = {
     virtualIP: section.virtualIP !== undefined,
     interface: section.interface !== undefined,
+    keepalived: section.keepalived !== undefined,
+    images: section.images !== undefined,
     hosts: section.hosts === 'load-balancer',
     runAs: section.runAs === 'static-pod',
   };
