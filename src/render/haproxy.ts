@@ -121,10 +121,11 @@ function bindAddress({ families, port }: HaproxyConfig): string {
   return `[::]:${port} ${families === 'both' ? 'v4v6' : 'v6only'}`;
 }
 
-export function serverLines(servers: readonly HaproxyServer[]): string {
+/** Returns a line for each server. `options` begins with a blank. */
+export function serverLines(servers: readonly HaproxyServer[], options = ''): string {
   return servers
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map(({ name, address, port }) => `  server ${name} ${urlHost(address)}:${port}\n`)
+    .map(({ name, address, port }) => `  server ${name} ${urlHost(address)}:${port}${options}\n`)
     .join('');
 }
 

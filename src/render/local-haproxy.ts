@@ -21,6 +21,7 @@ export interface LocalHaproxy {
  *
  * Further choices:
  * - `balance random` spreads the nodes' first connections. In a round robin all kubelets would begin with the same API server.
+ * - `tcp-ut` stands on each server's line, because haproxy 2.6 ignores it in `default-server`.
  * - `expose-fd listeners` lets haproxy 2.4 keep its listening socket through a reload. Later versions do that by themselves.
  */
 export function localHaproxyConfig({ binds, servers, socket }: LocalHaproxy): string {
@@ -65,8 +66,8 @@ backend ${HAPROXY_BACKEND}
   http-check send meth GET uri /readyz
   http-check expect error-status L7OKC ! string "[-]shutdown failed"
   http-check expect status 200
-  default-server check inter 1s fall 5 rise 2 verify none tcp-ut 2100ms on-marked-down shutdown-sessions
-${serverLines(servers)}`;
+  default-server check inter 1s fall 5 rise 2 verify none on-marked-down shutdown-sessions
+${serverLines(servers, ' tcp-ut 2100ms')}`;
 }
 
 /** Returns each `address:port` at which this configuration listens. */
