@@ -55,7 +55,7 @@ const afterApply: readonly Way[] = [
   [/^leave\.not-dead$/, /switch the machine off/, switchesOffGivenAway],
   [ANY, /Otherwise switch \S+ off/, switchesOff],
   [/^safety\.quorum$/, /back into cluster\.yaml/, withLeavers],
-  [ANY, /third member/, withThird],
+  [ANY, /third member|Write a new machine with the role control-plane/, withThird],
   [ANY, /keelson restore|same restore again/, restore],
 ];
 

@@ -217,6 +217,11 @@ const found: readonly Found[] = [
     shape: of('stacked-3+1@pods'),
     events: [passKilledAt(180), edits({ replaces: ['cp-1'] })],
   },
+  {
+    what: 'an upgrade follows the interrupted join of a second control plane',
+    shape: older('stacked-1+2'),
+    events: [edits({ adds: 'cp' }), { ...applies, rival: { at: 4, steals: true } } as LifeEvent, upgrade],
+  },
 ];
 
 it('the only control plane can be replaced if an external etcd has the data', async () => {
