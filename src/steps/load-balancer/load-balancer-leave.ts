@@ -53,7 +53,7 @@ export const loadBalancerLeave = defineStep({
     return {
       is: 'needed',
       changes,
-      effect: `connections to the API servers through ${on} are closed, and clients reconnect`,
+      effect: `connections to the API servers through ${on} are closed${view.desired.localBalancer === null ? ', and clients reconnect' : ''}`,
     };
   },
   apply: async (_params, ctx, view, on) => {
@@ -78,7 +78,9 @@ export function runsBalancer({ facts }: View, on: HostId): boolean {
   ].every(({ unit, path }) => isMarked(files.value, path) && units.value.get(unit)?.active === 'active');
 }
 
-const MOVES = 'another machine takes the virtual IP';
+/** A cluster that changes to local load balancers takes all machines out. */
+const ofVirtualIp = ({ desired }: View): string =>
+  desired.localBalancer === null ? 'another machine takes the virtual IP' : 'the virtual IP goes away';
 const CUTS = 'connections through it are closed';
 
 /**
@@ -88,8 +90,8 @@ const CUTS = 'connections through it are closed';
 function podsOf(view: View, on: HostId): { path: string; means: string }[] {
   const files = factOf(view, on, 'files');
   return [
-    { path: paths.kubeVipManifest, means: MOVES },
-    { path: paths.keepalivedManifest, means: MOVES },
+    { path: paths.kubeVipManifest, means: ofVirtualIp(view) },
+    { path: paths.keepalivedManifest, means: ofVirtualIp(view) },
     { path: paths.haproxyManifest, means: CUTS },
   ].filter(({ path }) => isMarked(files, path));
 }
@@ -98,7 +100,7 @@ function servicesOf(view: View, on: HostId): Service[] {
   const files = factOf(view, on, 'files');
   const units = factOf(view, on, 'units');
   const both = [
-    { program: 'keepalived', unit: KEEPALIVED, path: paths.keepalivedConfig, means: MOVES },
+    { program: 'keepalived', unit: KEEPALIVED, path: paths.keepalivedConfig, means: ofVirtualIp(view) },
     { program: 'haproxy', unit: HAPROXY, path: paths.haproxyConfig, means: CUTS },
   ] as const;
   return both.flatMap(({ program, unit, path, means }) => {

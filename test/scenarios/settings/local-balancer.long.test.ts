@@ -8,6 +8,7 @@ import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { installByHand } from '../../../src/testing/sim/machine-software.ts';
 import { outlineOf } from '../../../src/testing/sim/outline.ts';
 import { control } from '../../../src/testing/sim/systemd.ts';
+import { planOf } from '../sim/apply.ts';
 import { asked } from '../sim/having.ts';
 import { applyFile, type ClusterFile, clusterFile, fileOn, NEW, OLD, serversIn } from '../sim/tuned.ts';
 import { newCluster, type Shape } from '../sim/world.ts';
@@ -147,6 +148,14 @@ it.each([
   expect(fileOn(sim, 'cp-0', paths.haproxyConfig)).not.toContain('keelson');
   await arrives(sim, before, watch);
   expect([[...serversIn(sim)], listedOn(sim, 'worker-0'), [...dead]]).toEqual([[`${VIRTUAL}:${port}`], [], []]);
+});
+
+it('the plan of that change says that the virtual IP goes away, and sends no kubeconfig to the loopback', async () => {
+  const sim = await running(fileWith('stacked-1+1@services'));
+  const planned = await planOf(sim, fileWith('stacked-1+1@local').shape);
+  const text = JSON.stringify('plan' in planned ? planned.plan.steps : planned);
+  expect(text).toContain('stop keepalived.service: the virtual IP goes away');
+  expect(text).toContain('Set their server to a control plane, such as https://10.77.0.20:6443');
 });
 
 it('dedicated load balancer machines stay listed during the change, and leave afterwards', async () => {

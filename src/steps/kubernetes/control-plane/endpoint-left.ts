@@ -62,10 +62,14 @@ export const endpointLeft = defineStep({
     const others =
       unlisted.length === 0 ? '' : ` keelson does not change the kubelet.conf of ${joinWords(unlisted, 5)}.`;
     const old = retiredPlaces(view).map((place) => `https://${place}`);
+    // A local load balancer serves only its node.
+    const [own] = view.desired.localBalancer?.servers ?? [];
+    const server =
+      own === undefined ? endpointUrl(view) : `a control plane, such as https://${urlHost(own.address)}:${own.port}`;
     return {
       is: 'needed',
       changes: [{ summary: 'look for it in DaemonSets, Deployments, pods and the components’ kubeconfigs' }],
-      effect: `Afterwards, kubeconfigs with the server ${old.join(' or ')} stop working. Set their server to ${endpointUrl(view)}, or make new ones with keelson kubeconfig.${others} To keep an old name or virtual IP for now, add it to spec.controlPlane.apiServer.certSANs.`,
+      effect: `Afterwards, kubeconfigs with the server ${old.join(' or ')} stop working. Set their server to ${server}, or make new ones with keelson kubeconfig.${others} To keep an old name or virtual IP for now, add it to spec.controlPlane.apiServer.certSANs.`,
     };
   },
   apply: async (_params, ctx, view) => {
