@@ -132,7 +132,7 @@ function withValue(path: Path, value: unknown): string {
   const chart = { chart: './web', name: 'web', namespace: 'web' };
   if (
     path.includes('cni') &&
-    ['chart', 'repo', 'version', 'name', 'namespace', 'values'].some((field) => path.includes(field))
+    ['chart', 'crds', 'repo', 'version', 'name', 'namespace', 'values'].some((field) => path.includes(field))
   )
     spec.network = { cni: { kind: 'chart', ...chart } };
   if (path.includes('manifests')) spec.network = { cni: { kind: 'manifest' } };
@@ -250,7 +250,7 @@ function isDangerous(path: Path, value: string): boolean {
 
 /** The fields with a path on the operator's computer, which may have blanks inside. */
 const operatorPath =
-  /\.(?:identityFile|bundle|containerd|containerdFrom|cloudProvider\.addon|signingKey|patches|audit\.policy|cni\.(?:chart|values)|manifests\.\d+|(?:ca|kubernetesCa|frontProxyCa)\.(?:certificate|key)|registries\.\d+\.ca|login\.ca)$/;
+  /\.(?:identityFile|bundle|containerd|containerdFrom|cloudProvider\.addon|signingKey|patches|audit\.policy|cni\.(?:chart|crds|values)|manifests\.\d+|(?:ca|kubernetesCa|frontProxyCa)\.(?:certificate|key)|registries\.\d+\.ca|login\.ca)$/;
 
 // No accepted value of a grammar field may match this, whichever field it is.
 const dangerous = /[\s;&|<>$`"'\\(){}!?%^#\p{C}]|^-|\/-|[^/.]\/\.\.(\/|$)|^\/\.\.(\/|$)|^\.{1,2}$/u;
