@@ -10,7 +10,7 @@ import { expectNewest } from '../e2e/upgrade-cases.ts';
 import { expectWorkload } from '../e2e/workload.ts';
 import { journey } from './journey.ts';
 
-// Three nodes with local load balancers have their etcd on three further machines. The control plane takes pods, so that each member of an EtcdCluster gets a node.
+// Three nodes have their etcd on three further machines. The control plane takes pods, so that each member of an EtcdCluster gets a node.
 
 const create = () =>
   createNodes({
@@ -18,7 +18,6 @@ const create = () =>
     machines: ['cp-0', 'worker-0', 'worker-1', 'etcd-0', 'etcd-1', 'etcd-2'].map((name) => ({ name })),
     config: ({ spec }) => {
       spec.hosts.find(({ name }: ClusterYaml) => name === 'cp-0').taints = [];
-      spec.controlPlane = { loadBalancer: { kind: 'local' } };
       // By default a pod sees a changed Secret or ConfigMap only after a minute.
       spec.kubelet.syncFrequency = '5s';
     },
