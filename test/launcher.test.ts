@@ -148,7 +148,7 @@ describe('how Node is found', () => {
     const said = 'error while loading shared libraries: libatomic.so.1: cannot open shared object file';
     chmodSync(put(`node_modules/node-${platform}/bin/node`, `#!/bin/sh\necho '${said}' >&2; exit 127\n`), 0o755);
     expect(run({ env: {} }).stderr).toContain('apt install libatomic1');
-    // With musl that library would not help.
+    // The library would not help with musl.
     chmodSync(put('tools/ldd', '#!/bin/sh\necho musl libc >&2; exit 1\n', folder), 0o755);
     expect(run({ env: {} }).stderr).toContain('apk add nodejs');
   });

@@ -11,7 +11,7 @@ import { factIfKnown } from '../fact.ts';
 import { isUnreachable } from '../nodes/leaving-machine.ts';
 import { isMarked } from '../owner.ts';
 
-// With `loadBalancer: { kind: local }` each node has a haproxy of its own, which lists all API servers.
+// `loadBalancer: { kind: local }` gives each node a haproxy of its own, which lists all API servers.
 
 export const LOCAL_BALANCER_FILES: readonly string[] = [paths.localHaproxyConfig, paths.localHaproxyUnit];
 

@@ -394,7 +394,7 @@ export class SimKube {
   #settleVirtualIps(): void {
     const outlines = [...this.#options.machines.values()].map(outlineOf);
     const present = outlines.flatMap(({ virtualIps }) => virtualIps);
-    // Without any load balancer of keelson's, the user's may have taken over the address.
+    // The user's load balancer may have taken over the address if keelson runs none.
     const isTakenOver = present.length === 0 && outlines.every(({ local }) => local === null);
     this.#givenUp = new Set(
       isTakenOver ? [] : [...this.#givenUp, ...this.#virtualIps].filter((ip) => !present.includes(ip)),

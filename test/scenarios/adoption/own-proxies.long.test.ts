@@ -318,7 +318,7 @@ describe('local load balancers', () => {
       (sim) => fileOn(sim, 'worker-0', paths.localHaproxyConfig).includes(PORT),
       (sim) => bindsOn(sim)?.includes(PORT) === true,
     ];
-    // Without a DaemonSet that names the port, only the machine shows what is owed.
+    // Only the machine shows what is owed if no DaemonSet names the port.
     setAgent(start, '');
     for (const isThere of moments) {
       const sim = new SimCluster({ ...start.options, from: start });

@@ -123,7 +123,7 @@ describe('a backup from before the replacement of flannel', () => {
     expect(await warnings('2026-01-01T00:10:00.500Z')).toEqual([]);
     byHand(sim, ...networkOf(configOf(shape), subject.software, noFiles).map(({ object }) => object));
     expect(await warnings('2026-01-01T00:10:00.500Z')).toEqual([expect.stringContaining('finishes the replacement')]);
-    // Without an API server, the age of the network is unknown.
+    // The age of the network is unknown without an API server.
     sim.wipe(hostId('cp-0'), '/var/lib/etcd');
     await sim.clock.advance(60_000);
     expect(await warnings('2026-01-01T00:10:00.500Z')).toEqual(announced);

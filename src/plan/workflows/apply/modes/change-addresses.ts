@@ -41,7 +41,7 @@ export function changeAddresses({ view, after, add }: ModeInput): void {
     then(reconcileBalancer(view, last, claims(last, add), add));
     for (const on of servers) then(updateKubeVip(view, [on], last, add));
   };
-  // Without valid certificates no quorum can change the member list. `machineMoved` issues none for a member that stays, or that an earlier run has moved.
+  // A quorum needs valid certificates to change the member list. `machineMoved` issues none for a member that stays, or that an earlier run has moved.
   const known = view.desired.members.map(({ host }) => host).filter((on) => isKnown(view, on));
   then([...repairCertificates(view, known, () => recorded, add).values()]);
   // Without an API server, a load balancer's static pods are replaced only when `machineMoved` restarts them.
