@@ -15,6 +15,7 @@ import { possibleVoters } from '../../../state/etcd/possible-voters.ts';
 import { restoredOn } from '../../../state/etcd/restored-on.ts';
 import { isBetween, isHalfRestored } from '../../../state/etcd/set-aside-data.ts';
 import { factIfKnown } from '../../../state/fact.ts';
+import { isRelocating } from '../../../state/network/relocation.ts';
 import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
 import type { IntentOf } from '../../types.ts';
@@ -41,8 +42,10 @@ function lossesIn(view: View, intent: IntentOf<'apply'>): readonly Finding[] {
   const total = totalLoss(view, losses);
   if (total !== null) return [total];
   // The quorum check is skipped if the plan only replaces etcd's damaged or expired certificates. keelson cannot read etcd's member list until they are
-  // replaced. That plan starts no member, and the next one has this check.
-  return situationOf(view).etcd === 'needs-certificates' ? [] : withoutQuorum(view, losses);
+  // replaced. That plan starts no member, and the next one has this check. A relocation or a conversion comes before it, and does start members.
+  const { etcd, layout } = situationOf(view);
+  const onlyRepairs = etcd === 'needs-certificates' && layout === 'kubeadm' && !isRelocating(view);
+  return onlyRepairs ? [] : withoutQuorum(view, losses);
 }
 
 interface Losses {
