@@ -102,7 +102,7 @@ async function ofPair({ pair: name, seed, traces }: Task): Promise<Played> {
 async function ofMachines(seed: number, mutation: Mutation = {}): Promise<[Told, () => Promise<Told>]> {
   const lived = await liveSeed(seed, mutation);
   const told = (one: typeof lived): Told => {
-    const { shape, isNew, events } = one;
+    const { shape, isNew, isAdopted, events } = one;
     const parts = [
       shapeText(shape),
       shape.source,
@@ -110,6 +110,7 @@ async function ofMachines(seed: number, mutation: Mutation = {}): Promise<[Told,
       shape.changed ?? [],
       shape.patched ? 'with a kubelet patch' : [],
       isNew ? 'not made yet' : [],
+      isAdopted ? 'adopted' : [],
     ];
     return { ...one, born: parts.flat().join(', '), story: events.map(lineOf) };
   };

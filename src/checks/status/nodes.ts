@@ -202,7 +202,8 @@ export const nodes = ofCluster((input, kubernetes) => {
         return [finding('status.node-leaving', 'warning', message, insteadOfApply(plan))];
       }
       // In an adopted cluster, an unlisted worker is already reported elsewhere: see `unlisted-nodes` in state/adoption/holds.ts.
-      if (role === 'worker' && view.desired.cluster.adoptedAt !== undefined) return [];
+      // That hold takes it for a working node, so it does not fit one that is not Ready, such as a removed worker that a restore has brought back.
+      if (role === 'worker' && view.desired.cluster.adoptedAt !== undefined && ready === true) return [];
       return [
         finding(
           'status.node-unknown',

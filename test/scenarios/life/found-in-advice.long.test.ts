@@ -222,6 +222,30 @@ const found: readonly Found[] = [
     shape: older('stacked-1+2'),
     events: [edits({ adds: 'cp' }), { ...applies, rival: { at: 4, steals: true } } as LifeEvent, upgrade],
   },
+  ...['cp-0', 'cp-1'].map((host) => ({
+    what: `${host} and cp-2 lose their data, the certificates expire, and cp-0 moves`,
+    shape: of('stacked-3+1'),
+    events: [days(350), wipe(host), wipe('cp-2'), edits({ changes: 'the address of cp-0' }), days(30)],
+  })),
+  {
+    what: 'two of three members lose their data, and cp-0 moves back with expired certificates',
+    shape: of('stacked-3+1'),
+    events: [
+      edits({ changes: 'the address of cp-0' }),
+      applies,
+      days(350),
+      wipe('cp-0'),
+      wipe('cp-2'),
+      edits({ restores: 'the address of cp-0' }),
+      days(30),
+    ],
+  },
+  {
+    what: 'a restore brings back the Node of a worker that has left an adopted cluster',
+    shape: { ...of('external-3+2+1'), changed: ['the pod network'] },
+    isAdopted: true,
+    events: [edits({ removes: 'worker-0' }), applies, restores],
+  },
 ];
 
 it('the only control plane can be replaced if an external etcd has the data', async () => {
@@ -233,7 +257,7 @@ it('the only control plane can be replaced if an external etcd has the data', as
   await expect(replaces('stacked-1+1')).rejects.toMatchObject({ code: 'leave.last-control-plane' });
 });
 
-it.each(found)('$what', async ({ shape, isNew = false, events }) => {
-  const { violations, events: played } = await liveAsTold({ seed: 1, shape, isNew }, events);
+it.each(found)('$what', async ({ shape, isNew = false, isAdopted = false, events }) => {
+  const { violations, events: played } = await liveAsTold({ seed: 1, shape, isNew, isAdopted }, events);
   expect([violations, played]).toEqual([[], events]);
 });

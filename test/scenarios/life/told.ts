@@ -36,5 +36,6 @@ export interface Found {
   what: string;
   shape: Shape;
   isNew?: boolean;
+  isAdopted?: boolean;
   events: readonly Scripted[];
 }
