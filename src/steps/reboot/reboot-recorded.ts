@@ -40,9 +40,10 @@ export const rebootBegun = defineStep<RebootRequest, StoredRequest>({
   reads: () => ['vault'],
   judge: ({ of, boots }, view) => {
     const stored = rebootInProgress(view);
+    const count = Object.keys(boots).length;
     return stored?.of === of && canonicalJson(stored.boots) === canonicalJson(boots)
       ? { is: 'satisfied' }
-      : { is: 'needed', changes: [{ summary: `record ${Object.keys(boots).length} machines` }] };
+      : { is: 'needed', changes: [{ summary: `record ${count} ${count === 1 ? 'machine' : 'machines'}` }] };
   },
   apply: async (request, ctx, view) => {
     const before = appliedInventory(view);

@@ -33,7 +33,7 @@ async function interrupted(intent: typeof all): Promise<SimCluster> {
   return sim;
 }
 
-async function warningsOf(sim: SimCluster, which: WhichMachines): Promise<readonly string[]> {
+async function previewed(sim: SimCluster, which: WhichMachines) {
   const process = sim.process();
   const context = portWith<Context>('context', {
     subject: subjectOf(shape),
@@ -43,8 +43,21 @@ async function warningsOf(sim: SimCluster, which: WhichMachines): Promise<readon
   });
   const { result } = await sim.clock.drive(previewReboot(machinesTarget(context), which));
   process.exit();
-  return result.warnings.filter(({ code }) => code.startsWith('status.reboot-')).map(({ message }) => message);
+  return result;
 }
+
+async function warningsOf(sim: SimCluster, which: WhichMachines): Promise<readonly string[]> {
+  const { warnings } = await previewed(sim, which);
+  return warnings.filter(({ code }) => code.startsWith('status.reboot-')).map(({ message }) => message);
+}
+
+it.each([
+  [['worker-0'], 'record 1 machine'],
+  [['worker-0', 'worker-1'], 'record 2 machines'],
+])('the plan for a reboot of %j says “%s”', async (hosts, summary) => {
+  const result = await previewed(await runningCluster(shape, 1), { hosts });
+  expect(result.ok && result.plan.steps[0]?.changes).toEqual([{ summary }]);
+});
 
 it.each([asked, all])(
   'reboots a machine again that was updated after an interrupted reboot ($which)',
