@@ -7,6 +7,8 @@ import type { HostId } from '../model/ids.ts';
 import { rememberedByIdentity } from '../model/memoize.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { kubeletNotMounted } from '../state/etcd/missing-mount.ts';
+import { balancerShrinks, formerAddresses } from '../state/network/former-endpoint.ts';
+import { isRelocating } from '../state/network/relocation.ts';
 import { isInReboot } from '../state/nodes/reboot.ts';
 import { whyUnusable } from '../state/nodes/unusable-machine.ts';
 import { postponedFinding, postponedWorkers } from './excluded-nodes.ts';
@@ -115,6 +117,14 @@ function without(view: View, away: ReadonlyMap<HostId, Finding | undefined>): Vi
 function warningOf(view: View, host: HostId, why: Finding, { kind }: Intent): Finding {
   const again = kind === 'apply' || kind === 'revoke' ? run('apply') : runAgain;
   const advice =
-    why.code === 'host.unreachable' ? advise`${why} ${bringBack(host)}, and ${again}.${ifGone(view, host)}` : {};
-  return { ...why, severity: 'warning', ...advice };
+    why.code === 'host.unreachable' ? advise`${why} ${bringBack(host)}, and ${again}.${ifGone(view, host)}` : why;
+  return { ...why, severity: 'warning', ...advise`${advice}${kind === 'apply' ? keptVirtualIps(view) : ''}` };
+}
+
+/** Returns a sentence about the old virtual IPs, which `apply` removes only when it reaches all workers. */
+function keptVirtualIps(view: View): string {
+  if (isRelocating(view) || !balancerShrinks(view)) return '';
+  return formerAddresses(view)
+    .map((ip) => ` The old virtual IP ${ip} stays until all workers use the new endpoint.`)
+    .join('');
 }

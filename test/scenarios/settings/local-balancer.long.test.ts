@@ -10,7 +10,7 @@ import { outlineOf } from '../../../src/testing/sim/outline.ts';
 import { control } from '../../../src/testing/sim/systemd.ts';
 import { planOf } from '../sim/apply.ts';
 import { asked } from '../sim/having.ts';
-import { applyFile, type ClusterFile, clusterFile, fileOn, NEW, OLD, serversIn } from '../sim/tuned.ts';
+import { applyFile, type ClusterFile, clusterFile, fileOn, NEW, OLD, planFile, serversIn } from '../sim/tuned.ts';
 import { newCluster, type Shape } from '../sim/world.ts';
 
 const LOCAL = '127.0.0.1:7445';
@@ -172,7 +172,10 @@ it('the virtual IP stays for a worker that is down, and while certSANs names it'
   const sim = await running(fileWith('stacked-1+1@services'));
   const kept = fileWith('stacked-1+1@local', { spec: { controlPlane: { apiServer: { certSANs: [VIRTUAL] } } } });
   sim.powerOff(WORKER);
-  expect(await applyFile(sim, fileWith('stacked-1+1@local'))).toMatch(/^host.unreachable: worker-0/);
+  const stays = `The old virtual IP ${VIRTUAL} stays until all workers use the new endpoint.`;
+  const { warnings } = await planFile(sim, fileWith('stacked-1+1@local'));
+  expect(warnings).toContainEqual(expect.objectContaining({ host: WORKER, action: expect.stringContaining(stays) }));
+  expect(await applyFile(sim, fileWith('stacked-1+1@local'))).toMatch(RegExp(`^host.unreachable: worker-0.*${stays}`));
   sim.powerOn(WORKER);
   await sim.clock.advance(60_000);
   await arrives(sim, kept);
