@@ -90,7 +90,7 @@ export const backupCodes = {
   },
   'restore.network': {
     exit: 0,
-    when: 'This is a warning before a restore: the backup may have a pod network that has been replaced since. keelson then removes that network again without a further question, and all pods restart. The warning is left out if the cluster shows that its pod network is older than the backup.',
+    when: 'This is a warning before a restore: the backup may have a pod network that has been replaced since. keelson then removes that network again without a further question, and all pods restart. The warning is left out if the cluster shows that its pod network is older than the backup, or if cluster.yaml is unchanged since an apply before the backup.',
     action: 'If you have replaced the pod network, prefer a backup from after that change. Otherwise nothing is to do.',
   },
   'restore.stolen': {

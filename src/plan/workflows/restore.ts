@@ -1,4 +1,6 @@
+import { configDigest } from '../../config/digest.ts';
 import { KUBELET } from '../../desired/units.ts';
+import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
@@ -8,6 +10,7 @@ import { wasCleared } from '../../state/control-plane/control-plane.ts';
 import { wantedEtcd } from '../../state/etcd/etcd-change.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { lacksFurtherImage } from '../../state/etcd/restore-image.ts';
+import { restoredOn } from '../../state/etcd/restored-on.ts';
 import { canPutBack, copiedTo, hasUnused, keptOn } from '../../state/etcd/set-aside-data.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { returnsToOwnKeys, stolenAfter } from '../../state/keys/backup-keys.ts';
@@ -157,7 +160,7 @@ export function backupWarnings(view: View, intent: RestoreIntent): readonly Find
 
 /**
  * Announces the replacement of the pod network to which the `apply` after a restore agrees by itself. Neither a backup's manifest nor the vault says which
- * network the backup has, so only the age of the running network can rule that out.
+ * network the backup has, so only the age of the network can rule that out.
  */
 function networkWarnings(view: View, { backup }: RestoreIntent): readonly Finding[] {
   const change = networkChange(view);
@@ -166,9 +169,19 @@ function networkWarnings(view: View, { backup }: RestoreIntent): readonly Findin
     return [finding('restore.network', 'warning', message, { action: 'Expect pods to have no network meanwhile.' })];
   }
   const { nodes, podNetwork } = view.desired;
-  const since = liveCluster(view)?.networkSince;
+  const since = liveCluster(view)?.networkSince ?? unchangedSince(view);
   const isOlder = since !== undefined && Date.parse(since) < Date.parse(backup.createdAt);
   if (nodes.length === 0 || !podNetwork.isInstalled || isOlder) return [];
   const message = `if the pod network was replaced after ${backup.createdAt}, the backup brings the old one back: keelson then replaces it again, and all pods restart`;
   return [finding('restore.network', 'warning', message)];
+}
+
+/**
+ * Returns the time since which the cluster has had this cluster.yaml, and so its pod network. A replacement ends one plan before the vault records its
+ * cluster.yaml, so an edited file proves nothing. Nor does the record while an earlier restore is unfinished.
+ */
+function unchangedSince(view: View): string | undefined {
+  const applied = appliedInventory(view);
+  const isApplied = applied?.configDigest === configDigest(view.desired.config) && restoredOn(view) === undefined;
+  return isApplied ? applied.appliedAt : undefined;
 }

@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { configDigest } from '../../../src/config/digest.ts';
 import { networkOf } from '../../../src/desired/network.ts';
 import { noFiles } from '../../../src/desired/operator-files.ts';
 import { CLUSTER_INFO } from '../../../src/facts/kube-trust.ts';
 import { hostId } from '../../../src/model/ids.ts';
-import { makePlan } from '../../../src/operations/run/run.ts';
+import { makePlan, type Subject } from '../../../src/operations/run/run.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { operatorOf } from '../keys/operator.ts';
 import { describeApplied } from '../sim/apply.ts';
 import { applyUntil, become } from '../sim/changing.ts';
@@ -12,7 +14,7 @@ import { applied, asked, byHand } from '../sim/having.ts';
 import { withOtherNetwork } from '../sim/other-network.ts';
 import { serversIn, storeOf } from '../sim/tuned.ts';
 import { present } from '../sim/versions.ts';
-import { type ConfigChange, configOf, policy, type Shape, shapeOf } from '../sim/world.ts';
+import { type ConfigChange, configOf, policy, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
 
 // A restore brings back the network settings that the cluster had at the time of the backup.
 
@@ -83,6 +85,25 @@ it('the endpoint is corrected before a pending upgrade', async () => {
   expect([await own.apply(shape), await own.apply(shape)]).toEqual(['done', 'nothing-to-do']);
 });
 
+/** Plans the restore of a backup of that time, and returns its warnings about the pod network. */
+async function networkWarnings(sim: SimCluster, subject: Subject, createdAt: string) {
+  const clusterUid = sim.vault.identity?.clusterUid ?? '';
+  const file = { file: '/a.backup', sha256: '', bytes: 1, revision: '1', etcdVersion: '3.6.8' };
+  const backup = { ...file, cluster: subject.config.metadata.name, clusterUid, createdAt };
+  const intent = { kind: 'restore', backup, destroyed: [] } as const;
+  const { signal } = new AbortController();
+  const { result } = await sim.clock.drive(makePlan(subject, sim.process().ports, intent, signal, policy));
+  expect(result.ok).toBe(true);
+  return result.warnings.flatMap(({ code, message }) => (code === 'restore.network' ? message : []));
+}
+
+it('a restore without an API server does not warn of a pod network that was never replaced', async () => {
+  const { sim, shape } = await operatorOf('stacked-1+1');
+  sim.wipe(hostId('cp-0'), '/var/lib/etcd');
+  await sim.clock.advance(60_000);
+  expect(await networkWarnings(sim, subjectOf(shape), sim.clock.now().toISOString())).toEqual([]);
+});
+
 describe('a backup from before the replacement of flannel', () => {
   async function replaced() {
     const own = await operatorOf('stacked-1+1');
@@ -109,24 +130,21 @@ describe('a backup from before the replacement of flannel', () => {
     if (agent === undefined) throw new Error('the new network has no DaemonSet');
     const creationTimestamp = '2026-01-01T00:10:00Z';
     storeOf(sim).put({ ...agent, metadata: { ...agent.metadata, creationTimestamp } }, 'the server');
-    const warnings = async (createdAt: string) => {
-      const clusterUid = sim.vault.identity?.clusterUid ?? '';
-      const file = { file: '/a.backup', sha256: '', bytes: 1, revision: '1', etcdVersion: '3.6.8' };
-      const backup = { ...file, cluster: subject.config.metadata.name, clusterUid, createdAt };
-      const intent = { kind: 'restore', backup, destroyed: [] } as const;
-      const { signal } = new AbortController();
-      const { result } = await sim.clock.drive(makePlan(subject, sim.process().ports, intent, signal, policy));
-      return result.warnings.flatMap(({ code, message }) => (code === 'restore.network' ? message : []));
-    };
+    const warnings = (createdAt: string) => networkWarnings(sim, subject, createdAt);
     const announced = [expect.stringContaining('keelson then replaces it again, and all pods restart')];
     expect(await warnings('2026-01-01T00:09:59.000Z')).toEqual(announced);
     expect(await warnings('2026-01-01T00:10:00.500Z')).toEqual([]);
     byHand(sim, ...networkOf(configOf(shape), subject.software, noFiles).map(({ object }) => object));
     expect(await warnings('2026-01-01T00:10:00.500Z')).toEqual([expect.stringContaining('finishes the replacement')]);
-    // The age of the network is unknown without an API server.
+    // Without an API server, the vault shows the age of the network.
     sim.wipe(hostId('cp-0'), '/var/lib/etcd');
     await sim.clock.advance(60_000);
-    expect(await warnings('2026-01-01T00:10:00.500Z')).toEqual(announced);
+    const inventory = sim.vault.inventory ?? expect.fail();
+    const [before, after] = [-1, 1].map((ms) => new Date(Date.parse(inventory.appliedAt) + ms).toISOString());
+    expect([await warnings(before ?? ''), await warnings(after ?? '')]).toEqual([announced, []]);
+    // The plan after the replacement has not run.
+    sim.vault.inventory = { ...inventory, configDigest: configDigest(configOf(shape)) };
+    expect(await warnings(after ?? '')).toEqual(announced);
   });
 
   it('is restored without flannel', async () => {
