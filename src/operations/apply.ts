@@ -66,8 +66,11 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
       isFixed: approved !== undefined,
       needsAll: true,
       next: 'status',
-      idle: async ({ locked }) => {
+      idle: async ({ locked, report }) => {
+        // A plan without steps is not shown, and neither are its warnings.
+        const skipped = report.result.warnings.find(({ code }) => code === 'pki.just-issued');
         if (isAnnounced) note?.('The new plan has no steps.');
+        else if (skipped !== undefined) note?.(`Nothing is renewed: ${skipped.message}. ${skipped.action}`);
         await releaseDeadLock(locked, (await target.operator('apply')).isDead, signals.cancel);
       },
       agree: (report) => agree(target, report, request),

@@ -158,6 +158,11 @@ export const machineCodes = {
     action:
       'Name the right certificate and key in spec.pki: ca for etcd, kubernetesCa or frontProxyCa. Or remove that field: keelson then creates a CA.',
   },
+  'pki.just-issued': {
+    exit: 0,
+    when: 'This is a warning of keelson certificates renew: it skips certificates that were issued in the last hour, so that an interrupted run continues where it stopped.',
+    action: 'To renew them once more, run the command again in an hour.',
+  },
   'pki.request-invalid': {
     exit: 1,
     when: 'keelson cannot issue a certificate, because a name, an address or a validity period from cluster.yaml is not valid in an X.509 certificate.',

@@ -12,6 +12,7 @@ import { leftToOthers } from '../../steps/objects/foreign-objects.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import { excludedNodes, exclusionWarnings } from '../excluded-nodes.ts';
 import type { FollowUpReason } from '../follow-up.ts';
+import { justIssued } from '../just-issued.ts';
 import type { Policy } from '../policy.ts';
 import { rotateEncryption } from '../refusals/changes/encryption.ts';
 import { rotationInEndpointChange } from '../refusals/changes/endpoint-change.ts';
@@ -86,6 +87,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       ...settingWarnings(view.desired.config, view.desired.files.patches),
       ...mistakeWarnings(view),
       ...unusedCas(view.desired, historyOf(view), 'warning'),
+      ...justIssued(view),
       ...leftToOthers(view),
       ...heldRuntime(view, 'warning'),
       ...releasesOfOthers(view),

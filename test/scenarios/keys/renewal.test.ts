@@ -35,13 +35,19 @@ it('a simulated cluster is born with CAs that are over a year old', async () => 
   }
 });
 
-it('certificates renew finishes under an old CA, and renews nothing twice', async () => {
+it('certificates renew finishes under an old CA, renews nothing twice, and says why', async () => {
   const sim = await runningCluster(shape, 1);
   await age(sim, 30);
   expect(expiryDays(sim)).toEqual(['2027-01-01']);
-  expect(await applied(sim, shape, renewing(sim))).toBe('done');
+  const notes: string[] = [];
+  const renew = () => applied(sim, shape, renewing(sim), { note: (text) => notes.push(text) });
+  expect(await renew()).toBe('done');
   expect(expiryDays(sim)).toEqual(['2027-01-31']);
-  expect(await applied(sim, shape, renewing(sim))).toBe('nothing-to-do');
+  expect(notes.join()).not.toContain('last hour');
+  expect(await renew()).toBe('nothing-to-do');
+  expect(notes.at(-1)).toMatch(
+    /^Nothing is renewed: the certificates on cp-0 .* in the last hour .* again in an hour\.$/,
+  );
 });
 
 it('short-lived kubeconfigs under an old CA are due only in the last third of their life', async () => {
