@@ -54,37 +54,20 @@ export const globalOptions: readonly OptionSpec[] = [
   },
 ];
 
-/** The commands, in the order of the help. */
-export const commands: readonly CommandSpec[] = [
-  initCommand,
-  inspectCommand,
-  adoptCommand,
-  validateCommand,
-  hostsCommand,
-  checkCommand,
-  planCommand,
-  applyCommand,
-  statusCommand,
-  testCommand,
-  productionCommand,
-  auditCommand,
-  kubeconfigCommand,
-  renderCommand,
-  bundleCommand,
-  backupCommand,
-  loginCommand,
-  restoreCommand,
-  certificatesCommand,
-  vaultCommand,
-  rotateCommand,
-  runsCommand,
-  lockCommand,
-  unlockCommand,
-  resetCommand,
-  releaseCommand,
-  prepareCommand,
-  rebootCommand,
-  explainCommand,
-  completionCommand,
-  versionCommand,
+/** The commands by task, in the order of the help. */
+export const commandGroups: readonly { task: string; commands: readonly CommandSpec[] }[] = [
+  { task: 'Create a cluster', commands: [initCommand, hostsCommand, checkCommand, applyCommand, kubeconfigCommand] },
+  {
+    task: 'Change, upgrade or delete it',
+    commands: [validateCommand, planCommand, prepareCommand, rebootCommand, resetCommand],
+  },
+  { task: 'Check its health', commands: [statusCommand, testCommand, productionCommand, auditCommand] },
+  { task: 'Back up and restore', commands: [backupCommand, restoreCommand] },
+  { task: 'Certificates and secrets', commands: [certificatesCommand, rotateCommand, vaultCommand, loginCommand] },
+  { task: 'Existing kubeadm clusters', commands: [inspectCommand, adoptCommand, releaseCommand] },
+  { task: 'Air-gapped machines and generated files', commands: [bundleCommand, renderCommand] },
+  { task: 'Past and running commands', commands: [runsCommand, lockCommand, unlockCommand] },
+  { task: 'About keelson', commands: [explainCommand, completionCommand, versionCommand] },
 ];
+
+export const commands: readonly CommandSpec[] = commandGroups.flatMap((group) => group.commands);

@@ -1,13 +1,14 @@
 import { Command, CommanderError } from 'commander';
-import { commands, globalOptions } from './commands.ts';
+import { commandGroups, globalOptions } from './commands.ts';
 import { addCommand, addOption, type Dispatch, type Example, exampleText } from './define.ts';
 
 const rootExamples: readonly Example[] = [
   {
-    says: 'From three bare machines to a healthy etcd',
-    line: 'keelson init && keelson hosts trust && keelson check && keelson apply',
+    says: 'Create a highly available Kubernetes cluster on four bare machines',
+    line: 'keelson init --name lab --control-plane 10.0.0.11,10.0.0.12,10.0.0.13 \\\n    --worker 10.0.0.21\n  keelson hosts trust && keelson apply',
   },
-  { says: 'Is the cluster healthy', line: 'keelson status' },
+  { says: 'Change or upgrade it, after you have edited cluster.yaml', line: 'keelson apply' },
+  { says: 'Examine a kubeadm cluster, and change nothing', line: 'keelson inspect admin@10.0.0.11' },
 ];
 
 export interface ProgramOutput {
@@ -41,7 +42,12 @@ export function buildProgram(dispatch: Dispatch, output: ProgramOutput): Command
       getErrHasColors: () => false,
     });
   for (const option of globalOptions) addOption(program, option);
-  for (const spec of commands) addCommand(program, spec, dispatch);
+  for (const { task, commands } of commandGroups) {
+    program.commandsGroup(`${task}:`);
+    for (const spec of commands) addCommand(program, spec, dispatch);
+  }
+  // Commander's own `help` command joins the last group only if it is made now.
+  program.helpCommand(true);
   program.addHelpText(
     'after',
     () => `

@@ -1,5 +1,6 @@
 import type { Argument, Command, Option } from 'commander';
 import { documentKinds } from '../operations/reports/document.ts';
+import { commandGroups } from './commands.ts';
 import { examplesOf } from './define.ts';
 import { buildProgram } from './program.ts';
 
@@ -13,7 +14,12 @@ export function cliReference(): string {
 
 ${[
   '`keelson COMMAND [flags]`. Data goes to standard output, progress and remarks to standard error. Without a terminal, keelson never asks a question: the command then names the flag that is needed. A run then prints [one line for each finished step](../guides/reading-a-plan.md#logs-of-a-run), and the rest with `-v`.',
-  list(all),
+  ...commandGroups.map(({ task, commands }) =>
+    list(
+      task,
+      all.filter((c) => commands.some(({ name }) => name === pathOf(c).split(' ')[0])),
+    ),
+  ),
   '## Flags of every command',
   optionTable(program.options.filter((o) => o.long !== '--version')),
   EXIT_CODES,
@@ -53,9 +59,9 @@ function pathOf(command: Command): string {
   return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
 }
 
-function list(all: readonly Command[]): string {
+function list(task: string, all: readonly Command[]): string {
   const rows = all.map((c) => `| [\`${pathOf(c)}\`](#${pathOf(c).replaceAll(' ', '-')}) | ${cell(c.summary())} |`);
-  return ['| command | does |', '|---|---|', ...rows].join('\n');
+  return [`| ${task} | |`, '|---|---|', ...rows].join('\n');
 }
 
 function section(command: Command): string {
