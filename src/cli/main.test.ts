@@ -29,6 +29,15 @@ describe('help', () => {
     expect({ code, err }).toEqual({ code: 0, err: '' });
     expect(out).toContain('Exit codes:');
   });
+  it('lists each command once, under a task, and begins its examples with a Kubernetes cluster', async () => {
+    const { out } = await run(['--help']);
+    const [, listed = '', examples = ''] = out.split(/^(?:Create a cluster|Examples):$/m);
+    const names = everyCommand().flatMap((command) => (command.parent?.parent === null ? [command.name()] : []));
+    const [tasks = ''] = listed.split(/^Options:$/m);
+    expect(tasks.match(/(?<=^ {2})[a-z]+/gm)?.sort()).toEqual([...names, 'help'].sort());
+    expect(out).not.toContain('Commands:');
+    expect(examples).toMatch(/^\n {2}# .*Kubernetes.*\n {2}keelson init .*--control-plane/);
+  });
   it('is that of the command which it names, also below another one', async () => {
     for (const argv of [
       ['help', 'backup', 'create'],
@@ -158,7 +167,7 @@ describe('questions', () => {
   it('are never asked off a terminal: the flags are named', async () => {
     const { code, err } = await run(['init', '-f', join(folder, 'asked.yaml')]);
     expect(code).toBe(1);
-    expect(err).toContain('--name NAME and --host NAME=ADDRESS');
+    expect(err).toContain('--name NAME and --control-plane ADDRESS');
   });
   it('are asked at a terminal, for what no flag has said', async () => {
     const asked: string[] = [];
@@ -220,7 +229,7 @@ describe('questions', () => {
     const answers: Readonly<Record<string, readonly string[]>> = {
       Name: ['UPPER', '', 'lab'],
       Version: ['1.36', 'v1.36.3'],
-      Control: ['cp-0', 'cp-0=10.0.0.1 cp-1=10.0.0.2', 'cp-0=10.0.0.1 cp-1=10.0.0.2 cp-2=10.0.0.3'],
+      Control: ['cp-0=', 'cp-0=10.0.0.1 cp-1=10.0.0.2', 'cp-0=10.0.0.1 cp-1=10.0.0.2 cp-2=10.0.0.3'],
       'Workers:': ['cp-0=10.0.0.4', 'worker-0=10.0.0.3', 'worker-0=10.0.0.4'],
       Virtual: ['10.0.0', '10.0.0.2', ''],
       'Name and port': ['not an endpoint', '10.0.0.1:6443', 'api.example.com:6443'],
@@ -301,7 +310,7 @@ describe('init', () => {
       '--host, machine 4, its name: "a" is also the name of machine 1',
     ],
     [['--host', 'd=10.0.0.1', '--host', 'e=10.0.0.5'], '"10.0.0.1" is also the address of machine 1'],
-    [['--host', 'd'], '--host "d" is not NAME=ADDRESS'],
+    [['--host', 'd='], '--host "d=" is not [NAME=][USER@]ADDRESS[:PORT]'],
   ])('names the flag of %j', async (flags, says) => {
     const { code, err } = await run(['init', '-f', join(folder, 'flags.yaml'), ...machines, ...flags]);
     expect(code).toBe(1);
@@ -373,7 +382,7 @@ describe('init', () => {
     ],
     [['--topology', 'external'], '--host: has no machine with the role etcd'],
     [['--host', 'etcd-0=10.0.0.9', '--topology', 'stacked'], '--host, machine 1, its roles: '],
-    [['--worker', 'x'], '--worker "x" is not NAME=ADDRESS'],
+    [['--worker', '=x'], '--worker "=x" is not [NAME=][USER@]ADDRESS[:PORT]'],
     [['--load-balancer', 'lb-0=10.0.0.7'], '--load-balancer needs --virtual-ip ADDRESS'],
     [['--virtual-ip', '10.0.0.2'], '--virtual-ip: "10.0.0.2" is the address of worker-0'],
     [['--virtual-ip', '10.0.0'], 'error[config.invalid]: --virtual-ip: "10.0.0" is not an IPv4 or IPv6 address'],

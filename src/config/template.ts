@@ -9,12 +9,24 @@ import { API_VERSION, defaults, type Role } from './schema.ts';
 import { fieldLines, type Given, valueLines, wrapped } from './yaml/commented.ts';
 import { flow } from './yaml/flow.ts';
 
+/** A machine of a new cluster. */
+export interface HostAnswer {
+  name: string;
+  address: string;
+  role: Role;
+  /** Its name in the user's ssh_config. */
+  alias?: string;
+  /** Its own login. By default that of the cluster. */
+  user?: string;
+  port?: number;
+}
+
 /** The user's answers to `keelson init`. They are not validated here, so the caller must parse the generated file. */
 export interface ClusterAnswers {
   name: string;
   /** The Kubernetes version, such as `v1.36.3`. */
   kubernetesVersion: string;
-  hosts: readonly { name: string; address: string; role: Role }[];
+  hosts: readonly HostAnswer[];
   topology: 'external' | 'stacked';
   /** The control plane's endpoint: `api.example.com:6443`. By default it is the virtual IP. Several control planes without either get a load balancer on each node. */
   endpoint?: string;
@@ -37,7 +49,26 @@ export interface ClusterAnswers {
 
 /** Returns a cluster.yaml with the answers filled in. A commented-out field has no space after its `#`, so removing the `#` sets the field. */
 export function clusterTemplate(answers: ClusterAnswers): string {
-  return `${(answers.full === true ? fullLines(answers) : shortLines(answers)).join('\n')}\n`;
+  const shared = withSharedLogin(answers);
+  return `${(answers.full === true ? fullLines(shared) : shortLines(shared)).join('\n')}\n`;
+}
+
+/** Makes a user or a port that all machines have that of the cluster. */
+function withSharedLogin(answers: ClusterAnswers): ClusterAnswers {
+  const [first, ...others] = answers.hosts;
+  const user = others.every((host) => host.user === first?.user) ? first?.user : undefined;
+  const sshPort = others.every((host) => host.port === first?.port) ? first?.port : undefined;
+  return { ...answers, ...(user !== undefined && { user }), ...(sshPort !== undefined && { sshPort }) };
+}
+
+/** Returns what differs in a machine's login from `spec.ssh`, or undefined if nothing does. */
+function ownLogin({ alias, user, port }: HostAnswer, shared: ClusterAnswers): Given | undefined {
+  const login = defined({
+    address: alias,
+    user: user === shared.user ? undefined : user,
+    port: port === (shared.sshPort ?? defaults.sshPort) ? undefined : port,
+  });
+  return Object.keys(login).length === 0 ? undefined : login;
 }
 
 /** Fields that most users set next. The short cluster.yaml template suggests them in comments. */
@@ -78,7 +109,10 @@ function shortLines(answers: ClusterAnswers): string[] {
     '  # Most clusters need these next. Remove a # to set the field.',
     ...next.map((line) => `  #${line}`),
     answers.hosts.length === 0 ? '  hosts: []' : '  hosts:',
-    ...answers.hosts.map(({ name, address, role }) => `    - ${flow({ name, address, roles: [role] })}`),
+    ...answers.hosts.map((host) => {
+      const { name, address, role } = host;
+      return `    - ${flow(defined({ name, address, roles: [role], ssh: ownLogin(host, answers) }))}`;
+    }),
   ];
 }
 
@@ -147,17 +181,15 @@ function isEtcdAlone({ hosts, ...answers }: ClusterAnswers): boolean {
 /** The port of haproxy when it runs on control planes, where the API server already uses 6443. */
 const HAPROXY_PORT = 8443;
 
+type Entrance = Pick<ClusterAnswers, 'endpoint' | 'virtualIp'> & { hosts: readonly Pick<HostAnswer, 'role'>[] };
+
 /** Returns the endpoint that the user gave, or else builds one from the virtual IP. Returns undefined if cluster.yaml needs none. */
-export function endpointFor({
-  endpoint,
-  virtualIp,
-  hosts,
-}: Pick<ClusterAnswers, 'endpoint' | 'virtualIp' | 'hosts'>): string | undefined {
+export function endpointFor({ endpoint, virtualIp, hosts }: Entrance): string | undefined {
   if (endpoint !== undefined || virtualIp === undefined) return endpoint;
   return `${urlHost(virtualIp)}:${hasOwnBalancers(hosts) ? defaults.ports.apiServer : HAPROXY_PORT}`;
 }
 
-export function controlPlaneOf(answers: Pick<ClusterAnswers, 'endpoint' | 'virtualIp' | 'hosts'>): Given {
+export function controlPlaneOf(answers: Entrance): Given {
   const { virtualIp, hosts } = answers;
   const own = hasOwnBalancers(hosts) ? { hosts: 'load-balancer' } : {};
   const loadBalancer =
@@ -171,7 +203,7 @@ function isLocal(answers: ClusterAnswers): boolean {
   return endpointFor(answers) === undefined && answers.hosts.filter(({ role }) => role === 'control-plane').length > 1;
 }
 
-function hasOwnBalancers(hosts: ClusterAnswers['hosts']): boolean {
+function hasOwnBalancers(hosts: Entrance['hosts']): boolean {
   return hosts.some(({ role }) => role === 'load-balancer');
 }
 
@@ -236,14 +268,20 @@ function made(schema: JsonSchema, path: string, given: Given | undefined, hidden
 function hostLines(list: JsonSchema, answers: ClusterAnswers): string[] {
   const { ssh = {}, labels, taints, zone } = list.items?.properties ?? {};
   const head = wrapped(list.description ?? '', 98).map((text) => `  # ${text}`);
-  const hosts = answers.hosts.flatMap(({ name, address, role }, index) => {
-    const isFirst = answers.hosts.findIndex((host) => host.role === role) === index;
+  const hosts = answers.hosts.flatMap((host, index) => {
+    const { name, address, role } = host;
+    const login = ownLogin(host, answers);
+    const isFirst = answers.hosts.findIndex((other) => other.role === role) === index;
     const ofNode = role === 'control-plane' || role === 'worker' ? { labels, taints, zone } : {};
-    const shown = defined({ ...ofNode, ...(index === 0 ? { ssh } : {}) }) as Record<string, JsonSchema>;
+    const shown = defined({ ...ofNode, ...(index === 0 && login === undefined ? { ssh } : {}) }) as Record<
+      string,
+      JsonSchema
+    >;
     return [
       `    - name: ${flow(name)}`,
       `      address: ${flow(address)}`,
       `      roles: [${role}]`,
+      ...(login === undefined ? [] : [`      ssh: ${flow(login)}`]),
       ...(isFirst ? fieldLines({ properties: shown }, undefined, '      ') : []),
     ];
   });

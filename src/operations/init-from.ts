@@ -5,7 +5,7 @@ import { complete, ENDPOINT_ADVICE, finish } from '../config/import/finish.ts';
 import { isIni } from '../config/import/inventory.ts';
 import type { VariablesFile } from '../config/import/kubespray.ts';
 import { at, readSettings, type Setting, type SourceFile, wordOf } from '../config/import/setting.ts';
-import { type ClusterAnswers, controlPlaneOf, withRemarks } from '../config/template.ts';
+import { type ClusterAnswers, controlPlaneOf, type HostAnswer, withRemarks } from '../config/template.ts';
 import { formatPath } from '../config/yaml/path.ts';
 import { endpointOwner } from '../desired/kubeadm-cluster.ts';
 import { KeelsonError } from '../model/errors.ts';
@@ -15,7 +15,9 @@ import { lookedUp } from './open/look-up.ts';
 import { readForeignText } from './open/read-text.ts';
 
 /** The flags of `keelson init` when it imports the file of another installer, such as KubeOne. They add to that file's settings, or override them. */
-export type ImportFlags = Pick<ClusterAnswers, 'hosts' | 'endpoint' | 'virtualIp' | 'flannelImage'> & {
+export type ImportFlags = Pick<ClusterAnswers, 'endpoint' | 'virtualIp' | 'flannelImage'> & {
+  hosts: readonly (Omit<HostAnswer, 'name'> & { name: string | undefined })[];
+} & {
   [Key in 'name' | 'kubernetesVersion' | 'user' | 'source' | 'bundle' | 'podNetwork']?: string | undefined;
 };
 
@@ -61,7 +63,7 @@ export async function importCluster(file: string, flags: ImportFlags): Promise<I
   if (!draft.hosts.some(({ role }) => role === 'control-plane'))
     throw new KeelsonError('config.no-members', `${file} has no control plane that keelson can read`, {
       where: file,
-      action: `Give the machines with --control-plane NAME=ADDRESS and --worker NAME=ADDRESS.${format === 'KubeOne' ? ' Or put Terraform’s outputs beside the file: terraform output -json > tf.json' : ''}`,
+      action: `Give the machines with --control-plane ADDRESS and --worker ADDRESS.${format === 'KubeOne' ? ' Or put Terraform’s outputs beside the file: terraform output -json > tf.json' : ''}`,
     });
   const folder = basename(dirname(resolve(file)));
   complete(
@@ -197,13 +199,16 @@ function proposeFlags(draft: Draft, flags: ImportFlags): void {
  * has no name, it gets the name from the command line.
  */
 function addFlaggedHosts(draft: Draft, { hosts }: ImportFlags): void {
-  for (const { name, address, role } of hosts) {
-    const from = `the machine ${name} of the command line`;
+  for (const { name, address, role, alias, user, port } of hosts) {
+    const from = `the machine ${name ?? address} of the command line`;
     const known = draft.hosts.findIndex(
       (host, n) => host.role === role && draft.proposalAt(['spec', 'hosts', n, 'address'])?.value === address,
     );
     const path = known < 0 ? draft.host(role, from) : ['spec', 'hosts', known];
-    draft.propose({ path: [...path, 'name'], value: name, from });
-    draft.propose({ path: [...path, 'address'], value: address, from });
+    const fields = { name, address, 'ssh.address': alias, 'ssh.user': user, 'ssh.port': port };
+    for (const [field, value] of Object.entries(fields))
+      if (value !== undefined) draft.propose({ path: [...path, ...field.split('.')], value, from });
+    // The machine's own user also replaces that of `--user` or of the file.
+    if (user !== undefined) Object.assign(draft.proposalAt([...path, 'ssh', 'user']) ?? {}, { value: user });
   }
 }

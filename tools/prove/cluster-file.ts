@@ -21,7 +21,12 @@ export interface ClusterFile {
       readonly cni?: { readonly kind?: string; readonly chart?: string; readonly version?: string };
     };
     readonly backup?: object;
-    readonly hosts: readonly { name: string; address: string; roles: readonly string[] }[];
+    readonly hosts: readonly {
+      name: string;
+      address: string;
+      roles: readonly string[];
+      ssh?: Partial<Login> & { address?: string };
+    }[];
   };
 }
 

@@ -35,8 +35,9 @@ export function stagesOf({ metadata, spec }: ClusterFile): readonly Stage[] {
 }
 
 /** `inspect` reads no cluster.yaml, so it gets the login as arguments. */
-function loginOf({ hosts, ssh }: ClusterFile['spec']): string[] {
-  const { address = '' } = hosts.find(({ roles }) => roles.includes('control-plane')) ?? {};
+function loginOf(spec: ClusterFile['spec']): string[] {
+  const first = spec.hosts.find(({ roles }) => roles.includes('control-plane'));
+  const { address = '', ...ssh } = { address: first?.address, ...spec.ssh, ...first?.ssh };
   return [
     `${ssh.user}@${address.includes(':') ? `[${address}]` : address}:${ssh.port ?? 22}`,
     ...(ssh.identityFile === undefined ? [] : ['--ssh-key', ssh.identityFile]),

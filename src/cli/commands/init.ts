@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { KeelsonError } from '../../model/errors.ts';
-import type { ClusterAnswers, EtcdClusterAnswers } from '../../operations/init.ts';
+import type { EtcdClusterAnswers } from '../../operations/init.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
 import { imported, importLines } from '../init/from.ts';
@@ -16,7 +16,8 @@ import {
   word,
 } from '../init/given.ts';
 import { inFlags } from '../init/in-flags.ts';
-import { askRest } from '../init/questions.ts';
+import { locate, machineNotes } from '../init/machines.ts';
+import { type Answers, askRest } from '../init/questions.ts';
 import { DEFAULT_FILE, nextCommand } from '../next-command.ts';
 import type { Session } from '../session.ts';
 
@@ -40,8 +41,12 @@ export const init: Handler = async (session, _args, options) => {
   const from = word(options.from);
   const made =
     from === undefined ? undefined : await imported(from, options, await flannelIn(word(options.bundle), file));
+  const answers = made === undefined && !ofEtcd ? await answersOf(session, options) : undefined;
   const text =
-    made?.text ?? (ofEtcd ? etcdClusterFile({ ...(await etcdAnswers(options)), full }, file) : await machinesFile());
+    made?.text ??
+    (answers === undefined
+      ? etcdClusterFile({ ...(await etcdAnswers(options)), full }, file)
+      : await machinesFile(answers));
   const report = made === undefined ? [] : importLines(made, session);
   const { values, notes } = made?.podNetwork ?? podNetworkNotes(text);
   if (file === '-') {
@@ -60,6 +65,7 @@ export const init: Handler = async (session, _args, options) => {
   await session.print(document('Init', { file, ...(valuesFile && { valuesFile }), ...origin }), () => [
     ...report,
     valuesFile === undefined ? `${file} was written.` : `${file} and ${valuesFile} were written.`,
+    ...machineNotes(answers?.hosts ?? []),
     ...notes,
     ofEtcd
       ? `next: look at it, then keelson plan -f ${file}`
@@ -67,8 +73,7 @@ export const init: Handler = async (session, _args, options) => {
   ]);
   return 0;
 
-  async function machinesFile(): Promise<string> {
-    const answers = await answersOf(session, options);
+  async function machinesFile(answers: Answers): Promise<string> {
     const flannelImage = await flannelIn(answers.bundle, file);
     return clusterFile({ ...answers, flannelImage, full }, file === '-' ? 'cluster.yaml' : file, (problem) => {
       const told = inFlags(problem, answers);
@@ -87,11 +92,11 @@ async function etcdAnswers(given: Given): Promise<EtcdClusterAnswers> {
   };
 }
 
-async function answersOf(session: Session, given: Given): Promise<ClusterAnswers> {
+async function answersOf(session: Session, given: Given): Promise<Answers> {
   const { DEFAULT_KUBERNETES_VERSION } = await import('../../operations/init.ts');
   const name = word(given.name);
-  const { lookedUp } = await import('../../operations/open/look-up.ts');
-  const hosts = await lookedUp(hostsOf(given));
+  const { withNames } = await import('../../operations/init-machines.ts');
+  const hosts = await locate(hostsOf(given), word(given.user));
   // Workers alone are not enough for a cluster, so the machines count as given only if one is an etcd machine or a control plane.
   const machines = hosts.some(({ role }) => role === 'etcd' || role === 'control-plane');
   const preset = {
@@ -108,7 +113,7 @@ async function answersOf(session: Session, given: Given): Promise<ClusterAnswers
   checkVirtualIp(hosts, word(given.virtualIp));
   return {
     name,
-    hosts,
+    hosts: withNames(hosts),
     ...topologyOf(given, hosts),
     ...entrance(word(given.virtualIp), word(given.endpoint)),
     ...preset,

@@ -5,7 +5,7 @@ export const initCommand: CommandSpec = {
   name: 'init',
   summary: 'Write a first cluster.yaml',
   details:
-    'From flags, from questions at a terminal, or from the file of another tool. An existing file is never overwritten without --force. --from reports the settings that it does not carry over, lost protection first and all with -v, and copies no secret; the other flags add to that file or override it. The result describes a new cluster; keelson adopt takes over a running one. -o json prints the path that was written, and with --from that list.',
+    'From flags, from questions at a terminal, or from the file of another tool. A MACHINE is [NAME=][USER@]ADDRESS[:PORT], where ADDRESS is an IP address, a DNS name or an alias of your ssh_config; one flag takes several, separated by commas. An existing file is never overwritten without --force. --from reports the settings that it does not carry over, lost protection first and all with -v, and copies no secret; the other flags add to that file or override it. The result describes a new cluster; keelson adopt takes over a running one. -o json prints the path that was written, and with --from that list.',
   options: [
     {
       flags: '--from <FILE>',
@@ -21,18 +21,18 @@ export const initCommand: CommandSpec = {
     { flags: '--name <NAME>', description: 'the cluster’s name' },
     { flags: '--kubernetes-version <VERSION>', description: 'for example v1.37.3' },
     {
-      flags: '--host <NAME=ADDRESS>',
-      description: 'a machine for etcd, for example etcd-0=10.77.0.10; repeatable',
+      flags: '--host <MACHINE>',
+      description: 'a machine for etcd, such as 10.77.0.10 or etcd-0=10.77.0.10; repeatable',
       parse: collect,
     },
     {
-      flags: '--control-plane <NAME=ADDRESS>',
-      description: 'a control plane, for example cp-0=10.77.0.20; repeatable',
+      flags: '--control-plane <MACHINE>',
+      description: 'a control plane, such as 10.77.0.20, cp-0=admin@10.77.0.20 or an ssh alias; repeatable',
       parse: collect,
     },
     {
-      flags: '--worker <NAME=ADDRESS>',
-      description: 'a worker, for example worker-0=10.77.0.30; repeatable',
+      flags: '--worker <MACHINE>',
+      description: 'a worker; repeatable',
       parse: collect,
     },
     {
@@ -41,7 +41,7 @@ export const initCommand: CommandSpec = {
         'unused address in the machines’ subnet; haproxy and keepalived serve the API there, also when a control plane fails',
     },
     {
-      flags: '--load-balancer <NAME=ADDRESS>',
+      flags: '--load-balancer <MACHINE>',
       description: 'a machine for haproxy and keepalived (default: the control planes); repeatable',
       parse: collect,
     },
@@ -63,7 +63,11 @@ export const initCommand: CommandSpec = {
     },
     { flags: '--namespace <NAME>', description: 'with --kind EtcdCluster: its namespace (default: default)' },
     { flags: '--etcd-version <VERSION>', description: 'with --kind EtcdCluster: for example v3.6.8' },
-    { flags: '--user <NAME>', description: 'SSH login name (default: root)' },
+    {
+      flags: '--user <NAME>',
+      description:
+        'SSH login name of each machine that is given without one (default: that of your ssh_config, else root)',
+    },
     {
       flags: '--source <SOURCE>',
       description: 'where the software comes from',
@@ -75,6 +79,14 @@ export const initCommand: CommandSpec = {
   ],
   examples: [
     { says: 'Answer a few questions', line: 'keelson init' },
+    {
+      says: 'Three control planes and a worker, by their addresses',
+      line: 'keelson init --name lab --control-plane 10.77.0.20,10.77.0.21,10.77.0.22 --worker 10.77.0.30',
+    },
+    {
+      says: 'Machines by their aliases in ~/.ssh/config',
+      line: 'keelson init --name lab --control-plane kube1 --worker kube2,kube3',
+    },
     {
       says: 'An etcd of three machines, from flags alone',
       line: 'keelson init --name lab --host etcd-0=10.77.0.10 --host etcd-1=10.77.0.11 --host etcd-2=10.77.0.12',

@@ -761,7 +761,7 @@ kind: Other
   it('asks for the machines if the file has none', async () => {
     expect(await init({ 'kubeadm.yaml': CLUSTER })).toMatchObject({
       code: 1,
-      err: says('--control-plane NAME=ADDRESS'),
+      err: says('--control-plane ADDRESS'),
     });
   });
 });

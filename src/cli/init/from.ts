@@ -15,6 +15,8 @@ export async function imported(file: string, given: Given, flannelImage?: string
   checkBundle(software ?? 'packages', bundle);
   checkVirtualIp(hosts, virtualIp);
   const { importCluster } = await import('../../operations/init-from.ts');
+  const { ownName, withLogins } = await import('../../operations/init-machines.ts');
+  const machines = await withLogins(hosts, word(given.user));
   return importCluster(file, {
     name: word(given.name),
     kubernetesVersion: word(given.kubernetesVersion),
@@ -23,7 +25,7 @@ export async function imported(file: string, given: Given, flannelImage?: string
     bundle,
     podNetwork: word(given.podNetwork),
     flannelImage,
-    hosts,
+    hosts: machines.map((machine) => ({ ...machine, name: ownName(machine, machines) })),
     ...entrance(virtualIp, word(given.endpoint)),
   });
 }

@@ -1,6 +1,8 @@
 import { KeelsonError } from '../../model/errors.ts';
 import type { ClusterAnswers } from '../../operations/init.ts';
-import { type Host, parseHost, ROLES } from './in-flags.ts';
+import type { TypedMachine } from '../../operations/init-machines.ts';
+import { ROLES } from './in-flags.ts';
+import { parseMachine, parseMachines } from './machines.ts';
 
 // Reads and checks the values that were given as flags of `keelson init`.
 
@@ -23,7 +25,7 @@ export function checkBundle(source: ClusterAnswers['source'], bundle: string | u
 }
 
 /** Throws if there are load balancer machines but no virtual IP. keelson cannot choose the address itself. */
-export function checkVirtualIp(hosts: readonly Host[], virtualIp: string | undefined): void {
+export function checkVirtualIp(hosts: readonly TypedMachine[], virtualIp: string | undefined): void {
   if (virtualIp !== undefined || hosts.every(({ role }) => role !== 'load-balancer')) return;
   throw new KeelsonError(
     'usage',
@@ -41,10 +43,13 @@ export function entrance(virtualIp = '', endpoint = ''): Entrance {
   return { ...(virtualIp === '' ? {} : { virtualIp }), ...(endpoint === '' ? {} : { endpoint }) };
 }
 
-export function hostsOf(given: Given): readonly Host[] {
+export function hostsOf(given: Given): readonly TypedMachine[] {
   return ROLES.flatMap((role) => {
     const words = given[OPTIONS[role]] as readonly string[] | undefined;
-    return (words ?? []).map((text) => parseHost(text, role));
+    // An empty value, as from an unset variable, is refused instead of giving no machine.
+    return (words ?? []).flatMap((text) =>
+      /[^\s,]/.test(text) ? parseMachines(text, role) : parseMachine(text, role),
+    );
   });
 }
 
@@ -60,7 +65,7 @@ const OPTIONS = {
  * Returns the topology from `--topology`. Without that flag, etcd is stacked if machines are given and none is a dedicated etcd machine. Otherwise it is
  * external.
  */
-export function topologyOf(given: Given, hosts: readonly Host[]): Pick<ClusterAnswers, 'topology'> {
+export function topologyOf(given: Given, hosts: readonly TypedMachine[]): Pick<ClusterAnswers, 'topology'> {
   const said = TOPOLOGIES.find((topology) => topology === given.topology);
   return {
     topology: said ?? (hosts.length > 0 && hosts.every(({ role }) => role !== 'etcd') ? 'stacked' : 'external'),

@@ -1,4 +1,3 @@
-import { KeelsonError } from '../../model/errors.ts';
 import type { ClusterAnswers, ConfigProblem } from '../../operations/init.ts';
 
 // During `keelson init`, cluster.yaml does not exist yet. So this file rewrites configuration problems to name flags and questions instead of fields.
@@ -68,21 +67,4 @@ function flagOf(path: string, code: ConfigProblem['code'], answers: ClusterAnswe
   if (path.startsWith('spec.hosts')) return answers.topology === 'stacked' ? '--control-plane' : '--host';
   if (path.startsWith('spec.etcd') || path === 'spec') return '--topology';
   return FLAGS.find(([field]) => field.test(path))?.[1] ?? path;
-}
-
-export function parseHosts(answer: string, role: Host['role']): Host[] {
-  return answer
-    .split(/[\s,]+/)
-    .filter((word) => word !== '')
-    .map((text) => parseHost(text, role));
-}
-
-export function parseHost(text: string, role: Host['role']): Host {
-  const [, name, address] = /^([^=]+)=(.+)$/.exec(text) ?? [];
-  if (name === undefined || address === undefined) {
-    throw new KeelsonError('usage', `${HOST_FLAGS[role]} ${JSON.stringify(text)} is not NAME=ADDRESS`, {
-      action: 'Write a machine like cp-0=10.77.0.20.',
-    });
-  }
-  return { name, address, role };
 }

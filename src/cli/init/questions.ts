@@ -1,5 +1,8 @@
+import { asKeelsonError } from '../../model/errors.ts';
 import type { ClusterAnswers } from '../../operations/init.ts';
+import type { NamedMachine, TypedMachine } from '../../operations/init-machines.ts';
 import type { Session } from '../session.ts';
+import { escapeControls } from '../views/human/text.ts';
 import {
   checkVirtualIp,
   entrance,
@@ -11,28 +14,37 @@ import {
   topologyOf,
   word,
 } from './given.ts';
-import { HOST_FLAGS, type Host, inFlags, parseHosts, ROLES } from './in-flags.ts';
+import { HOST_FLAGS, type Host, inFlags, ROLES } from './in-flags.ts';
+import { hasIpAddress, locate, parseMachines } from './machines.ts';
+
+export interface Answers extends ClusterAnswers {
+  hosts: readonly NamedMachine[];
+}
 
 type Preset = Omit<ClusterAnswers, 'name' | 'hosts' | 'topology' | 'virtualIp' | 'endpoint'>;
 
 interface Known {
   name: string | undefined;
-  hosts: readonly Host[];
+  hosts: readonly TypedMachine[];
   /** Whether the flags already list the machines. */
   machines: boolean;
 }
 
 /** Asks at the terminal for all values that were not given as flags. Each answer is validated at once, with the same rules as cluster.yaml. */
-export async function askRest(session: Session, known: Known, preset: Preset, given: Given): Promise<ClusterAnswers> {
+export async function askRest(session: Session, known: Known, preset: Preset, given: Given): Promise<Answers> {
   const missing = [
     known.name === undefined ? '--name NAME' : '',
-    known.machines ? '' : '--host NAME=ADDRESS (once for each machine of etcd) or --control-plane NAME=ADDRESS',
+    known.machines
+      ? ''
+      : '--control-plane ADDRESS for each control plane, or --host ADDRESS for each machine of an etcd',
   ];
   const prompter = session.ask(missing.filter((flag) => flag !== '').join(' and '));
   const { answerProblems, endpointFor } = await import('../../operations/init.ts');
-  let answers: ClusterAnswers = {
+  const { withNames } = await import('../../operations/init-machines.ts');
+  let machines = known.hosts;
+  let answers: Answers = {
     name: known.name ?? 'lab',
-    hosts: known.hosts,
+    hosts: withNames(machines),
     ...topologyOf(given, known.hosts),
     ...entrance(word(given.virtualIp), word(given.endpoint)),
     ...preset,
@@ -44,12 +56,7 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
     return told.find((problem) => problem.flag.split(',')[0] === flag)?.message;
   }
 
-  async function ask(
-    flag: string,
-    question: string,
-    initial: string,
-    put: (answer: string) => Partial<ClusterAnswers>,
-  ) {
+  async function ask(flag: string, question: string, initial: string, put: (answer: string) => Partial<Answers>) {
     const answer = await prompter.text(question, initial, (text) => {
       try {
         return wrong(flag, { ...answers, ...put(text) });
@@ -60,12 +67,34 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
     answers = { ...answers, ...put(answer) };
   }
 
-  const askMachines = async (role: Host['role'], question: string, initial: string): Promise<void> =>
-    ask(HOST_FLAGS[role], question, initial, (answer) => {
-      const all = [...answers.hosts, ...parseHosts(answer, role)];
-      const hosts = ROLES.flatMap((one) => all.filter((host) => host.role === one));
-      return { hosts, ...topologyOf(given, hosts) };
+  /** Returns the answers with further machines. All get their names anew, so that a later machine can have a name that keelson had chosen. */
+  function withMachines(more: readonly TypedMachine[]): Answers {
+    const hosts = withNames(ROLES.flatMap((role) => [...machines, ...more].filter((one) => one.role === role)));
+    return { ...answers, hosts, ...topologyOf(given, hosts) };
+  }
+
+  /** Asks for the machines of a role. A prompt cannot wait for ssh or DNS, so names are checked after the answer, and the question is then repeated. */
+  async function askMachines(role: Host['role'], question: string, initial = ''): Promise<void> {
+    const problemOf = (more: readonly TypedMachine[]) => wrong(HOST_FLAGS[role], withMachines(more));
+    const answer = await prompter.text(question, initial, (text) => {
+      try {
+        const typed = parseMachines(text, role);
+        return typed.every(hasIpAddress) ? problemOf(typed) : undefined;
+      } catch (error) {
+        return asKeelsonError(error).message;
+      }
     });
+    const found = await locate(parseMachines(answer, role), word(given.user)).catch(asKeelsonError);
+    const problem = Array.isArray(found) ? problemOf(found) : `${found.message}. ${found.details.action}`;
+    if (Array.isArray(found) && problem === undefined) {
+      answers = withMachines(found);
+      machines = [...machines, ...found];
+      return;
+    }
+    session.tell(escapeControls(problem ?? ''));
+    await askMachines(role, question, answer);
+  }
+
   const has = (role: Host['role']): boolean => answers.hosts.some((host) => host.role === role);
 
   if (known.name === undefined) await ask('--name', 'Name of the cluster', 'lab', (name) => ({ name }));
@@ -74,14 +103,10 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
       kubernetesVersion,
     }));
   if (!known.machines) {
-    await askMachines(
-      'control-plane',
-      'Control planes: NAME=ADDRESS, one or three, separated by spaces, or nothing for an etcd alone',
-      '',
-    );
-    if (!has('control-plane'))
-      await askMachines('etcd', 'Machines for etcd: NAME=ADDRESS, three or five, separated by spaces', 'etcd-0=');
-    else if (!has('worker')) await askMachines('worker', 'Workers: NAME=ADDRESS, separated by spaces, or nothing', '');
+    const form = 'addresses or ssh aliases, each with NAME= in front if you like';
+    await askMachines('control-plane', `Control planes: one or three ${form}; nothing for an etcd alone`);
+    if (!has('control-plane')) await askMachines('etcd', `Machines for etcd: three or five ${form}`);
+    else if (!has('worker')) await askMachines('worker', 'Workers: in the same way, separated by spaces, or nothing');
   }
 
   // The next two questions determine the API endpoint: a virtual IP, an existing load balancer, or else one on each node. keelson asks now, because adding an endpoint to a running
@@ -120,7 +145,7 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
         return chosen;
       },
     );
-  if (given.user === undefined)
+  if (given.user === undefined && answers.hosts.some(({ user }) => user === undefined))
     await ask('--user', 'SSH login name on the machines', preset.user, (user) => ({ user }));
   if (given.source === undefined) {
     const among = SOURCES.join(', ');

@@ -13,6 +13,7 @@ import { createKubeApi } from '../../kube/api.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { urlHost } from '../../model/ip.ts';
+import { parseLogin } from '../../model/login.ts';
 import type { Secret } from '../../model/secret.ts';
 import { dialMember } from '../open/dial-member.ts';
 import { operatorName, systemClock } from '../open/local.ts';
@@ -49,16 +50,14 @@ export interface OpenReach extends Reach, AsyncDisposable {
 }
 
 const CONNECT_MS = 5_000;
-const HOST = /^(?:([\w][\w.@\\-]*)@)?(?:\[([\da-f:.]+)\]|([\da-f]*:[\da-f]*:[\da-f:.]*)|(\w[\w.-]*))(?::(\d{1,5}))?$/i;
 
 function parseHost(text: string): Omit<SshTarget, 'id'> {
-  const [, user, bracketed, bare, name, port] = HOST.exec(text) ?? [];
-  const address = bracketed ?? bare ?? name;
-  if (address === undefined || (port !== undefined && !(Number(port) > 0 && Number(port) < 65_536)))
+  const login = parseLogin(text);
+  if (login === null)
     throw new KeelsonError('usage', `${JSON.stringify(text)} does not have the form [USER@]ADDRESS[:PORT]`, {
       action: 'Name a control plane as you do for ssh, such as admin@10.0.0.11.',
     });
-  return { address, ...(user !== undefined && { user }), ...(port !== undefined && { port: Number(port) }) };
+  return login;
 }
 
 /** Returns the logins that the user has named, by their address. Logins that share an address are told apart by their port. */
