@@ -7,7 +7,7 @@ import { minorOf } from '../../src/model/version.ts';
 
 interface Gate {
   name: string;
-  versionedSpecs: { default: boolean; lockToDefault: boolean; version: string }[];
+  versionedSpecs: { default: boolean; lockToDefault: boolean; preRelease: string; version: string }[];
 }
 
 /** Returns the feature gates from the list that Kubernetes' linter keeps. That list has moved in 1.33, and 1.31 has only Go source. */
@@ -23,6 +23,7 @@ function listedGates(module: string, release: string): Gate[] {
       {
         default: spec.startsWith('Default: true'),
         lockToDefault: spec.includes('LockToDefault: true'),
+        preRelease: /PreRelease: featuregate\.(\w+)/.exec(spec)?.[1] ?? '',
         version: '1.0',
       },
     ],
@@ -31,12 +32,17 @@ function listedGates(module: string, release: string): Gate[] {
 
 export function gatesOf(module: string, release: string) {
   const all = listedGates(module, release);
-  const lockedTo = (value: boolean) =>
+  const where = (holds: (spec: Gate['versionedSpecs'][number]) => boolean) =>
     all.flatMap(({ name, versionedSpecs }) => {
       const spec = versionedSpecs.findLast(({ version }) => minorOf(`${version}.0`) <= minorOf(release));
-      return spec?.lockToDefault === true && spec.default === value ? [name] : [];
+      return spec !== undefined && holds(spec) ? [name] : [];
     });
-  return { gates: all.map(({ name }) => name), lockedOn: lockedTo(true), lockedOff: lockedTo(false) };
+  return {
+    gates: all.map(({ name }) => name),
+    lockedOn: where((spec) => spec.lockToDefault && spec.default),
+    lockedOff: where((spec) => spec.lockToDefault && !spec.default),
+    alphaGates: where(({ preRelease }) => preRelease === 'Alpha'),
+  };
 }
 
 export function kubeadmGatesOf(module: string): string[] {

@@ -14,6 +14,7 @@ export interface MinorRecord {
   /** The feature gates that are locked to true (`lockedOn`) and to false (`lockedOff`). A component does not start with the other value. */
   readonly lockedOn: Names;
   readonly lockedOff: Names;
+  readonly alphaGates: Names;
   readonly kubeadmGates: Names;
   readonly flags: Readonly<Record<RecordedProgram, Names>>;
   /** The top-level fields of KubeletConfiguration and KubeProxyConfiguration. */

@@ -43,6 +43,15 @@ export const record: MinorRecord = {
     ServerSideFieldValidation StableLoadBalancerNodeSet StatefulSetStartOrdinal ValidatingAdmissionPolicy WatchBookmark
     ZeroLimitedNominalConcurrencyShares`,
   lockedOff: ``,
+  alphaGates: `
+    APIServingWithRoutine AnonymousAuthConfigurableEndpoints AuthorizeNodeWithSelectors AuthorizeWithSelectors CPUCFSQuotaPeriod
+    CPUManagerPolicyAlphaOptions CSIVolumeHealth CloudControllerManagerWebhook ClusterTrustBundle ClusterTrustBundleProjection
+    CoordinatedLeaderElection CrossNamespaceVolumeDataSource DRAControlPlaneController DisableAllocatorDualWrite DynamicResourceAllocation EventedPLEG
+    HPAScaleToZero ImageVolume InPlacePodVerticalScaling InTreePluginPortworxUnregister JobManagedBy KubeletInUserNamespace
+    KubeletPodResourcesDynamicResources KubeletPodResourcesGet MaxUnavailableStatefulSet MemoryQoS MutatingAdmissionPolicy PodAndContainerStatsFromCRI
+    QOSReserved RecoverVolumeExpansionFailure RelaxedEnvironmentVariableValidation ResourceHealthStatus RuntimeClassInImageCriAPI SELinuxMount
+    StorageVersionAPI StorageVersionMigrator SupplementalGroupsPolicy TopologyManagerPolicyAlphaOptions UnknownVersionInteroperabilityProxy
+    UserNamespacesPodSecurityStandards VolumeCapacityPriority WatchList WinDSR WindowsHostNetwork`,
   kubeadmGates: `ControlPlaneKubeletLocalMode EtcdLearnerMode PublicKeysECDSA RootlessControlPlane WaitForAllControlPlaneComponents`,
   kubeletFields: `
     address allowedUnsafeSysctls authentication authorization cgroupDriver cgroupRoot cgroupsPerQOS clusterDNS clusterDomain
