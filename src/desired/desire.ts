@@ -8,6 +8,7 @@ import { type KubeadmCluster, kubeadmPhaseConfig } from '../render/kubeadm-clust
 import { etcdKubeadmConfig, type NameValue } from '../render/kubeadm-config.ts';
 import { withOmissions } from '../render/omitted-flags.ts';
 import { withPatches } from '../render/patches.ts';
+import { withTrial } from '../render/trial.ts';
 import { addonsOf } from './addons.ts';
 import { authorityOf } from './authority.ts';
 import { type CertificateSpec, certificatesFor } from './certificates.ts';
@@ -25,6 +26,7 @@ import { noFiles, type OperatorFiles } from './operator-files.ts';
 import { paths } from './paths.ts';
 import { podNetworkOf } from './pod-network.ts';
 import { rightsOf } from './rights.ts';
+import { trialOf } from './trial.ts';
 import type { Desired, DesiredHost, DesiredMachine, Member, Software } from './types.ts';
 
 /** A placeholder for the cluster's uid and token in generated files. It is used until the vault has the real values. */
@@ -51,10 +53,11 @@ export function desire(
   const encrypting = vault.is === 'open' && vault.encryption !== undefined ? { encryption: vault.encryption } : {};
   const company = companyState(config, vault);
   const state = { drains, ...rotating, ...encrypting, ...company };
+  const trial = trialOf(config, vault);
   const controlPlanes = new Map(
     nodes
       .filter((node) => node.role === 'control-plane')
-      .map((node) => [node.host, controlPlaneConfigOf(config, node, criSocket, files, state)]),
+      .map((node) => [node.host, withTrial(controlPlaneConfigOf(config, node, criSocket, files, state), trial)]),
   );
   const etcdClusterId = identity?.etcd.clusterId ?? null;
   const token = identity?.clusterToken ?? TOKEN_PLACEHOLDER;
@@ -134,6 +137,7 @@ export function desire(
     hosts,
     software,
     drains,
+    ...(trial === undefined ? {} : { trial }),
     criSocket,
     ...(applied === undefined || applied === spec.etcd.dataDir ? {} : { formerDataDir: applied }),
   };

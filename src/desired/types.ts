@@ -8,6 +8,7 @@ import type { Encryption } from '../ports/encryption.ts';
 import type { KeyRotation } from '../ports/key-rotation.ts';
 import type { Rotation } from '../ports/rotation.ts';
 import type { CaChain, ClusterKeyName, EtcdPhase, Seed } from '../ports/vault.ts';
+import type { Trial } from '../render/trial.ts';
 import type { Addon } from './addons.ts';
 import type { Bundle } from './bundle.ts';
 import type { CertificateSpec } from './certificates.ts';
@@ -165,6 +166,8 @@ export interface Desired {
    * next Kubernetes upgrade, so that no API server restarts only for this setting.
    */
   drains: boolean;
+  /** The trial of an upgrade, which the control planes' components must run. */
+  trial?: Trial;
   criSocket: string;
   /** etcd's data directory at the last finished apply, if cluster.yaml now names another one. */
   formerDataDir?: string;

@@ -5,6 +5,7 @@ import { SAME_KUBEADM } from '../ports/commands/etcd/etcd.ts';
 import { componentManifests } from '../ports/commands/kubeadm/components.ts';
 import { NOT_INSTALLED } from '../ports/commands/machine.ts';
 import { withoutOmitted } from '../render/omitted-flags.ts';
+import { inTrial } from '../render/trial.ts';
 import { defineProbe, lines, only, UnreadableFact } from './probe.ts';
 import type { ComponentsFact } from './types.ts';
 import { type MadeComponents, nothingRemembered } from './version-cache.ts';
@@ -49,7 +50,7 @@ function textsOf(output: string, config: string): Readonly<Record<Component, str
   const textOf = (name: Component): string => {
     const text = texts.get(name);
     if (text === undefined) throw new UnreadableFact(`kubeadm has made no manifest of ${name}`);
-    return withoutOmitted(text, name, config);
+    return inTrial(withoutOmitted(text, name, config), name, config);
   };
   return Object.fromEntries(staticPodComponents.map((name) => [name, textOf(name)])) as Record<Component, string>;
 }

@@ -7,6 +7,7 @@ import { auditGrows } from '../state/control-plane/audit-log.ts';
 import { nextEtcd } from '../state/etcd/etcd-change.ts';
 import { factIfKnown } from '../state/fact.ts';
 import { isKnownMachine } from '../state/nodes/known-machine.ts';
+import { newTrial } from '../state/software/trial.ts';
 import { etcdConverted } from '../steps/conversion/etcd-converted.ts';
 import { etcdMemberRun } from '../steps/etcd/etcd-member.ts';
 import { restoreStop } from '../steps/etcd/restore.ts';
@@ -22,10 +23,13 @@ import { machineRebooted } from '../steps/reboot/machine-rebooted.ts';
 import { movesRecorded } from '../steps/relocation/moves-recorded.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
 import { etcdPatched } from '../steps/upgrade/etcd-patch.ts';
+import { trialPrepared } from '../steps/upgrade/trial-prepared.ts';
 
 type Step = Pick<PlannedStep, 'kind' | 'on' | 'risk'> & Partial<Pick<PlannedStep, 'changes'>>;
 
 const is = (step: Step, ...kinds: readonly { kind: string }[]): boolean => kinds.some(({ kind }) => kind === step.kind);
+
+const beginsTrial = (step: Step, view: View): boolean => is(step, trialPrepared) && newTrial(view) !== undefined;
 
 /**
  * Says which steps need each safeguard, whichever command has planned them. The test of Services is missing here, because it is part of kube-proxy's rollout:
@@ -36,6 +40,8 @@ export const safeguards = {
   preflight: ({ on }, view) => view.desired.cluster.phase === 'new' || isUntouched(view, on),
   /** The checks before a new Kubernetes version. They include those of its drains. */
   upgrade: (step) => isOfUpgrade(step),
+  /** The checks before the trial of a new version. */
+  trial: beginsTrial,
   /** The check that a node's pods can be evicted. */
   drain: (step, view) =>
     is(step, nodeDrain) ||
@@ -58,6 +64,7 @@ export const safeguards = {
   /** A backup, before a new version stores data that the old one may be unable to read, and before the pod network is replaced. */
   backup: (step, view) =>
     is(step, controlPlaneUpgraded, etcdConverted, networkChangeBegun) ||
+    beginsTrial(step, view) ||
     (is(step, etcdMemberRun) && nextEtcd(view) !== null),
   /** Test pods, and the wait for a healthy cluster. `apply` has them after safe steps too, because it promises a cluster that works. */
   podTest: ({ risk }) => risk !== 'safe',

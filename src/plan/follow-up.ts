@@ -1,6 +1,7 @@
 import { argumentOwners, placedEntries } from '../config/extra-args.ts';
 import { hasNewChain } from '../desired/company-ca.ts';
 import { hasTwoCas } from '../desired/key-rotation.ts';
+import { configuredTrial } from '../desired/trial.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { kubeadmBegan } from '../state/cluster-complete.ts';
@@ -137,11 +138,12 @@ export function followUpOf(
 
 /**
  * Whether cluster.yaml sets a component's flag for only one control plane, or removes a flag (`value: null`). `kubeadm init` and `kubeadm join` can only set
- * flags that all control planes share. So keelson makes these changes in a later plan.
+ * flags that all control planes share, and know nothing of a trial. So keelson makes these changes in a later plan.
  */
 function differsFromKubeadm({ desired }: View): boolean {
   const entries = argumentOwners.flatMap((of) => placedEntries(desired.config, of));
-  return entries.some(({ value, host }) => value === null || host !== undefined);
+  const isOwn = entries.some(({ value, host }) => value === null || host !== undefined);
+  return isOwn || configuredTrial(desired.config) !== undefined;
 }
 
 /**

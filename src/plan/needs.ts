@@ -65,6 +65,7 @@ import { etcdPatched } from '../steps/upgrade/etcd-patch.ts';
 import { packagesUpgraded } from '../steps/upgrade/next-packages.ts';
 import { presentImages } from '../steps/upgrade/present-images.ts';
 import { clusterSettingsUpgraded, nodeSettingsUpgraded } from '../steps/upgrade/settings-upgraded.ts';
+import { trialPrepared } from '../steps/upgrade/trial-prepared.ts';
 import { upgradePrepared, upgradeStaged } from '../steps/upgrade/upgrade-prepared.ts';
 import { upgradeRemoved } from '../steps/upgrade/upgrade-removed.ts';
 import { workerUpgraded } from '../steps/upgrade/worker-upgraded.ts';
@@ -203,7 +204,7 @@ export const needs: Readonly<Record<Input, readonly Need[]>> = {
   'network-chart': [{ steps: [podNetwork], isEnough: keepsNetwork }],
   patches: [
     {
-      steps: [kubeadmPatches, controlPlaneComponent, etcdMemberRun, nodeKubeletConfig, inventory],
+      steps: [kubeadmPatches, trialPrepared, controlPlaneComponent, etcdMemberRun, nodeKubeletConfig, inventory],
       when: isPatched,
       isEnough: isAtRest,
     },
@@ -212,7 +213,7 @@ export const needs: Readonly<Record<Input, readonly Need[]>> = {
   ],
   'component-files': [
     {
-      steps: [componentFiles, componentFilesRemoved, controlPlaneComponent, kubeadmConfigSettings],
+      steps: [componentFiles, componentFilesRemoved, trialPrepared, controlPlaneComponent, kubeadmConfigSettings],
       isEnough: isAtRest,
     },
     { steps: NEED_MANIFESTS, when: isOfControlPlane },
@@ -247,7 +248,7 @@ export const needs: Readonly<Record<Input, readonly Need[]>> = {
     { steps: [backupSchedule], when: (view, on) => lackingPrograms(view, on, 'backups').length > 0, isEnough: always },
     { steps: [kubeVip, loadBalancerPods], when: lacksBalancerImages },
     { steps: [etcdMemberRun], when: (view) => nextEtcd(view) !== null },
-    { steps: [...UPGRADES, etcdPatched, presentImages, upgradeRemoved] },
+    { steps: [...UPGRADES, etcdPatched, presentImages, upgradeRemoved, trialPrepared] },
   ],
   // The inventory waits too, because a mistake that it records counts as applied.
   settings: [

@@ -185,6 +185,8 @@ export interface Inventory {
   settings?: InventorySettings;
   /** Present until the requested reboot has finished. */
   reboot?: RebootRequest;
+  /** Present during the trial of an upgrade: its version, and the time at which all control planes first ran it. */
+  trial?: { version: string; since: string };
 }
 
 /** The name of the vault's file with {@link InClear.changedBy}. */

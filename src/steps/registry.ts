@@ -138,6 +138,7 @@ import { joinsWithVersion } from './upgrade/joins-with-version.ts';
 import { packagesUpgraded } from './upgrade/next-packages.ts';
 import { presentImages } from './upgrade/present-images.ts';
 import { clusterSettingsUpgraded, nodeSettingsUpgraded } from './upgrade/settings-upgraded.ts';
+import { trialPrepared } from './upgrade/trial-prepared.ts';
 import { upgradePrepared, upgradeStaged } from './upgrade/upgrade-prepared.ts';
 import { upgradeRemoved } from './upgrade/upgrade-removed.ts';
 import { versionRecorded } from './upgrade/version-recorded.ts';
@@ -286,6 +287,7 @@ export const stepKinds: readonly Step[] = [
   upkeepSchedule,
   upgradePrepared,
   upgradeStaged,
+  trialPrepared,
   runtimePrograms,
   presentImages,
   joinsWithVersion,

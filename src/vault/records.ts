@@ -35,8 +35,10 @@ const ADOPTED = 3;
 const WITH_CHAINS = 4;
 /** The format version of inventory.json and joining.json while machines change their addresses. */
 const MOVING = 2;
+/** The format version of inventory.json during the trial of an upgrade. An older keelson would take the trial for an upgrade. */
+const IN_TRIAL = 3;
 /** The newest format version of each kind of file that has more than one. */
-const NEWEST: Readonly<Record<string, number>> = { cluster: WITH_CHAINS, inventory: MOVING, joining: MOVING };
+const NEWEST: Readonly<Record<string, number>> = { cluster: WITH_CHAINS, inventory: IN_TRIAL, joining: MOVING };
 
 const time = z.iso.datetime();
 
@@ -150,6 +152,7 @@ const inventorySchema = z.strictObject({
   reboot: z
     .strictObject({ of: z.string(), boots: z.record(z.string(), z.string()), since: z.string().exactOptional() })
     .exactOptional(),
+  trial: z.strictObject({ version: z.string(), since: time }).exactOptional(),
 });
 
 export function encodeIdentity(identity: ClusterIdentity): Secret {
@@ -168,7 +171,8 @@ export function decodeIdentity(text: Secret, where: string): ClusterIdentity {
 }
 
 export function encodeInventory(inventory: Inventory): string {
-  return encode('inventory', inventorySchema.parse(inventory), versionOfHosts(inventory.hosts));
+  const version = inventory.trial === undefined ? versionOfHosts(inventory.hosts) : IN_TRIAL;
+  return encode('inventory', inventorySchema.parse(inventory), version);
 }
 
 function versionOfHosts(hosts: readonly InventoryHost[]): number {

@@ -108,6 +108,13 @@ const dangers: Record<Safeguard, Danger> = {
     code: 'drain.budget',
     stops: ['apply'],
   },
+  trial: {
+    shape: older,
+    arrange: () => subjectOf({ ...older, trial: 'v1.36.3', changed: ['a feature gate that v1.36 no longer has'] }),
+    steps: ['trial-prepared'],
+    code: 'upgrade.setting',
+    stops: ['apply'],
+  },
   drain: {
     shape: small,
     arrange: (sim) => {

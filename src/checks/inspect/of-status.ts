@@ -30,6 +30,7 @@ const LEFT_OUT: Readonly<Record<string, readonly Name[]>> = {
     'membersToJoin',
     'moves',
     'behind',
+    'trial',
     'administrators',
     'serviceAccountKeyKind',
     'companyCas',

@@ -58,6 +58,7 @@ import { services } from './services.ts';
 import { slowDisks } from './slow-disks.ts';
 import { standbys } from './standbys.ts';
 import { supportEnds } from './support-ends.ts';
+import { trial } from './trial.ts';
 import type { StatusCheck, StatusInput } from './types.ts';
 import { unread } from './unread.ts';
 import { waiting } from './waiting.ts';
@@ -116,6 +117,7 @@ export const statusChecks = {
   workloads,
   kubernetesSkew,
   behind,
+  trial,
   supportEnds,
   certificateAges,
   authorityEndsFirst,

@@ -18,7 +18,7 @@ import type { UpgradeCheck, UpgradeInput } from './types.ts';
 const machines: UpgradeCheck = ({ view, facts }) =>
   [diskSpace, fileSystem, cgroupVersion].flatMap((check) => check.judge({ view, preflight: facts.machines }));
 
-const checks: readonly UpgradeCheck[] = [
+const allChecks: readonly UpgradeCheck[] = [
   health,
   settings,
   kubeletPatches,
@@ -34,8 +34,11 @@ const checks: readonly UpgradeCheck[] = [
   advice,
 ];
 
-/** Returns the findings of all checks that run before a Kubernetes upgrade, errors first. */
-export function upgradeFindings(input: UpgradeInput): readonly Finding[] {
+/** A trial changes no kubelet and no etcd, and drains nothing. Its plan repairs broken components first, and the safety rules guard each restart. */
+export const trialChecks: readonly UpgradeCheck[] = [settings, machines, deprecated, advice];
+
+/** Returns the findings of the checks that run before a Kubernetes upgrade, errors first. */
+export function upgradeFindings(input: UpgradeInput, checks = allChecks): readonly Finding[] {
   const hosts = input.view.desired.machines.map(({ id }) => id);
   return sortFindings(
     checks.flatMap((check) => check(input)),

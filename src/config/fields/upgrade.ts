@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { duration, namePattern, numberOrPercentage, shellLine } from './grammar.ts';
+import { duration, kubernetesVersion, namePattern, numberOrPercentage, shellLine } from './grammar.ts';
 
 export const Upgrade = z
   .strictObject({
@@ -37,5 +37,10 @@ export const Upgrade = z
           'Leaves CoreDNS as it is in an upgrade, because you manage it yourself. kubeadm cannot upgrade a CoreDNS whose version it does not know.',
         examples: [true],
       }),
+    trial: kubernetesVersion.optional().meta({
+      description:
+        'A release of the next minor version, to try before the upgrade. API server, controller manager and scheduler run its binaries, and emulate `kubernetesVersion`. Remove the field to roll back without loss, or raise `kubernetesVersion` to finish the upgrade.',
+      examples: ['v1.37.3'],
+    }),
   })
   .meta({ description: 'How a running cluster gets another version of Kubernetes, and how it is rebooted.' });

@@ -30,10 +30,12 @@ import { roleCombination } from './role-combination.ts';
 import { softwareSource } from './software-source.ts';
 import { tooManyMembers } from './too-many-members.ts';
 import { stackedEtcd, topology } from './topology.ts';
+import { trialVersion } from './trial.ts';
 import type { ConfigRule } from './types.ts';
 
 export const rules: readonly ConfigRule[] = [
   softwareSource,
+  trialVersion,
   portConflict,
   controlPlanePortConflict,
   duplicateArguments,

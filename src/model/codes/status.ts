@@ -150,6 +150,12 @@ export const statusCodes = {
     when: 'Some API servers or kubelets run an older version of Kubernetes than cluster.yaml names.',
     action: 'Run keelson plan: it shows what the upgrade still has to do. keelson apply does it.',
   },
+  'status.trial': {
+    exit: 3,
+    when: 'The control planes run the binaries of the next Kubernetes version as a trial (spec.upgrade.trial), and emulate the version of the cluster.',
+    action:
+      'Raise spec.kubernetesVersion to finish the upgrade, or remove spec.upgrade.trial to roll back. Then run keelson apply.',
+  },
   'status.kubernetes-support': {
     exit: 3,
     when: 'The Kubernetes version of the cluster has reached its end of life, or will reach it soon. After that date the version gets no more security fixes.',

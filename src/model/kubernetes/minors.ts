@@ -22,6 +22,8 @@ export interface Minor extends MinorRecord {
    * all later series. Later Kubernetes versions inherit the value.
    */
   readonly advisedContainerd?: readonly string[];
+  /** Set once its control plane has emulated the version before it, and that has then served the data again (test/control-plane/trial.matrix.test.ts). */
+  readonly hasTrial?: true;
   /** The "Urgent Upgrade Notes" that keelson cannot check automatically. A note with `ifSet` concerns only a cluster.yaml whose JSON matches it. */
   readonly advice?: readonly { note: string; ifSet?: RegExp }[];
 }
@@ -31,17 +33,19 @@ export const minors: readonly [Minor, ...Minor[]] = [
   { ...v131, supportedUntil: '2025-11-11', advisedContainerd: ['1.6.34', '1.7.20', '2.0.0'] },
   { ...v132, supportedUntil: '2026-02-28', advisedContainerd: ['1.6.36', '1.7.24', '2.0.1'] },
   { ...v133, supportedUntil: '2026-06-28', advisedContainerd: ['1.6.36', '1.7.24', '2.0.4'] },
-  { ...v134, supportedUntil: '2026-10-27', advisedContainerd: ['1.6.39', '1.7.28', '2.0.6', '2.1.3'] },
+  { ...v134, supportedUntil: '2026-10-27', hasTrial: true, advisedContainerd: ['1.6.39', '1.7.28', '2.0.6', '2.1.3'] },
   {
     ...v135,
     supportedUntil: '2027-02-28',
+    hasTrial: true,
     advisedContainerd: ['1.7.28', '2.1.5'],
     kubeadmDrops: ['pod-infra-container-image'],
   },
-  { ...v136, supportedUntil: '2027-06-28', advisedContainerd: ['2.2.0'], oldestEtcd: '3.6.0' },
+  { ...v136, supportedUntil: '2027-06-28', hasTrial: true, advisedContainerd: ['2.2.0'], oldestEtcd: '3.6.0' },
   {
     ...v137,
     supportedUntil: '2027-10-28',
+    hasTrial: true,
     advisedContainerd: ['2.3.0'],
     advice: [
       { note: 'on nodes with SELinux, pods with different labels can no longer share a volume' },

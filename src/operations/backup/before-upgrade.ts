@@ -4,6 +4,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { isConverting, isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
 import { nextEtcd } from '../../state/etcd/etcd-change.ts';
 import { networkChange } from '../../state/network/network-change.ts';
+import { newTrial } from '../../state/software/trial.ts';
 import { hasBegun, savedBeforeUpgrade, versionChangeOf } from '../../state/software/upgrade.ts';
 import { type BackupContext, type BackupReport, type BackupRequest, createBackup } from './create.ts';
 import { verifyBackup } from './verify.ts';
@@ -23,7 +24,8 @@ export async function saveBeforeUpgrade(
   const change = versionChangeOf(view);
   const members = view.desired.members.map(({ host }) => host);
   const ofEtcd = members.some((on) => isEtcdSystemdUnit(view, on)) ? 'conversion' : `etcd-${nextEtcd(view)}`;
-  const to = change?.to ?? (networkChange(view) === null ? ofEtcd : 'pod-network');
+  const other = newTrial(view) === undefined ? ofEtcd : 'trial';
+  const to = change?.to ?? (networkChange(view) === null ? other : 'pod-network');
   const out = join(folder, nameBeforeUpgrade(context.subject.config.metadata.name, to, context.ports.clock.now()));
   try {
     return await verifiedBackup(createBackup(context, { ...request, out, force: false }, signal), context.identityFile);

@@ -1,4 +1,4 @@
-import { upgradeFindings } from '../../checks/upgrade/index.ts';
+import { trialChecks, upgradeFindings } from '../../checks/upgrade/index.ts';
 import type { Ports } from '../../engine/types.ts';
 import type { View } from '../../facts/types.ts';
 import { gatherUpgrade } from '../../facts/upgrade/gather.ts';
@@ -46,6 +46,7 @@ export async function checkUpgrade(
 ): Promise<CheckedPlan> {
   const { result, view } = made;
   if (intent.kind === 'prepare') return checkPreparation(made, ports, signal, policy);
+  if (stepsNeeding('trial', made).length > 0) return { result, found: await checkTrial(made, intent, ports, signal) };
   const found = isUpgradeMeant(made, intent) ? await runChecks(made, intent, ports, signal) : [];
   const blocked = blockedBy(errorsIn(found), view);
   if (!result.ok || blocked === null || intent.kind !== 'apply') return { result, found };
@@ -89,6 +90,19 @@ async function checkPreparation(
     action: `${one.action} Then run keelson prepare again.`,
   }));
   return { result: rest, found: [...skipped, ...others], skipped };
+}
+
+/** Runs the checks before a trial. The plan may also upgrade workers that are behind, which have their own checks. */
+async function checkTrial(made: MadePlan, intent: Intent, ports: Asked, signal: AbortSignal): Promise<Finding[]> {
+  const view = plannedView(made.view, intent);
+  const change = view.desired.trial;
+  if (change === undefined) return [];
+  const hosts = new Map([...ports.machines].map(([id, machine]) => [id, machine.read]));
+  const facts = await gatherUpgrade(view, { ...ports, hosts }, { drains: false, apis: true }, signal);
+  return [
+    ...upgradeFindings({ view, change, facts, now: ports.clock.now().getTime() }, trialChecks),
+    ...(isUpgradeMeant(made, intent) ? await runChecks(made, intent, ports, signal) : []),
+  ];
 }
 
 export function asWarning(found: Finding): Finding {

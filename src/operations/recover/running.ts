@@ -8,6 +8,7 @@ import { compareVersions } from '../../model/version.ts';
 import { type KeyAlgorithm, kindOfKey, tryParseCertificate } from '../../model/x509.ts';
 import type { Inventory } from '../../ports/vault.ts';
 import { manifestCommand, manifestVersion } from '../../render/manifest.ts';
+import { trialIn } from '../../render/trial.ts';
 import { factIfKnown, textOn } from '../../state/fact.ts';
 
 /** The settings of the running cluster, as read from the files on its machines. */
@@ -32,7 +33,9 @@ export function runningSettings(view: View, among: readonly HostId[]): Running {
   const port = (flag: string, otherwise: number): number => portIn(flags.get(flag)) ?? otherwise;
   const servers = textsAt(componentManifests['kube-apiserver']);
   // During an upgrade the API servers have different versions. The oldest is recorded, because the upgrade is complete only when all have the new version.
-  const [oldest] = servers.flatMap((text) => manifestVersion(text) ?? []).toSorted(compareVersions);
+  const [oldest] = servers
+    .flatMap((text) => trialIn(text)?.from.slice(1) ?? manifestVersion(text) ?? [])
+    .toSorted(compareVersions);
   const { ports, dataDir } = spec.etcd;
   return {
     ports: {

@@ -20,6 +20,7 @@ import { factIfKnown, textOn } from '../../state/fact.ts';
 import { lastApplied } from '../../state/last-applied.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { needsManualInstall } from '../../state/software/awaited-programs.ts';
+import { newTrial } from '../../state/software/trial.ts';
 import { kubeletVersion, versionChangeOf, versionsOfManifests } from '../../state/software/upgrade.ts';
 import { workersBehind } from '../../state/software/workers-behind.ts';
 import { excludedNodes } from '../excluded-nodes.ts';
@@ -114,7 +115,7 @@ function ofMachines(view: View): readonly Work[] {
 }
 
 function ofSettings(view: View, intent: Intent): readonly Work[] {
-  const { config, machines, nodes, hosts } = view.desired;
+  const { config, machines, nodes, hosts, controlPlanes } = view.desired;
   const seen = machines.map(({ id }) => id).filter((on) => view.facts.hosts.get(on)?.files.is === 'known');
   const getsTimer = (name: 'backup' | 'maintenance' | 'renewal'): readonly HostId[] =>
     seen
@@ -127,6 +128,7 @@ function ofSettings(view: View, intent: Intent): readonly Work[] {
   const held = excludedNodes(view, intent);
   return [
     ['upgrade', seen.filter((on) => !held.has(on) && isUpgraded(view, on))],
+    ['upgrade', newTrial(view) === undefined ? [] : seen.filter((on) => controlPlanes.has(on))],
     [
       'changing kubelet settings',
       nodes.flatMap(({ host }) => (seen.includes(host) && getsSettings(view, host) ? host : [])),

@@ -54,6 +54,8 @@ function unfinishedWork(view: View): readonly [what: string, command: string] | 
     return ['a rotation is in progress', 'rotate --status, and finish the rotation'];
   if (inventory === undefined) return ['no apply has finished', 'apply'];
   if (versionChangeOf(view) !== null || workersBehind(view).size > 0) return ['an upgrade is unfinished', 'apply'];
+  if (desired.trial !== undefined)
+    return [`a trial of ${desired.trial.to} is in progress`, 'apply without spec.upgrade.trial, or finish the upgrade'];
   if (inventory.configDigest !== configDigest(desired.config))
     return ['cluster.yaml has changed since the last apply', 'apply, or undo the change'];
   if (joining.length + desired.leaving.length > 0 || (vault?.told ?? vault?.identity.etcd.restoredOn) !== undefined)

@@ -6,6 +6,7 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, isSameMinor, minorOf, parseVersion } from '../../model/version.ts';
 import { manifestImage } from '../../render/manifest.ts';
+import { trialIn } from '../../render/trial.ts';
 import { wasEverComplete } from '../cluster-complete.ts';
 import { liveCluster, liveNodeNamed } from '../cluster-view.ts';
 import { isControlPlane } from '../control-plane/control-plane.ts';
@@ -96,12 +97,16 @@ export function joinedControlPlanes(view: View): readonly Node[] {
   );
 }
 
-/** Returns the versions of the control plane's components, from the images in their manifests. Images without a version are skipped. */
+/**
+ * Returns the versions of the control plane's components, from the images in their manifests. Images without a version are skipped. A component in a trial has
+ * the version that it emulates.
+ */
 export function versionsOfManifests({ facts }: View, on: HostId): readonly string[] {
   const files = factIfKnown(facts, on, 'files');
   if (files === undefined) return [];
   return staticPodComponents.flatMap((name) => {
-    const version = versionOfImage(files.text.get(componentManifests[name]));
+    const manifest = files.text.get(componentManifests[name]);
+    const version = trialIn(manifest)?.from ?? versionOfImage(manifest);
     return version === null ? [] : [version];
   });
 }

@@ -1,12 +1,14 @@
+import { type Component, staticPodComponents } from '../../desired/components.ts';
 import { goneKubeletFlags } from '../../desired/kubernetes-versions.ts';
-import { paths } from '../../desired/paths.ts';
+import { paths, socketPath } from '../../desired/paths.ts';
 import { exitReason } from '../../diagnosis/exit-reason.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { WriteCommand } from '../../ports/command.ts';
-import { tryKubelet } from '../../ports/commands/upgrade/other-version.ts';
+import { tryArguments, tryKubelet, tryServer } from '../../ports/commands/upgrade/other-version.ts';
 import type { StepContext } from '../../ports/step-context.ts';
+import { manifestCommand, manifestImage, manifestMounts } from '../../render/manifest.ts';
 import { factOf } from '../../state/fact.ts';
 import { KUBELET_FLAG_FILES } from '../../state/nodes/kubelet-flags.ts';
 import { needsManualInstall } from '../../state/software/awaited-programs.ts';
@@ -30,6 +32,28 @@ export async function parseOrThrow(
     output,
     ...(action === undefined ? {} : { action }),
   });
+}
+
+/** Tests whether the components of the version `to` accept the arguments in their manifests. */
+export async function tryComponents(
+  ctx: StepContext,
+  { desired }: View,
+  on: HostId,
+  manifests: Readonly<Record<Component, string>>,
+  to: string,
+): Promise<void> {
+  const socket = socketPath(desired.criSocket);
+  for (const name of staticPodComponents) {
+    const text = manifests[name];
+    const image = manifestImage(text);
+    if (image === null) continue;
+    ctx.note(`trying the arguments of ${name}`);
+    const argv = manifestCommand(text);
+    await parseOrThrow(ctx, on, `${name} ${to}`, tryArguments(socket, image, argv));
+    // The API server is also started as a test, because it validates many settings only at startup.
+    if (name === 'kube-apiserver')
+      await parseOrThrow(ctx, on, `${name} ${to}`, tryServer(socket, image, manifestMounts(text), argv, ctx.patience));
+  }
 }
 
 /**

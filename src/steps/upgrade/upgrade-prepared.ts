@@ -1,5 +1,4 @@
 import type { Bundle } from '../../desired/bundle.ts';
-import { staticPodComponents } from '../../desired/components.ts';
 import { paths, socketPath } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -7,9 +6,9 @@ import type { HostId } from '../../model/ids.ts';
 import { isUnknown } from '../../model/kubernetes/minors.ts';
 import { compareVersions } from '../../model/version.ts';
 import { pinImages } from '../../ports/commands/software/software.ts';
-import { tryArguments, tryServer } from '../../ports/commands/upgrade/other-version.ts';
+import { tryArguments } from '../../ports/commands/upgrade/other-version.ts';
 import type { StepContext } from '../../ports/step-context.ts';
-import { manifestCommand, manifestImage, manifestMounts, manifestVersion } from '../../render/manifest.ts';
+import { manifestCommand, manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { etcdObstacle, etcdStop } from '../../state/etcd/etcd-change.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { sourceFiles } from '../../state/software/package-source.ts';
@@ -32,7 +31,7 @@ import { folderOf, manifestFiles, newManifests, preparedText } from './new-manif
 import { intermediateBundle, intermediateVersion, stagedBinaries } from './new-programs.ts';
 import { pullKubeadmImages, pullNewImages, pullRestoreImage } from './next-images.ts';
 import { fetchNextPackages } from './next-packages.ts';
-import { parseOrThrow, tryKubeletConfig } from './try-settings.ts';
+import { parseOrThrow, tryComponents, tryKubeletConfig } from './try-settings.ts';
 
 const common = {
   risk: 'safe',
@@ -171,17 +170,7 @@ async function prepareManifests(ctx: StepContext, view: View, on: HostId, to: st
   const socket = socketPath(view.desired.criSocket);
   if (view.desired.software.source !== 'bundle') await pullNewImages(ctx, view, made, to);
   await tryKubeletConfig(ctx, view, on, to);
-  for (const name of staticPodComponents) {
-    const text = made.components?.[name];
-    const image = text === undefined ? null : manifestImage(text);
-    if (text === undefined || image === null) continue;
-    ctx.note(`trying the arguments of ${name}`);
-    const argv = manifestCommand(text);
-    await parseOrThrow(ctx, on, `${name} ${to}`, tryArguments(socket, image, argv));
-    // The API server is also started as a test, because it validates many settings only at startup.
-    if (name === 'kube-apiserver')
-      await parseOrThrow(ctx, on, `${name} ${to}`, tryServer(socket, image, manifestMounts(text), argv, ctx.patience));
-  }
+  if (made.components !== null) await tryComponents(ctx, view, on, made.components, to);
   const image = made.etcd === null ? null : manifestImage(made.etcd);
   if (made.etcd === null || image === null) return;
   await mustTakeData(ctx, view, on, manifestVersion(made.etcd));

@@ -23,28 +23,34 @@ import { recordOf } from './record-of.ts';
 interface Params {
   forget: readonly HostId[];
   keep: boolean;
+  trial: string | undefined;
 }
 
 /**
  * Records the applied configuration in the vault. A later apply compares cluster.yaml with this record, and refuses the kinds of change that keelson does not
  * support yet.
  */
-export const inventory = defineStep<Params, { forget?: string; settings?: 'keep' }>({
+export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'; trial?: string }>({
   kind: 'inventory',
   risk: 'safe',
   /**
    * `forget` lists the machines to remove from the inventory. A listed machine is kept if it has not left the cluster yet.
    * `settings: keep` leaves the recorded node settings unchanged, and records no new machines. The planner sets it when the cluster's state could not be read,
    * because such a plan changes no node's settings and adds no machine.
+   * `trial` is the version that the control planes run as a trial after this plan.
    */
   parse: (params) => {
-    const { settings, ...rest } = Object(params) as Record<string, unknown>;
+    const { settings, trial, ...rest } = Object(params) as Record<string, unknown>;
     const keep = settings !== undefined && wordParam({ settings }, 'settings', ['keep']) === 'keep';
-    return { forget: optionalHosts(rest, 'forget').forget ?? [], keep };
+    return {
+      forget: optionalHosts(rest, 'forget').forget ?? [],
+      keep,
+      trial: typeof trial === 'string' ? trial : undefined,
+    };
   },
   title: () => 'record in the vault what was applied',
   reads: () => ['vault'],
-  judge: ({ forget, keep }, view) => {
+  judge: ({ forget, keep, trial }, view) => {
     const { vault } = view.facts;
     if (vault.is === 'unknown' || vault.value.is !== 'open')
       return verdictFor([{ summary: 'record machines and settings' }]);
@@ -58,6 +64,8 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
       changes.push({ summary: 'record the changed configuration' });
     else if (view.desired.nodes.length > 0 && !isRecorded(vault.value, view, keep))
       changes.push({ summary: 'record the settings applied to the nodes' });
+    if (old.trial?.version !== trial)
+      changes.push({ summary: trial === undefined ? 'record the end of the trial' : `record the trial of ${trial}` });
     // The inventory keeps the entry of a replaced machine until that machine has been removed from the cluster.
     const isHeld = (id: HostId): boolean =>
       view.desired.leaving.some(({ host, replaced }) => replaced && host === id && !forget.includes(id));
@@ -69,12 +77,15 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
     }
     return verdictFor(changes);
   },
-  apply: async ({ forget, keep }, ctx, view) => {
+  apply: async ({ forget, keep, trial }, ctx, view) => {
     const gone = leavingOf(view, forget).filter((leaving) => hasLeft(view, leaving));
     const wanted = inventoryOf(view, recorded(view, keep), gone, ctx.clock.now().toISOString());
     const told = wantedSettings(view, keep);
     const settings = told === null || view.desired.nodes.length === 0 ? {} : { settings: told };
-    await ctx.vault.saveInventory({ ...wanted, ...settings }, view.desired.config);
+    const before = appliedInventory(view)?.trial;
+    const since = before !== undefined && before.version === trial ? before.since : wanted.appliedAt;
+    const tried = trial === undefined ? {} : { trial: { version: trial, since } };
+    await ctx.vault.saveInventory({ ...wanted, ...settings, ...tried }, view.desired.config);
     const joining = joiningBefore(view);
     if (joining.length > 0) await ctx.vault.saveJoining(stillJoining(joining, wanted, gone));
     if (!keep && canonicalJson(stillTold(view)) !== canonicalJson(appliedSince(view)))

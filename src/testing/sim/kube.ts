@@ -27,7 +27,7 @@ import type { RecordedKubernetes } from './recorded.ts';
 import { settleUnits, unitOf } from './systemd.ts';
 import { distrust, isAccepted, type TokenKeys, tokenKeysOn } from './trust.ts';
 import { type KubeletOf, skewsOf } from './version-skew.ts';
-import { gitVersion, podStarts, versionOfPod } from './versions.ts';
+import { emulatedVersionOfPod, gitVersion, podStarts, versionOfPod } from './versions.ts';
 
 export const API_SERVER_MANIFEST = paths.apiServerManifest;
 export const KUBERNETES_CA = '/etc/kubernetes/pki/ca.crt';
@@ -330,7 +330,7 @@ export class SimKube {
   }
 
   #compareVersions(): void {
-    const servers = new Map([...this.#servers].map(([id, { manifest }]) => [id, versionOfPod(manifest)]));
+    const servers = new Map([...this.#servers].map(([id, { manifest }]) => [id, emulatedVersionOfPod(manifest)]));
     const all = [...servers.keys()];
     const kubelets: KubeletOf[] = [];
     for (const machine of this.#options.machines.values()) {

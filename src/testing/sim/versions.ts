@@ -80,6 +80,12 @@ export const versionOfPod = memoize(
   (manifest): string => /:(v?\d+\.\d+\.\d+)/.exec(manifestImage(manifest) ?? '')?.[1] ?? '',
 );
 
+/** Returns the version whose API a static pod serves and whose skew policy it has: the emulated one, or that of its image. */
+export function emulatedVersionOfPod(manifest: string): string {
+  const emulated = /--emulated-version=(?:kube=)?(\d+\.\d+)/.exec(manifest)?.[1];
+  return emulated === undefined ? versionOfPod(manifest) : `v${emulated}.99`;
+}
+
 /** A misspelt flag that tests use as their example of an unknown etcd flag. */
 const UNKNOWN_FLAG = 'snapshot-cout';
 

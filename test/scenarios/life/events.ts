@@ -8,6 +8,7 @@ import { apply } from '../sim/apply.ts';
 import { fresh, noted, type Process, releaseLock, runOne } from '../sim/commands.ts';
 import { type Fault, strike } from '../sim/fault.ts';
 import { kubeadmReset } from '../sim/kubeadm-reset.ts';
+import { renewing } from '../sim/renewing.ts';
 import { reset } from '../sim/reset.ts';
 import {
   type ApplyAct,
@@ -32,7 +33,6 @@ import { type UseEvent, useKinds } from './workloads.ts';
 import { type WorldEvent, worldKinds } from './world.ts';
 
 const HOURS = 12 * 3_600_000;
-const DAY_MS = 86_400_000;
 /** The timers fire after at most this many days: more often than certificates are due, and much less often than on real machines. */
 const BETWEEN_TIMERS = 50;
 
@@ -140,9 +140,7 @@ const kinds: Kinds<LifeEvent> = {
   renew: {
     fits: (life) => life.sim.handedOver && !isAnotherCluster(life),
     happens: async ({ sim, shape, mutation, use }, act) => {
-      // Simulated certificates begin at midnight, so those of today count as new.
-      const issuedBefore = new Date(Math.floor(sim.clock.wallMs() / DAY_MS) * DAY_MS - 3_600_000).toISOString();
-      const subject = { ...subjectOf(shape), renewal: { issuedBefore, hosts: [] } };
+      const subject = renewing(sim, shape);
       const run = (process: Process, cancel: AbortSignal) =>
         runOne(sim, process, shape, { ...mutation, cancel, subject });
       await use.during(shape, () => sim.clock.drive(underFire(sim, act, mutation, run), HOURS));

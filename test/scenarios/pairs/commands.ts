@@ -11,6 +11,7 @@ import { statusOf } from '../life/status.ts';
 import { type Applied, reported } from '../sim/apply.ts';
 import { fresh, noted, type Process, releaseLock, runOne } from '../sim/commands.ts';
 import { recover } from '../sim/recovering.ts';
+import { renewing } from '../sim/renewing.ts';
 import { targetIn } from '../sim/target.ts';
 import { policy, subjectOf } from '../sim/world.ts';
 
@@ -35,6 +36,8 @@ const commands: Readonly<Record<string, (given: Given) => Promise<Applied>>> = {
     if (ended.is === 'done' || ended.is === 'nothing-to-do') life.applies();
     return ended;
   },
+  'certificates renew': ({ life: { sim, shape, mutation }, process, event }) =>
+    runOne(sim, process, shape, { ...mutation, subject: renewing(sim, shape), request: { event } }),
   plan: ({ life: { sim, shape }, process }) => {
     const work = async () => {
       planOf((await preview(targetIn(process, subjectOf(shape)))).result);

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { type HostId, hostId } from '../../../src/model/ids.ts';
 import { rng } from '../../../src/testing/sim/random.ts';
 import { edited, membersOf } from '../life/edits.ts';
+import { happens } from '../life/events.ts';
 import { keepingData } from '../life/kept-data.ts';
 import { Life } from '../life/life.ts';
 import { describeApplied, planOf } from '../sim/apply.ts';
@@ -92,8 +93,9 @@ function stateOf({ sim }: Life, host: HostId): string {
 }
 
 /** Edits cluster.yaml. Machines get their new addresses with a reboot, which neither starts a machine that is down nor mounts a disk. */
-async function prepare(life: Life, { edit }: Change, pair?: Pair): Promise<void> {
+async function prepare(life: Life, { edit, afterDays }: Change, pair?: Pair): Promise<void> {
   const { sim } = life;
+  if (afterDays !== undefined) await happens(life, { is: 'age', days: afterDays });
   if (edit !== undefined) {
     const shape = edited(life.shape, typeof edit === 'function' ? edit(life.shape) : edit);
     if (shape === null) throw new Error('the edit has changed nothing');

@@ -9,6 +9,7 @@ export const clusters = {
   stacked: { ...shapeOf('stacked-3+2@services', 'packages'), version: OLD_VERSION },
   external: { ...shapeOf('external-3+2+2', 'bundle'), version: OLD_VERSION },
   local: { ...shapeOf('stacked-3+2@local', 'packages'), version: OLD_VERSION },
+  trial: { ...shapeOf('stacked-3+2@services', 'bundle'), version: OLD_VERSION, trial: NEW_VERSION },
   single: { ...shapeOf('stacked-1+2@services', 'packages'), version: OLD_VERSION },
 } satisfies Record<string, Shape>;
 export type ClusterName = keyof typeof clusters;
@@ -18,6 +19,8 @@ export interface Change {
   edit?: Edit | ((shape: Shape) => Edit);
   /** The command's arguments; `apply` by default. */
   command?: readonly string[];
+  /** The days that pass before it. */
+  afterDays?: number;
   /** The machine that it is about. Faults strike that one, too. */
   host?: string;
   /** The clusters in which it makes sense; all by default. */
@@ -33,13 +36,23 @@ export const changes = {
   'a virtual IP replaces the local load balancers': { edit: { balancer: 'services' }, in: ['local'] },
   'the pod network is replaced': { edit: (shape) => ({ becomes: { ...shape, otherNetwork: true } }), in: ['stacked'] },
   'Kubernetes is upgraded': { edit: { version: NEW_VERSION } },
-  'etcd’s CA is rotated': { command: ['rotate', 'etcd-ca'], in: ['stacked', 'external', 'single'] },
-  'Kubernetes’ CA is rotated': { command: ['rotate', 'kubernetes-ca'], in: ['stacked', 'single'] },
-  'Secrets are encrypted': { edit: { encrypts: ['secrets'] }, in: ['stacked', 'external', 'single'] },
-  'a worker joins': { edit: { adds: 'worker' }, host: 'worker-2', in: ['stacked', 'local'] },
+  'a trial begins': {
+    edit: (shape) => ({ becomes: { ...shape, trial: NEW_VERSION } }),
+    in: ['stacked', 'external', 'single'],
+  },
+  'a trial is rolled back': { edit: ({ trial: _, ...shape }) => ({ becomes: shape }), in: ['trial'] },
+  'certificates are renewed': { command: ['certificates', 'renew'], afterDays: 2, in: ['trial'] },
+  'etcd’s CA is rotated': { command: ['rotate', 'etcd-ca'], in: ['stacked', 'external', 'trial', 'single'] },
+  'Kubernetes’ CA is rotated': { command: ['rotate', 'kubernetes-ca'], in: ['stacked', 'trial', 'single'] },
+  'Secrets are encrypted': { edit: { encrypts: ['secrets'] }, in: ['stacked', 'external', 'trial', 'single'] },
+  'a worker joins': { edit: { adds: 'worker' }, host: 'worker-2', in: ['stacked', 'local', 'trial'] },
   'a control plane joins': { edit: { adds: 'cp' } },
   'a worker is removed': { edit: { removes: 'worker-0' }, host: 'worker-0', in: ['stacked'] },
-  'a control plane is removed': { edit: { removes: 'cp-0' }, host: 'cp-0', in: ['stacked', 'external', 'local'] },
+  'a control plane is removed': {
+    edit: { removes: 'cp-0' },
+    host: 'cp-0',
+    in: ['stacked', 'external', 'local', 'trial'],
+  },
 } satisfies Record<string, Change>;
 export type ChangeName = keyof typeof changes;
 
@@ -59,6 +72,7 @@ const victims: Readonly<Record<ClusterName, readonly string[]>> = {
   stacked: ['worker-1', 'cp-1'],
   external: ['etcd-1'],
   local: ['worker-1', 'cp-1'],
+  trial: ['cp-1'],
   single: ['cp-0'],
 };
 

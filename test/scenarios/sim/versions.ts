@@ -18,8 +18,8 @@ export function otherVersions(sim: SimCluster): string[] {
   const { kubernetesVersion } = config.spec;
   const store = present(sim);
   const found: string[] = [];
-  const look = (what: string, version: string | undefined): void => {
-    if (version !== kubernetesVersion) found.push(`${what} has ${version ?? 'no version'}`);
+  const look = (what: string, version: string | undefined, wanted = kubernetesVersion): void => {
+    if (version !== wanted) found.push(`${what} has ${version ?? 'no version'}`);
   };
   for (const { host, name, role } of nodesOf(config)) {
     const machine = sim.machines.get(hostId(host));
@@ -28,7 +28,11 @@ export function otherVersions(sim: SimCluster): string[] {
     for (const program of ['kubeadm', 'kubelet', ...(sim.options.software.source === 'bundle' ? ['kubectl'] : [])])
       look(`${program} on ${host}`, gitVersion(machine?.program(program)?.version ?? ''));
     for (const component of role === 'control-plane' ? staticPodComponents : [])
-      look(`${component} on ${host}`, versionOfPod(machine?.files.get(componentManifests[component])?.content ?? ''));
+      look(
+        `${component} on ${host}`,
+        versionOfPod(machine?.files.get(componentManifests[component])?.content ?? ''),
+        config.spec.upgrade?.trial,
+      );
   }
   const nodes = new Set<string>(nodesOf(config).map(({ host }) => host));
   for (const { name } of config.spec.hosts.filter(({ name }) => !nodes.has(name))) {

@@ -24,6 +24,8 @@ export interface Shape {
   source: Software['source'];
   /** The version of Kubernetes; by default v1.36.3. */
   version?: string;
+  /** `spec.upgrade.trial`. A bundle then holds that version too, unless `through` says otherwise. */
+  trial?: string;
   /** The tag of etcd's image; by default the one that kubeadm brings. */
   etcdTag?: string;
   /** The version of the bundle's containerd; by default v2.4.2. With packages it stands for `software.containerdFrom`. */
@@ -335,6 +337,7 @@ export function configOf(shape: Shape): ClusterConfig {
   if (shape.tokenKey !== undefined) spec.pki = { ...spec.pki, serviceAccountAlgorithm: shape.tokenKey };
   if (shape.company !== undefined) spec.pki = { ...spec.pki, ...shape.company.pki };
   if (shape.otherNetwork) spec.network = { cni: { kind: 'manifest', manifests: ['./cni.yaml'] } };
+  if (shape.trial !== undefined) spec.upgrade = { ...spec.upgrade, trial: shape.trial };
   if (shape.hardened) spec.hardening = 'cis';
   if (shape.encryption !== undefined) spec.encryption = { resources: [...shape.encryption] };
   if (shape.etcdTag !== undefined) spec.etcd = { ...spec.etcd, imageTag: shape.etcdTag };
@@ -346,11 +349,21 @@ export function configOf(shape: Shape): ClusterConfig {
   });
 }
 
-function softwareOf({ source, nodes, version = 'v1.36.3', etcdTag, containerd, sandbox, through }: Shape): Software {
+function softwareOf({
+  source,
+  nodes,
+  version = 'v1.36.3',
+  etcdTag,
+  containerd,
+  sandbox,
+  through,
+  trial,
+}: Shape): Software {
   if (source === 'bundle') {
     const isSmall = nodes === undefined && version === bundle.kubernetesVersion && etcdTag === undefined;
     const manifest = isSmall ? bundle : clusterBundle(version, etcdTag, containerd, sandbox);
-    const way = through?.map((stop) => ({ directory: `/bundle/way/${stop}`, manifest: clusterBundle(stop) }));
+    const further = through ?? (trial === undefined ? undefined : [trial]);
+    const way = further?.map((stop) => ({ directory: `/bundle/way/${stop}`, manifest: clusterBundle(stop) }));
     return { source, bundle: { directory: '/bundle', manifest }, ...(way === undefined ? {} : { way }) };
   }
   if (source === 'packages') {
@@ -392,6 +405,8 @@ export function subjectOf(shape: Shape): Subject {
     shapeText(shape),
     shape.source,
     shape.version,
+    shape.trial,
+    shape.through?.length,
     shape.etcdTag,
     shape.tokenKey,
     JSON.stringify(shape.company),

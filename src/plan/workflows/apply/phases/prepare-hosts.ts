@@ -6,9 +6,11 @@ import { wasCleared } from '../../../../state/control-plane/control-plane.ts';
 import { isCutOff } from '../../../../state/etcd/cut-off-member.ts';
 import { isKnown } from '../../../../state/last-applied.ts';
 import { situationOf } from '../../../../state/situation.ts';
+import { trialOn } from '../../../../state/software/trial.ts';
 import { joinedControlPlanes } from '../../../../state/software/upgrade.ts';
 import { clusterKeys, controlPlaneKeys } from '../../../../steps/kubernetes/control-plane/cluster-keys.ts';
 import { etcdClientCertificate } from '../../../../steps/kubernetes/control-plane/etcd-client-certificate.ts';
+import { trialPrepared } from '../../../../steps/upgrade/trial-prepared.ts';
 import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import { type ControlPlaneMaintenance, controlPlaneMaintenance } from '../tasks/control-plane-maintenance.ts';
 import { type EncryptionKeys, encryptionKeys } from '../tasks/encryption.ts';
@@ -69,7 +71,8 @@ export function prepareHosts(view: View, identity: StepKey, add: AddStep): PlanC
   const prepared = new Map<HostId, PreparedNode>();
   for (const { host } of nodes) {
     const claim = claimOf(host);
-    prepared.set(host, prepareNode(view, host, [claim, ...repaired.values()], claim, add));
+    const node = prepareNode(view, host, [claim, ...repaired.values()], claim, add);
+    prepared.set(host, { ...node, ready: prepareTrial(view, host, node.ready, add) });
   }
   const ready = (on: HostId): StepKeys => prepared.get(on)?.ready ?? [];
   const cleared = repairs.replaceLost(repairs.forgotten, ready);
@@ -104,6 +107,13 @@ export function prepareHosts(view: View, identity: StepKey, add: AddStep): PlanC
     place,
     encryption: encryptionKeys(view, ready, add),
   };
+}
+
+/** Lists the step that lets a control plane enter or leave the trial of an upgrade. */
+function prepareTrial(view: View, on: HostId, after: StepKeys, add: AddStep): StepKeys {
+  const { controlPlanes, trial } = view.desired;
+  if (!controlPlanes.has(on) || (trial ?? trialOn(view, on)) === undefined) return after;
+  return [add(trialPrepared, on, after, 'no component then stops without its next image')];
 }
 
 /**

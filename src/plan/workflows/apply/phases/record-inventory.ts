@@ -15,7 +15,7 @@ import { scheduleMaintenance } from '../tasks/maintenance-schedule.ts';
 
 /** Lists the last steps on the cluster itself, and the step that records it in the vault. Returns the key of that step. */
 export function recordInventory({ view, add, listed }: ModeInput, after: StepKeys): StepKey {
-  const { members, nodes } = view.desired;
+  const { members, nodes, trial } = view.desired;
   const closed = nodes.length === 0 ? after : [add(joinTokensRemoved, OPERATOR, after, 'whoever has one may join')];
   const last = defragment(view, closed, add);
   const backupKey = members.length === 0 ? [] : makeBackupKey(view, last, add);
@@ -29,7 +29,11 @@ export function recordInventory({ view, add, listed }: ModeInput, after: StepKey
   // leave the step out, which it can do only if no other step depends on it.
   if (nodes.length > 0 && !isSilent)
     add(dnsSized, OPERATOR, last, 'DNS must scale with the cluster, and stay up during drains');
-  const params = { ...forgotten(view), ...(isSilent ? { settings: 'keep' as const } : {}) };
+  const params = {
+    ...forgotten(view),
+    ...(isSilent ? { settings: 'keep' as const } : {}),
+    ...(trial === undefined ? {} : { trial: trial.to }),
+  };
   return add(
     inventory,
     OPERATOR,
