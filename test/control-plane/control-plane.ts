@@ -5,7 +5,7 @@ import { selects } from '../../src/model/label-selector.ts';
 import type { KubeRef, KubeSelection } from '../../src/ports/kube-api.ts';
 import { listAll } from '../../src/ports/kube-list.ts';
 import { BUDGET, type Budget, NODE, node, POD, type Pod, serves } from './objects.ts';
-import { createProcesses } from './processes.ts';
+import { createProcesses, type Processes } from './processes.ts';
 import { type Options, type Servers, startServers } from './servers.ts';
 
 type Patch = Readonly<Record<string, unknown>>;
@@ -16,7 +16,7 @@ interface Wait {
 }
 
 /** A real control plane. The methods throw when the API server refuses; `api` returns refusals. */
-export interface ControlPlane extends Servers {
+export interface ControlPlane extends Servers, Pick<Processes, 'replace'> {
   readonly create: (...objects: readonly KubeObject[]) => Promise<void>;
   readonly list: <T extends KubeObject = KubeObject>(kind: KubeKind, selection?: KubeSelection) => Promise<T[]>;
   readonly patch: (object: KubeObject, patch: Patch, subresource?: 'status') => Promise<void>;
@@ -52,6 +52,7 @@ export async function useControlPlane(options: Options = {}): Promise<ControlPla
   afterAll(api.close);
   const plane: ControlPlane = {
     ...servers,
+    replace: processes.replace,
     create: async (...objects) => {
       for (const object of objects) ok(await api.create(call, object));
     },

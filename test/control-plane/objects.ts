@@ -59,6 +59,10 @@ export function replicaSet(name: string, replicas: number, podSpec: Fields = {})
   return workload('ReplicaSet', name, { replicas }, podSpec);
 }
 
+export function statefulSet(name: string, replicas: number): KubeObject {
+  return workload('StatefulSet', name, { replicas }, {});
+}
+
 export function daemonSet(name: string): KubeObject {
   return workload('DaemonSet', name, {}, {});
 }

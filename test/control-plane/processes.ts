@@ -10,6 +10,8 @@ export interface Processes {
   readonly dir: string;
   /** Starts a program in `dir`. Its output goes to `NAME.log` there. */
   readonly start: (program: string, args: readonly string[]) => void;
+  /** Ends the program of the same name, and starts this one with the first one's arguments and `more`. */
+  readonly replace: (program: string, more: readonly string[]) => Promise<void>;
   /** Throws, with the end of its log, if a program has exited. */
   readonly requireRunning: () => void;
   /** Returns the CPU time of all programs so far. */
@@ -27,15 +29,27 @@ export function createProcesses(): Processes {
   const logOf = (name: string): string => join(dir, `${name}.log`);
   const hasExited = ({ exitCode, signalCode }: ChildProcess): boolean => exitCode !== null || signalCode !== null;
 
+  const firstArgs = new Map<string, readonly string[]>();
+
+  function start(program: string, args: readonly string[]): void {
+    const log = openSync(logOf(basename(program)), 'w');
+    // The environment is replaced, so that no kubeconfig or proxy of the user applies. GOGC trades memory for time.
+    const env = { PATH: process.env.PATH, HOME: dir, GOGC: '300' };
+    const argv = ['--pdeathsig', 'KILL', program, ...args];
+    servers.set(basename(program), spawn('setpriv', argv, { cwd: dir, env, stdio: ['ignore', log, log] }));
+    closeSync(log);
+  }
+
   return {
     dir,
     start: (program, args) => {
-      const log = openSync(logOf(basename(program)), 'w');
-      // The environment is replaced, so that no kubeconfig or proxy of the user applies. GOGC trades memory for time.
-      const env = { PATH: process.env.PATH, HOME: dir, GOGC: '300' };
-      const argv = ['--pdeathsig', 'KILL', program, ...args];
-      servers.set(basename(program), spawn('setpriv', argv, { cwd: dir, env, stdio: ['ignore', log, log] }));
-      closeSync(log);
+      firstArgs.set(basename(program), args);
+      start(program, args);
+    },
+    replace: async (program, more) => {
+      const former = servers.get(basename(program));
+      if (former?.kill('SIGKILL') === true) await once(former, 'exit');
+      start(program, [...(firstArgs.get(basename(program)) ?? []), ...more]);
     },
     requireRunning: () => {
       for (const [name, server] of servers) {

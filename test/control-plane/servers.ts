@@ -38,16 +38,18 @@ export function issue(ca: CertificatePair, leaf: Pick<LeafSpec, 'commonName' | '
 
 export interface Options {
   flags?: Flags;
+  /** A directory with another version of the API server, the controller manager and the scheduler. */
+  components?: string;
   /** Runs when only the API server is up. Objects are several times cheaper to create while no controller reacts. */
   seed?: (servers: Servers) => Promise<void>;
 }
 
 /** Starts etcd, the API server, the controller manager, the scheduler and KWOK on loopback. */
-export async function startServers(processes: Processes, { flags = {}, seed }: Options): Promise<Servers> {
-  const servers = await startApiServer(processes, flags);
+export async function startServers(processes: Processes, { flags = {}, seed, components }: Options): Promise<Servers> {
+  const servers = await startApiServer(processes, flags, components);
   await seed?.(servers);
 
-  const start = await starter(processes, flags);
+  const start = await starter(processes, flags, components);
   const client = ['--kubeconfig=admin.conf', '--secure-port=0', '--leader-elect=false'];
   const unthrottled = ['--kube-api-qps=2000', '--kube-api-burst=2000'];
   // Nodes send no heartbeats. A test makes a node NotReady by its status.
@@ -58,15 +60,18 @@ export async function startServers(processes: Processes, { flags = {}, seed }: O
   return servers;
 }
 
-async function starter(processes: Processes, flags: Flags) {
+async function starter(processes: Processes, flags: Flags, components?: string) {
   const programs = await ensureControlPlanePrograms();
   return (name: string, ...args: readonly string[]): void =>
-    processes.start(join(programs, name), [...args, ...(flags[name as keyof Flags] ?? [])]);
+    processes.start(join((name.startsWith('kube-') && components) || programs, name), [
+      ...args,
+      ...(flags[name as keyof Flags] ?? []),
+    ]);
 }
 
 /** Starts only etcd and the API server, so that no controller changes an object. */
-export async function startApiServer(processes: Processes, flags: Flags = {}): Promise<Servers> {
-  const start = await starter(processes, flags);
+export async function startApiServer(processes: Processes, flags: Flags = {}, components?: string): Promise<Servers> {
+  const start = await starter(processes, flags, components);
   const [port = 0, etcdPort, peerPort] = await freePorts(3);
   const { ca, admin } = await writeCredentials(processes.dir, port);
   const etcd = `http://127.0.0.1:${etcdPort}`;

@@ -25,6 +25,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/journeys/installation.release.e2e.test.ts': 10,
   'test/journeys/relocation.release.e2e.test.ts': 12,
   'test/journeys/dead-ends.release.e2e.test.ts': 24,
+  'test/journeys/trial.release.e2e.test.ts': 30,
   'test/journeys/zones.release.e2e.test.ts': 30,
   'test/journeys/kubespray.release.e2e.test.ts': 35,
   'test/journeys/adoption.e2e.test.ts': 15,

@@ -169,7 +169,11 @@ export const targets: Readonly<Record<string, (first: string, second: string) =>
   ],
   release,
   matrix: (only) =>
-    recorded([onControlPlane(['control-plane-matrix'], 'a large cluster'), conformance], machineFiles.matrix, only),
+    recorded(
+      [onControlPlane(['control-plane-matrix'], 'a large cluster, and the trials of upgrades'), conformance],
+      machineFiles.matrix,
+      only,
+    ),
   journey,
   proof,
 };
