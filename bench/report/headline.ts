@@ -1,7 +1,7 @@
 import { pairsOf } from '../lib/records.ts';
 import { estimate, ratio } from '../lib/statistics.ts';
 import { shown, table, units } from './format.ts';
-import { type SuiteResults, shortSource } from './source.ts';
+import { roundsIn, type SuiteResults } from './source.ts';
 
 interface Row {
   readonly what: string;
@@ -41,7 +41,19 @@ export function headline(suites: readonly SuiteResults[]): string {
       const values = pairs.map((pair) => pair[side]);
       return `${((worst ? Math.max(...values) : estimate(values).median) / 1000).toFixed(1)} s`;
     });
-    return [[what, ...times, worst ? '' : shown(ratio(pairs), units.times), shortSource(results)]];
+    return [[what, ...times, worst ? '' : shown(ratio(pairs), units.times), roundsIn(results.counting).toString()]];
   });
-  return table(['', 'keelson', 'by hand', 'ratio', 'measured'], cells);
+  const used = suites.filter(({ name }) => rows.some(({ suite }) => suite === name));
+  return `${table(['', 'keelson', 'by hand', 'ratio', 'rounds'], cells)}\n${computers(used)}`;
+}
+
+/** Returns a list that names each kind of CPU once, with the suites that ran on it. */
+function computers(suites: readonly SuiteResults[]): string {
+  const measured = suites.flatMap(({ name, runs, counting }) => {
+    const load = runs.some(({ anyLoad }) => anyLoad) ? ' (**with `--any-load`: disturbed rounds count**)' : '';
+    return [...new Set(counting.map(({ processors }) => processors))].map((cpus) => ({ cpus, suite: name + load }));
+  });
+  return [...Map.groupBy(measured, ({ cpus }) => cpus)]
+    .map(([cpus, its]) => `- CPUs for ${its.map(({ suite }) => suite).join(', ')}: ${cpus}\n`)
+    .join('');
 }

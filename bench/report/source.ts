@@ -25,7 +25,7 @@ export function readSuite(folder: string, name: string): SuiteResults {
 }
 
 /** Returns the rounds that count, the CPUs and the commit. */
-export function shortSource({ runs, counting }: SuiteResults): string {
+function shortSource({ runs, counting }: SuiteResults): string {
   const computers = [...Map.groupBy(counting, ({ processors }) => processors)].map(
     ([processors, its]) => `${roundsIn(its)} ${roundsIn(its) === 1 ? 'round' : 'rounds'} on ${processors}`,
   );
@@ -56,6 +56,6 @@ export function fullSource(suite: SuiteResults): string {
   return [...new Set(lines)].map((line) => `- ${line}\n`).join('');
 }
 
-function roundsIn(records: readonly RunRecord[]): number {
+export function roundsIn(records: readonly RunRecord[]): number {
   return new Set(records.map(({ round }) => round)).size;
 }

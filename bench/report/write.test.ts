@@ -27,7 +27,11 @@ it('each result keeps its own commit, computer and rounds when other suites are 
   measure('stacked', 'd', [], { resume: true });
   measure('external', 'e', [1], { anyLoad: true });
   const stacked = '2 rounds on CPU b and 1 round on CPU c, commit b and c';
-  expect(headline([readSuite(folder, 'stacked')])).toContain(`| 1.0 s | 2.0 s | 0.50 | ${stacked} |`);
+  const table = headline([readSuite(folder, 'stacked'), readSuite(folder, 'external')]);
+  expect(table).toContain('| 1.0 s | 2.0 s | 0.50 | 3 |');
+  expect(table).toContain(
+    '- CPUs for stacked: CPU b\n- CPUs for stacked: CPU c\n- CPUs for external (**with `--any-load`',
+  );
   const report = readFileSync(writeReport(folder), 'utf8');
   expect(report).toContain(`${stacked}\n`);
   expect(report).toContain('1 round on CPU e, commit e, **with `--any-load`');
