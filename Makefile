@@ -52,7 +52,7 @@ conformance: install ## Kubernetes' own tests on a cluster of lab machines (ARGS
 prove: install ## creates, backs up, upgrades, restores and resets a cluster on your throw-away machines (ARGS='--control-plane cp-0=ADDRESS'; ARGS=--help), or on stand-ins (LAB=ubuntu-26.04|rocky-9)
 	@$(node) $(if $(LAB),tools/test.ts proof '$(SOFTWARE)' '$(LAB)',tools/prove.ts $(ARGS))
 
-tour: install-packages ## a simulation of plan, apply, kill, resume and status; needs neither root nor Go
+tour: install-packages ## a simulation of init, plan, apply, kill, resume and status; needs neither root nor Go
 	@$(node) tools/tour.ts
 
 demo: install ## four bare machines become a highly available Kubernetes cluster (TOPOLOGY=stacked|etcd|external-full|statefulset, SOFTWARE=conda|releases|source)

@@ -1,15 +1,18 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { recorder } from '../../src/cli/io.ts';
+import { run } from '../../src/cli/testing/run.ts';
+import { firstFile, INIT } from './first-file.ts';
 import { tour } from './tour.ts';
 
 it('tells its story briefly, without the permission to write a file or to start a program', () => {
   const argv = ['--permission', '--allow-fs-read=*', join(import.meta.dirname, '../tour.ts')];
   const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8', env: {}, timeout: 150_000 });
   expect(status, stderr).toBe(0);
-  const [opening, plan, killed, resumed, health, again] = stdout.split(/^\[simulation \d\/5\]/m);
+  const [opening, file, plan, killed, resumed, health, again] = stdout.split(/^\[simulation \d\/6\]/m);
   expect(opening).toContain('SIMULATION');
+  expect(file).toContain(firstFile());
   expect(plan).toMatch(/\d+ steps on 4 machines/);
   expect(killed).toContain('create the first control plane');
   expect(resumed).toContain('took over the lock');
@@ -18,7 +21,15 @@ it('tells its story briefly, without the permission to write a file or to start 
   expect(resumed).toMatch(/Another plan may follow .*plans what is left\.\nThe new plan has no steps\./s);
   expect(health).toContain('3 of 3 voters healthy');
   expect(again).toContain('nothing to do');
-  expect(stdout.split('\n').length).toBeLessThan(180);
+  expect(stdout.split('\n').length).toBeLessThan(280);
+});
+
+it('shows the file that its init command writes', async () => {
+  // Without ssh, the ssh_config of this computer does not count.
+  vi.stubEnv('PATH', import.meta.dirname);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { out } = await run([...INIT.split(' '), '-f', '-']);
+  expect(out.replace(/^# yaml-language-server.*\n/, '')).toBe(firstFile());
 });
 
 it('closes the live view of the killed run before the story goes on', async () => {

@@ -11,7 +11,8 @@ import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../src/testing/sim/invariants.ts';
 import { type Applied, describeApplied, reported } from '../../test/scenarios/sim/apply.ts';
 import { targetIn } from '../../test/scenarios/sim/target.ts';
-import { newCluster, shapeOf, subjectOf } from '../../test/scenarios/sim/world.ts';
+import { firstFile, INIT } from './first-file.ts';
+import { bareMachines, drive, subjectIn } from './simulation.ts';
 
 export interface Screen {
   output: Output;
@@ -25,13 +26,14 @@ interface Stage extends Pick<Screen, 'pause'> {
   session: Session;
 }
 
-const shape = shapeOf('stacked-3+1', 'preinstalled');
+const file = firstFile();
+const subject = subjectIn(file);
 const CHAPTER_MS = 2_500;
 const STEP_MS = 120;
 
-/** Plans a simulated cluster, kills its installation, resumes it and shows its status. Throws if the story does not come true. */
+/** Shows the file of `init`, plans its cluster in the simulation, kills its installation, resumes it and shows its status. Throws if the story does not come true. */
 export async function tour(screen: Screen): Promise<void> {
-  const sim = newCluster(shape, 1);
+  const sim = bareMachines(subject);
   const session = sessionOn(screen, sim);
   const stage = { sim, session, pause: screen.pause };
   const { tell, out } = session;
@@ -39,21 +41,25 @@ export async function tour(screen: Screen): Promise<void> {
   tell('The planner, the engine and the views are keelson’s own. The machines, etcd,');
   tell('Kubernetes and all times are simulated. Nothing on this computer changes.');
 
-  await chapter(stage, 1, 'Four machines are to become a Kubernetes cluster.', 'plan');
+  await chapter(stage, 1, 'init writes this cluster.yaml for four machines.', INIT);
+  for (const line of file.trimEnd().split('\n')) tell(/^ *#/.test(line) ? out.dim(line) : line);
+  await stage.pause(CHAPTER_MS);
+
+  await chapter(stage, 2, 'The plan shows what keelson would do.', 'plan');
   await showPlan(stage);
 
-  await chapter(stage, 2, 'The plan runs, and we kill keelson while cp-1 joins.', 'apply --yes');
+  await chapter(stage, 3, 'The plan runs, and we kill keelson while cp-1 joins.', 'apply --yes');
   sim.whenKubeadm(hostId('cp-1'), 'certificates', () => sim.killOperators());
   await showApply(stage, 'died');
   tell(out.bold('\nKilled, as by kill -9. The cluster is half made, and the lock is still held.'));
 
-  await chapter(stage, 3, 'The same command finds what is left, and does it.', 'apply --yes');
+  await chapter(stage, 4, 'The same command finds what is left, and does it.', 'apply --yes');
   await showApply(stage, 'done');
 
-  await chapter(stage, 4, 'The cluster is healthy.', 'status');
+  await chapter(stage, 5, 'The cluster is healthy.', 'status');
   await showStatus(stage);
 
-  await chapter(stage, 5, 'A new plan is empty.', 'plan');
+  await chapter(stage, 6, 'A new plan is empty.', 'plan');
   await showPlan(stage);
 
   const violations = [...sim.check(), ...checkMade(sim)];
@@ -73,11 +79,11 @@ function sessionOn({ output, env }: Screen, { clock: { now, monotonicMs } }: Sim
 
 async function chapter({ session, pause }: Stage, number: number, title: string, command: string): Promise<void> {
   await pause(CHAPTER_MS);
-  session.tell(`\n${session.out.bold(`[simulation ${number}/5] ${title}`)}\n$ keelson ${command}\n`);
+  session.tell(`\n${session.out.bold(`[simulation ${number}/6] ${title}`)}\n$ keelson ${command}\n`);
 }
 
 async function showPlan({ sim, session }: Stage): Promise<void> {
-  await using target = targetIn(sim.process(), subjectOf(shape));
+  await using target = targetIn(sim.process(), subject);
   const report = await drive(sim, preview(target, { signal: session.interruption.cancel }));
   tellPlan(session, report);
 }
@@ -88,12 +94,12 @@ function tellPlan({ out: style, columns, tell }: Session, report: PlanReport): v
 
 async function showApply({ sim, session, pause }: Stage, expected: Applied['is']): Promise<void> {
   const process = sim.process();
-  const target = targetIn(process, subjectOf(shape));
+  const target = targetIn(process, subject);
   const { aside: _aside, ...shown } = shownBy(session, target);
   const run = () =>
     apply(target, {
       ...shown,
-      // The first chapter has just shown the plan of the run that is killed.
+      // The chapter before has just shown the plan of the run that is killed.
       plan: (report) => {
         if (expected === 'done') tellPlan(session, report);
       },
@@ -120,17 +126,9 @@ async function showApply({ sim, session, pause }: Stage, expected: Applied['is']
 }
 
 async function showStatus({ sim, session }: Stage): Promise<void> {
-  await using target = targetIn(sim.process(), subjectOf(shape));
+  await using target = targetIn(sim.process(), subject);
   const { kind, report } = await drive(sim, target.status(session.interruption.cancel));
   const { out: style, columns, rows } = session;
   if (kind === 'Status') session.tell(statusLines(report, { style, columns, rows, verbose: false }).join('\n'));
   if (!report.healthy) throw new Error('the cluster is not healthy');
-}
-
-/** Advances the simulated time until the work ends. The clock's own `drive` gives up while an operation loads a module. */
-async function drive<T>({ clock }: SimCluster, work: Promise<T>): Promise<T> {
-  let isOver = false;
-  void Promise.allSettled([work]).then(() => (isOver = true));
-  while (!isOver) await (clock.sleepers() > 0 ? clock.advance(50) : clock.idle());
-  return work;
 }
