@@ -37,7 +37,7 @@ it.each([
     expect(all).toContain(first?.title);
 });
 
-it('equal steps stand once, and -v and --diff list every step and file', async () => {
+it('a step for several machines is shown once, and -v and --diff list every step and file', async () => {
   const report = await planFor(four);
   await expect(`${shown(report)}\n`).toMatchFileSnapshot('__golden__/outline-stacked-3+1.txt');
   for (const flag of [{ verbose: true }, { diff: true }]) {

@@ -28,8 +28,9 @@ export interface FrameOptions {
 const SPINNER = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'] as const;
 const MARK = { changed: '✔', 'already-right': '=', failed: '✖', interrupted: '!', unknown: '?' } as const;
 
+/** Returns who takes a step. People know an operator as a controller in the cluster, so keelson's own steps are shown under its name. */
 export function nameOf(on: HostId): string {
-  return on === OPERATOR ? 'operator' : on;
+  return on === OPERATOR ? 'keelson' : on;
 }
 
 export function nameWidth(report: RunReport): number {

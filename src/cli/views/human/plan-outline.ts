@@ -6,7 +6,7 @@ import { type Change, detailLines, newValues, type PlanViewOptions, sizeOf, titl
 import { around } from './plan-summary.ts';
 import { width, wrap } from './text.ts';
 
-// The short form of a plan for new machines: equal steps stand once, without their routine changes. A saved plan describes a change only in words, so the
+// The short form of a plan for new machines: a step for several machines is shown once, without its routine changes. A saved plan describes a change only in words, so the
 // patterns below match on text. They list what may be left out: a new or reworded change is shown.
 
 const JOINS = /^(?:kubeadm init,|kubeadm join.*, node \S+$|start etcd, with initial-cluster-state new$)/;

@@ -88,7 +88,9 @@ function machineLines(plan: Plan, report: PlanReport, options: PlanViewOptions):
   return (verbose ? shown.map((first) => [first]) : alike(shown, report, diff)).flatMap(([first, ...twins]) => {
     if (first === undefined) return [];
     const head = (group: Group): string =>
-      style.bold(group.host) + (group.address === undefined ? '' : style.dim(` ${group.address}`));
+      group.host === OPERATOR
+        ? style.bold('keelson') + style.dim(' on your computer')
+        : style.bold(group.host) + (group.address === undefined ? '' : style.dim(` ${group.address}`));
     return [
       head(first),
       ...first.steps.flatMap((step) => [
@@ -326,7 +328,7 @@ function totals({ steps }: Plan, { style, columns, diff, brief }: PlanViewOption
   const isHidden = (change: Change): boolean => (change.diff?.length ?? 0) > 0 && newValues(change).length === 0;
   const hidden = !diff && steps.some((s) => s.changes.some(isHidden));
   const omitted = brief === true && !steps.every(isNotable) ? ' -v lists them all.' : '';
-  const more = isOutline ? ' Equal steps stand once; -v lists them all.' : omitted;
+  const more = isOutline ? ' Identical steps are shown once; -v lists all.' : omitted;
   return wrap(
     `${pluralize(steps.length, 'step')}: ${parts.join(', ')}.${more}${hidden ? ' --diff shows the files’ contents.' : ''}`,
     columns,

@@ -1,3 +1,4 @@
+import { OPERATOR } from '../../../model/ids.ts';
 import type { Lookups, Writes } from '../../../operations/reports/probe-report.ts';
 import {
   type ListedRun,
@@ -116,7 +117,7 @@ export function summaryLines(given: RunReport, { style, next }: SummaryOptions):
     ...(by('unknown') + by('running') > 0 ? [style.red(`${by('unknown') + by('running')} not known`)] : []),
     ...(by('waiting') > 0 ? [`${by('waiting')} not started`] : []),
   ];
-  const hosts = [...new Set(steps.filter((s) => s.state === 'changed').map((s) => nameOf(s.on)))];
+  const hosts = [...new Set(steps.filter((s) => s.state === 'changed' && s.on !== OPERATOR).map((s) => s.on))];
   return [
     `${outcomeText(runs.at(-1) ?? report, style)} in ${took(whole)}: ${parts.join(', ')}.`,
     ...(hosts.length > 0 ? [`  changed: ${hosts.join(', ')}`] : []),
