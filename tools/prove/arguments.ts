@@ -53,7 +53,7 @@ export function readArguments(args: readonly string[]): Arguments {
   if (own.has('--resume') && other !== undefined) throw new Error(`--resume does not go together with ${other}.`);
   const help = own.has('--help') || own.has('-h');
   if (!help && !own.has('--resume') && !initFlags.includes('--control-plane'))
-    throw new Error('A proof needs a machine: --control-plane NAME=ADDRESS.');
+    throw new Error('A proof needs a machine: --control-plane ADDRESS.');
   return {
     help,
     yes: own.has('--yes') || own.has('-y'),

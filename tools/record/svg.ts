@@ -54,7 +54,7 @@ export function picture(frames: readonly Frame[], options: PictureOptions): stri
       .join('')}`,
     `#film{transform:${end}}@media (prefers-reduced-motion:no-preference){#film{animation:play ${(totalMs / 1000).toFixed(2)}s step-end infinite}}`,
     `@keyframes play{${stops.join('')}100%{transform:${end}}}</style>`,
-    `<rect width="${width}" height="${height}" rx="8" fill="#0d1117"/>`,
+    `<rect width="${width}" height="${height}" rx="8" fill="#0d1117" stroke="#484f58"/>`,
     ...['#ff5f57', '#febc2e', '#28c840'].map((fill, n) => `<circle cx="${18 + n * 18}" cy="15" r="5" fill="${fill}"/>`),
     `<defs>${[...ids].map(([line, id]) => lineText(line, id)).join('\n')}</defs>`,
     // The transform is an attribute as well, because not every program that draws SVG knows transforms in style sheets.
