@@ -103,10 +103,10 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
       kubernetesVersion,
     }));
   if (!known.machines) {
-    const form = 'addresses or ssh aliases, each with NAME= in front if you like';
+    const form = 'addresses or ssh aliases, separated by spaces (NAME=ADDRESS sets a name)';
     await askMachines('control-plane', `Control planes: one or three ${form}; nothing for an etcd alone`);
     if (!has('control-plane')) await askMachines('etcd', `Machines for etcd: three or five ${form}`);
-    else if (!has('worker')) await askMachines('worker', 'Workers: in the same way, separated by spaces, or nothing');
+    else if (!has('worker')) await askMachines('worker', 'Workers: in the same way, or nothing');
   }
 
   // The next two questions determine the API endpoint: a virtual IP, an existing load balancer, or else one on each node. keelson asks now, because adding an endpoint to a running
