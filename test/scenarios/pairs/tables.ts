@@ -9,7 +9,7 @@ export const clusters = {
   stacked: { ...shapeOf('stacked-3+2@services', 'packages'), version: OLD_VERSION },
   external: { ...shapeOf('external-3+2+2', 'bundle'), version: OLD_VERSION },
   local: { ...shapeOf('stacked-3+2@local', 'packages'), version: OLD_VERSION },
-  trial: { ...shapeOf('stacked-3+2@pods', 'bundle'), version: OLD_VERSION, trial: NEW_VERSION },
+  trial: { ...shapeOf('stacked-3+2', 'bundle'), version: OLD_VERSION, trial: NEW_VERSION },
   single: { ...shapeOf('stacked-1+2@services', 'packages'), version: OLD_VERSION },
 } satisfies Record<string, Shape>;
 export type ClusterName = keyof typeof clusters;
