@@ -1,4 +1,5 @@
 import type { FactRef } from '../facts/types.ts';
+import { adviceOf } from '../model/advice.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
 import { type HostId, OPERATOR } from '../model/ids.ts';
@@ -173,8 +174,8 @@ function disturbed<V>(ctx: RunContext<V>): boolean {
 function fromFindings(findings: readonly Finding[]): KeelsonError {
   const [first] = findings;
   if (first === undefined) return new KeelsonError('internal', 'refused without a finding');
-  const { code, message, action, host } = first;
-  return new KeelsonError(code, message, { action, findings, ...(host === undefined ? {} : { host }) });
+  const { code, message, host } = first;
+  return new KeelsonError(code, message, { ...adviceOf(first), findings, ...(host === undefined ? {} : { host }) });
 }
 
 function riskier(planned: PlannedStep, risk: Risk, changes: string): KeelsonError {

@@ -15,6 +15,7 @@ export type Move =
   | { is: 'mount'; host: HostId; path: string }
   | { is: 'make-writable'; host: HostId }
   | { is: 'install-keelson'; version: string }
+  | { is: 'copy-present-bundle'; to: string }
   | { is: 'shell'; host: HostId; command: string };
 
 /** A condition is something that keelson cannot see, but a user can find out. */
@@ -55,6 +56,7 @@ export const switchOff = (host: HostId): Move => ({ is: 'switch-off', host });
 export const mount = (host: HostId, path: string): Move => ({ is: 'mount', host, path });
 export const makeWritable = (host: HostId): Move => ({ is: 'make-writable', host });
 export const installKeelson = (version: string): Move => ({ is: 'install-keelson', version });
+export const copyPresentBundle = (to: string): Move => ({ is: 'copy-present-bundle', to });
 export const runOn = (host: HostId, command: string): Move => ({ is: 'shell', host, command });
 
 export const ifLost = (host: HostId): Condition => ({ is: 'permanently-lost', host });
@@ -90,6 +92,8 @@ export function wordsFor(part: Move | Condition): string {
       return 'mount it writable';
     case 'install-keelson':
       return `install keelson ${part.version} or newer`;
+    case 'copy-present-bundle':
+      return `copy the bundle of the cluster’s current Kubernetes version to ${part.to}`;
     case 'shell':
       return `run ${part.command} on ${part.host}`;
     case 'permanently-lost':

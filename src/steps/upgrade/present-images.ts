@@ -1,6 +1,7 @@
 import { type Bundle, WAY } from '../../desired/bundle.ts';
 import { socketPath } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
+import { advise, copyPresentBundle, runAgain } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
@@ -35,11 +36,11 @@ export const presentImages = defineStep({
     if (pulled.exitCode === 0) return;
     const message = `${on} cannot pull ${image}, which the cluster still uses during the upgrade. The machine needs this old version for its pod network, because kube-proxy is upgraded only after all control planes. The pull failed with: ${pulled.stderr.trim()}`;
     const { software } = view.desired;
-    const action =
+    const advice =
       software.source === 'bundle'
-        ? `Copy the bundle of the cluster’s current Kubernetes version to ${software.bundle.directory}/${WAY}/present, or let ${on} reach the registry. Then run the same command again.`
-        : `Let ${on} reach the registry, and run the same command again.`;
-    throw new KeelsonError('upgrade.image', message, { host: on, action });
+        ? advise`${copyPresentBundle(`${software.bundle.directory}/${WAY}/present`)}, or let ${on} reach the registry. Then ${runAgain}.`
+        : { action: `Let ${on} reach the registry, and run the same command again.` };
+    throw new KeelsonError('upgrade.image', message, { host: on, ...advice });
   },
 });
 

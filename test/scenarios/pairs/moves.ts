@@ -26,6 +26,8 @@ export function byHand(life: Life, move: ByHand, lasts: boolean): (() => void) |
   const writing = (other: typeof shape | null) => (other === null ? null : () => life.write(other));
   if (move.is === 'add-member')
     return writing(edited(shape, { adds: shape.nodes?.topology === 'stacked' ? 'cp' : 'etcd' }));
+  if (move.is === 'copy-present-bundle')
+    return writing(shape.through === undefined ? { ...shape, through: [life.applied.version ?? ''] } : null);
   if (move.is === 'revert') return writing(reverted(life, move.field));
   if (move.is === 'kubectl' && move.args.slice(0, 2).join(' ') === 'delete node')
     return () => deleteNode(sim, move.args[2] ?? '');

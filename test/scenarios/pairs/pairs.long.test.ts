@@ -36,6 +36,8 @@ const found = [
   'single: cp-0 is permanently lost before all machines move',
   'single: cp-0 is permanently lost while a control plane joins',
   'single: cp-0 is reinstalled while a control plane joins',
+  'trial: cp-1 is permanently lost while etcd’s CA is rotated',
+  'trial: cp-1 is reinstalled before Kubernetes is upgraded',
 ];
 
 function named(name: string): Pair {
