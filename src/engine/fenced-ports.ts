@@ -90,6 +90,7 @@ const vaultCalls: Calls<Vault> = {
   forgetHostKeys: 'writes',
   reseal: 'writes',
   recordChange: 'writes',
+  recordDrill: 'writes',
   recordRelease: 'writes',
   retire: 'writes',
 };

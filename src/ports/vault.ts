@@ -1,6 +1,7 @@
 import type { Digest, HostId } from '../model/ids.ts';
 import type { Secret } from '../model/secret.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
+import type { DrillRecord } from './drill.ts';
 import type { Encryption, EncryptionState } from './encryption.ts';
 import type { History, Theft } from './history.ts';
 import type { CertificatePair, SigningPair } from './issuer.ts';
@@ -265,6 +266,8 @@ export type VaultState =
       keyRotation?: KeyRotation;
       /** How API servers encrypt objects; absent if they never have. */
       encryption?: Encryption;
+      /** The last drill of a backup; absent if there was none, or its record cannot be read. */
+      drill?: DrillRecord;
       /** The change that `reseal` would make. null when the files are already encrypted for exactly the wanted recipients. */
       reseal: Reseal | null;
     });
@@ -383,6 +386,8 @@ export interface Vault {
   readonly reseal: () => Promise<void>;
   /** Records that this version of keelson changes the cluster. Writes nothing if the vault says so already, or is absent or sealed. */
   readonly recordChange: () => Promise<void>;
+  /** Replaces the record of the last drill. */
+  readonly recordDrill: (drill: DrillRecord) => Promise<void>;
   /** Records that keelson no longer manages the cluster. */
   readonly recordRelease: (at: string) => Promise<void>;
   /**

@@ -4,6 +4,7 @@ import { KeelsonError } from '../model/errors.ts';
 import { reveal } from '../model/reveal.ts';
 import type { Secret } from '../model/secret.ts';
 import { type ParsedCertificate, parseCertificate, tryParseCertificate } from '../model/x509.ts';
+import type { DrillRecord } from '../ports/drill.ts';
 import type { EncryptionRecord } from '../ports/encryption.ts';
 import { reconcile } from '../ports/history-check.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
@@ -27,6 +28,7 @@ import {
   decodeBackupAccess,
   decodeCaKey,
   decodeChangedBy,
+  decodeDrill,
   decodeEncryption,
   decodeIdentity,
   decodeInventory,
@@ -66,6 +68,7 @@ export function vaultPaths(folder: string) {
     joining: join(folder, 'joining.json'),
     applied: join(folder, 'applied.age'),
     told: join(folder, 'told.json'),
+    drill: join(folder, 'drill.json'),
     changedBy: join(folder, CHANGED_BY_FILE),
     knownHosts: join(folder, 'known_hosts'),
     readme: join(folder, 'README.txt'),
@@ -101,6 +104,7 @@ export interface OpenVault extends InClear {
    */
   keyRotation: KeyRotationRecord | null;
   encryption: EncryptionRecord | null;
+  drill: DrillRecord | null;
 }
 
 export interface SealedVault extends InClear {
@@ -230,6 +234,7 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
     rotation,
     keyRotation,
     encryption: await openEncryption(fs, paths.encryption, age, identity),
+    drill: decodeDrill((await readOptional(fs, paths.drill).catch(() => null)) ?? '', identity.clusterUid),
     ...clear,
     ...authority,
   };

@@ -6,6 +6,7 @@ import type { Digest, HostId } from '../model/ids.ts';
 import { isKeelsonVersion } from '../model/keelson-version.ts';
 import { reveal } from '../model/reveal.ts';
 import { Secret } from '../model/secret.ts';
+import type { DrillRecord } from '../ports/drill.ts';
 import { ENCRYPTION_MARK, type EncryptionRecord, encryptionText } from '../ports/encryption.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import type { KeyRotationRecord } from '../ports/key-rotation.ts';
@@ -197,6 +198,33 @@ export function encodeAppliedSettings(told: AppliedSettings): string {
 
 export function decodeAppliedSettings(text: string, where: string): AppliedSettings {
   return decode('told', appliedSettingsSchema, text, where);
+}
+
+const drillSchema = z.object({
+  keelson: z.literal('drill'),
+  version: z.literal(VERSION),
+  clusterUid: z.string(),
+  drill: z.object({
+    at: time,
+    backup: z.string(),
+    seconds: z.number(),
+    objects: z.int(),
+    notTested: z.int(),
+    failure: z.string().exactOptional(),
+  }),
+});
+
+export function encodeDrill(drill: DrillRecord, clusterUid: string): string {
+  return encode('drill', { clusterUid, drill });
+}
+
+/**
+ * Returns null for a record that is damaged, as by a git conflict: a report must never lock a user out of the vault. Also returns null for the record of another
+ * cluster, which an older keelson leaves in place when it resets that cluster.
+ */
+export function decodeDrill(text: string, clusterUid: string): DrillRecord | null {
+  const record = text === '' ? undefined : drillSchema.safeParse(parseJson(text), { jitless: true }).data;
+  return record?.clusterUid === clusterUid ? record.drill : null;
 }
 
 const accessSchema = z.strictObject({ access: z.record(z.string(), z.string()) });

@@ -54,6 +54,7 @@ import {
   encodeBackupAccess,
   encodeCaKey,
   encodeChangedBy,
+  encodeDrill,
   encodeEncryption,
   encodeIdentity,
   encodeInventory,
@@ -264,6 +265,8 @@ export function createVault(options: VaultOptions): Vault {
       const vault = await context.open();
       if (vault.is === 'open' && vault.changedBy !== KEELSON_VERSION) await change(() => writeChangedBy(context));
     },
+    recordDrill: (drill) =>
+      change(({ identity }) => writeAtomic(fs, paths.drill, encodeDrill(drill, identity.clusterUid))),
     recordRelease: (releasedAt) =>
       change(({ age, identity }) => writeIdentity(context, age, { releasedAt, ...identity })),
     retire: () => retire(context),
@@ -304,6 +307,7 @@ function stateOf(vault: VaultContent, configured: readonly string[]): VaultState
     hasCaKey: vault.caKey !== null,
     clusterKeys,
     reseal: change,
+    ...(vault.drill === null ? {} : { drill: vault.drill }),
     ...(vault.rotation === null ? {} : { rotation: rotationIn(vault.rotation) }),
     ...(vault.keyRotation === null ? {} : { keyRotation: keyRotationIn(vault.keyRotation) }),
     ...(vault.encryption === null ? {} : { encryption: encryptionIn(vault.encryption) }),
@@ -465,6 +469,7 @@ async function retire(context: Context): Promise<string> {
     await ensureFolder(fs, target);
     const clusterKeys = Object.values(paths.clusterKeys).flatMap((files) => [files.public, files.key]);
     for (const path of [
+      paths.drill,
       paths.changedBy,
       paths.applied,
       paths.told,

@@ -3,6 +3,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { KEELSON_VERSION } from '../../model/keelson-version.ts';
 import { Secret } from '../../model/secret.ts';
 import { parseCertificate } from '../../model/x509.ts';
+import type { DrillRecord } from '../../ports/drill.ts';
 import { changedRecord, type EncryptionRecord, encryptionIn } from '../../ports/encryption.ts';
 import { type AnyRecord, type KeyName, withRenewal, withRotation, withTheft } from '../../ports/history.ts';
 import { type Reconciled, reconcile } from '../../ports/history-check.ts';
@@ -56,6 +57,7 @@ export interface VaultStore {
   told: AppliedSettings | null;
   applied?: unknown;
   changedBy?: string;
+  drill?: DrillRecord;
   backupAccess?: ReadonlyMap<string, Secret>;
   encryption?: EncryptionRecord;
   /** Set when the recipients in cluster.yaml differ from those for which the vault is encrypted. */
@@ -67,7 +69,15 @@ export function emptyVault(): VaultStore {
 }
 
 export function clearVault(store: VaultStore): void {
-  for (const name of ['applied', 'changedBy', 'backupAccess', 'rotation', 'keyRotation', 'encryption'] as const)
+  for (const name of [
+    'applied',
+    'changedBy',
+    'drill',
+    'backupAccess',
+    'rotation',
+    'keyRotation',
+    'encryption',
+  ] as const)
     delete store[name];
   Object.assign(store, emptyVault());
 }
@@ -291,6 +301,7 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     recordChange: async () => {
       if (current().identity !== null) current().changedBy = KEELSON_VERSION;
     },
+    recordDrill: (drill) => store('record drill', () => ({ drill })),
     recordRelease: (releasedAt) => store('record release', () => ({ identity: { releasedAt, ...identity() } })),
     retire: () =>
       call('retire', () => {
@@ -350,6 +361,7 @@ function stateOf(files: VaultStore): VaultState {
     ...(store.inventory === null ? {} : { inventory: store.inventory }),
     ...(store.joining.length === 0 ? {} : { joining: store.joining }),
     ...(store.changedBy === undefined ? {} : { changedBy: store.changedBy }),
+    ...(store.drill === undefined ? {} : { drill: store.drill }),
     ...(store.told === null ? {} : { told: store.told }),
   };
 }

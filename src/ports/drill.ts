@@ -1,0 +1,15 @@
+/** The vault's record of the last `keelson backup drill`. */
+export interface DrillRecord {
+  /** When the drill ended, in ISO 8601. */
+  at: string;
+  /** The backup's file name. */
+  backup: string;
+  /** How long the drill took. */
+  seconds: number;
+  /** The number of objects that were read. For an etcd without Kubernetes, the number of keys. */
+  objects: number;
+  /** The number of parts that the drill could not test. */
+  notTested: number;
+  /** What could not be read; absent if the drill has passed. */
+  failure?: string;
+}
