@@ -70,6 +70,8 @@ export {
 } from './operations/credentials/etcd-client.ts';
 export { type KubeconfigReport, type KubeconfigRequest, openKubeconfig } from './operations/credentials/kubeconfig.ts';
 export { type LoginReport, type LoginRequest, storeLogins } from './operations/credentials/login.ts';
+export { type DrillRequest, drillBackup } from './operations/drill/drill.ts';
+export type { DrillReport, Rehearsal } from './operations/drill/report.ts';
 export {
   type EtcdClusterContext,
   type OpenEtcdClusterOptions,

@@ -36,7 +36,7 @@ const EXIT_CODES = `## Exit codes
 | 0 | ok |
 | 1 | error |
 | 2 | changes pending (\`plan --detailed-exitcode\`) |
-| 3 | unhealthy, or a preflight check fails (\`status\`, \`check\`; before a cluster is made also \`plan\` and \`apply\`); a control plane did not answer (\`audit\`) |
+| 3 | unhealthy, or a preflight check fails (\`status\`, \`check\`; before a cluster is made also \`plan\` and \`apply\`); a control plane did not answer (\`audit\`); a part of a backup cannot be read (\`backup drill\`, \`backup export\`, the rehearsal of \`prepare\`) |
 | 4 | lock held |
 | 5 | refused by a safety rule |
 | 130 | interrupted |`;

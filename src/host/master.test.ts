@@ -48,7 +48,7 @@ sleep ${seconds}; : >"$socket"; exec sleep 5
         options: [],
         address: 'machine',
         command: 'sh',
-        watcher: { watch: () => () => undefined, close: () => undefined },
+        watcher: { watch: () => () => undefined, start: () => undefined, close: () => undefined },
         deadlineMs: 300,
         confirmMs: 2000,
       },

@@ -5,10 +5,12 @@ import { shellFile } from '../model/shell-file.ts';
 export interface Watcher {
   /** Watches a process, and returns a function that stops watching it. Call that function when the process has exited, because its pid may soon be reused. */
   readonly watch: (pid: number) => () => void;
+  /** Begins to watch without a process, so that the directory is removed in any case. */
+  readonly start: () => void;
   readonly close: () => void;
 }
 
-/** Returns a watcher. Its helper process is started at the first call of `watch`. */
+/** Returns a watcher. Its helper process is started at the first call of `watch` or `start`. */
 export function createWatcher(folder: string): Watcher {
   let child: ChildProcess | undefined;
 
@@ -29,6 +31,9 @@ export function createWatcher(folder: string): Watcher {
       const { stdin } = child;
       stdin?.write(`+ ${pid}\n`);
       return () => stdin?.write(`- ${pid}\n`);
+    },
+    start: () => {
+      child ??= start();
     },
     close: () => {
       child?.stdin?.end('.\n');

@@ -13,7 +13,7 @@ const SILENCE_MS = 90_000;
 export interface CopyClient extends Disposable {
   /** A kubeconfig for programs on this computer. It works until the client is disposed of. */
   readonly kubeconfig: string;
-  readonly get: (path: string, signal: AbortSignal) => Promise<{ status: number; body: string }>;
+  readonly get: (path: string, signal: AbortSignal, accept?: string) => Promise<{ status: number; body: string }>;
   readonly isReady: (signal: AbortSignal) => Promise<boolean>;
 }
 
@@ -36,8 +36,8 @@ export async function openCopyClient({ dial, ca, token }: Access): Promise<CopyC
   await once(listener.listen(0, '127.0.0.1'), 'listening');
   const server = `https://127.0.0.1:${(listener.address() as AddressInfo).port}`;
   const agent = new Agent({ ca, keepAlive: true });
-  const request: CopyClient['get'] = async (path, signal) => {
-    const options = { agent, signal, timeout: SILENCE_MS, headers: { authorization: `Bearer ${token}` } };
+  const request: CopyClient['get'] = async (path, signal, accept = 'application/json') => {
+    const options = { agent, signal, timeout: SILENCE_MS, headers: { accept, authorization: `Bearer ${token}` } };
     try {
       const reply = await new Promise<IncomingMessage>((resolve, reject) => {
         const sent = get(`${server}${path}`, options, resolve).on('error', reject);

@@ -3,6 +3,8 @@ import { lastSaved, saveBefore } from './backup/before-restore.ts';
 import { saveBeforeUpgrade } from './backup/before-upgrade.ts';
 import { backupFromMember } from './backup/from-member.ts';
 import { restoreIntent } from './backup/restore.ts';
+import type { rehearse } from './drill/rehearsal.ts';
+import type { Rehearsal } from './drill/report.ts';
 import { testAfterRun } from './pod-test/operation.ts';
 import { awaitHealthy } from './run/await-healthy.ts';
 import { probedRun } from './run/probed-run.ts';
@@ -21,6 +23,7 @@ export interface OperationDeps {
   readonly backupFromMember: typeof backupFromMember;
   readonly lastSaved: typeof lastSaved;
   readonly restoreIntent: typeof restoreIntent;
+  readonly rehearse: (...given: Parameters<typeof rehearse>) => Promise<Rehearsal | null>;
 }
 
 export const standardDeps: OperationDeps = {
@@ -33,4 +36,5 @@ export const standardDeps: OperationDeps = {
   backupFromMember,
   lastSaved,
   restoreIntent,
+  rehearse: async (...given) => (await import('./drill/rehearsal.ts')).rehearse(...given),
 };

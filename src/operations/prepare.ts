@@ -1,5 +1,6 @@
 import type { RunSignals } from '../engine/types.ts';
 import type { Asks } from './apply.ts';
+import type { Rehearsal } from './drill/report.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import type { RunReport } from './reports/run-report.ts';
 import { type Command, type Previewing, previewCommand, runCommand } from './run/command.ts';
@@ -8,11 +9,15 @@ import type { Target } from './target.ts';
 
 export interface PrepareRequest extends Pick<Asks, 'confirm'>, Tells {
   signals?: RunSignals;
+  skipRehearsal?: boolean;
+  /** Receives the result of the rehearsal, also if the command rejects afterwards. */
+  rehearsed?: (rehearsal: Rehearsal) => void;
 }
 
 /**
- * Brings the binaries and images of the version in cluster.yaml to the cluster's machines, and restarts nothing. Returns the report of the run, or null if the
- * plan was not confirmed. Rejects at the end if a machine was left out.
+ * Brings the binaries and images of the version in cluster.yaml to the cluster's machines, and restarts nothing. Then rehearses the upgrade on a copy of
+ * the data. Returns the report of the run, with the `rehearsal` even if that has failed; null if the plan was not confirmed. Rejects at the end if a machine
+ * was left out.
  */
 export function prepare(target: Target, request: PrepareRequest): Promise<RunReport | null> {
   const command: Command = {
@@ -23,6 +28,12 @@ export function prepare(target: Target, request: PrepareRequest): Promise<RunRep
     // A plan without steps is still shown if it has warnings, because they list problems that would block the upgrade.
     idle: ({ report }) => {
       if (report.result.warnings.length > 0) request.plan?.(report);
+    },
+    last: async (report, { rehearse }, signal) => {
+      const rehearsal = request.skipRehearsal === true ? null : await rehearse?.(request.note ?? (() => {}), signal);
+      if (!rehearsal) return report;
+      request.rehearsed?.(rehearsal);
+      return { ...report, rehearsal };
     },
   };
   return runCommand(target, command, request);

@@ -7,6 +7,7 @@ import type { KeyName } from '../ports/history.ts';
 import type { Machine } from '../ports/machine.ts';
 import type { TheftWork } from '../state/history.ts';
 import type { BackupReport, BackupRequest } from './backup/create.ts';
+import type { Rehearsal } from './drill/report.ts';
 import type { EtcdClusterStatus } from './etcd-cluster/status.ts';
 import type { MachineChoice } from './machines/machine-choice.ts';
 import type { OpenOptions } from './open/context.ts';
@@ -143,6 +144,8 @@ export interface Planned {
   readonly verify: (signal: AbortSignal) => Promise<void>;
   /** Starts test pods on the nodes that the reported runs have changed, and rejects if one fails. Absent if the plan concerns no pods. */
   readonly testPods?: (report: RunReport, note: (text: string) => void, signal: AbortSignal) => Promise<void>;
+  /** Drills a fresh backup with the next version's etcd and API server. Resolves to null unless `prepare` has an upgrade to prepare. */
+  readonly rehearse?: (note: (text: string) => void, signal: AbortSignal) => Promise<Rehearsal | null>;
   /** Waits for a limited time until the cluster has recovered from the reported runs. Absent for an etcd on Kubernetes. */
   readonly awaitHealthy?: (
     report: RunReport,

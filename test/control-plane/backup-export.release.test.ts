@@ -14,6 +14,7 @@ import { reveal } from '../../src/model/reveal.ts';
 import { type BackupExport, exportOf } from '../../src/operations/backup-copy/export.ts';
 import { readNamespace } from '../../src/operations/backup-copy/read-namespace.ts';
 import { readingWith, serverFiles } from '../../src/operations/backup-copy/server-files.ts';
+import { readAll } from '../../src/operations/drill/read-all.ts';
 import { useControlPlane } from './control-plane.ts';
 import { createProcesses, freePorts } from './processes.ts';
 
@@ -117,6 +118,7 @@ beforeAll(async () => {
   await kubectl('wait', 'crd', '--all', '--for=condition=Established');
   await kubectl('apply', '-f', join(import.meta.dirname, 'backup-export.yaml'));
   await kubectl('create', 'quota', 'lost', '--hard=pods=10');
+  await kubectl('create', 'quota', 'also-lost', '--hard=pods=10');
   await reaches('pv/disk', 'Bound');
   await reaches('pvc/data-db-0', 'Bound');
   await kubectl('wait', 'job/done', '--for=condition=Complete');
@@ -143,6 +145,18 @@ it('an export names what it lacks', async () => {
   ]);
   expect(notes.join('\n')).toMatch(/had finished.*job\/done.*metrics\.k8s\.io.*disk .* is still bound/s);
   await expect(contentOf('shoq')).rejects.toThrow('the backup has no namespace shoq');
+});
+
+it('a drill names each object without a key, and what it cannot test', async () => {
+  const { counts, unread, notTested } = await readAll({
+    get: (path, accept) => copy.get(path, signal, accept),
+    kms: [],
+  });
+  expect(unread).toMatchObject(
+    ['shop/also-lost', 'shop/lost'].map((name) => ({ resource: 'resourcequotas', name, cause: 'key' })),
+  );
+  expect(counts).toMatchObject({ secrets: 2, 'carts.example.com': 1, persistentvolumes: 1 });
+  expect(notTested.map(({ what }) => what)).toEqual(['metrics.k8s.io', 'carts.example.com', 'orders.example.com']);
 });
 
 it.each([['--server-side=false'], ['--server-side', '--force-conflicts']])(

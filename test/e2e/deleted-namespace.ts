@@ -132,7 +132,7 @@ async function withKubectl(): Promise<{ env: Record<string, string> }> {
 }
 
 /** Lists the machine's images, and the files, units, containers, mounts and processes of copies. */
-async function traces(machine: Machine): Promise<readonly string[]> {
+export async function traces(machine: Machine): Promise<readonly string[]> {
   const script = `{
     find /var/lib/keelson /etc/systemd/system /run/containerd /sys/fs/cgroup -maxdepth 3
     systemctl list-units --plain; ctr -n k8s.io containers ls -q; ctr -n k8s.io snapshots ls

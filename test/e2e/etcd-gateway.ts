@@ -24,6 +24,7 @@ export interface GatewayStatus {
 export interface EtcdGateway {
   readonly name: string;
   readonly put: (key: string, value: string) => Promise<void>;
+  readonly remove: (key: string) => Promise<void>;
   /** Returns all keys with a prefix and their values, by quorum, or from this member's own data if `serializable`. */
   readonly list: (prefix: string, serializable?: boolean) => Promise<ReadonlyMap<string, string>>;
   readonly status: () => Promise<GatewayStatus>;
@@ -76,6 +77,9 @@ export function etcdGateway(
     name,
     put: async (key, value) => {
       await ask('/v3/kv/put', { key: base64(key), value: base64(value) });
+    },
+    remove: async (key) => {
+      await ask('/v3/kv/deleterange', { key: base64(key) });
     },
     list: async (prefix, serializable = false) => {
       const answer = await ask('/v3/kv/range', { key: base64(prefix), range_end: base64(endOf(prefix)), serializable });

@@ -47,11 +47,18 @@ journey(create, [
     },
   },
   {
-    name: 'prepare restarts nothing, and an apply with the old version unpins its images',
+    name: 'prepare rehearses the upgrade and restarts nothing, and an apply with the old version unpins its images',
     run: async (cluster) => {
       await wantNewest(cluster);
       const before = await ofAll(cluster.machines(), processesOf);
-      await cluster.keelsonEnds(0, ['prepare', '--yes']);
+      const { rehearsal } = await cluster.document(0, ['prepare', '--yes']);
+      const images = [`/etcd:${defaultEtcdVersion}`, `/kube-apiserver:${NEWEST}`].map((one) =>
+        expect.stringContaining(one),
+      );
+      expect(rehearsal).toMatchObject({
+        version: NEWEST,
+        drill: { passed: true, counts: { nodes: 3 }, copy: { images } },
+      });
       expect(await ofAll(cluster.machines(), processesOf)).toEqual(before);
       for (const version of [olderKubernetesVersion, NEWEST])
         expect(await pinned(cluster)).toContain(`/kube-proxy:${version}`);
@@ -67,7 +74,7 @@ journey(create, [
     name: 'a single apply upgrades the cluster, and pods go on',
     run: async (cluster) => {
       await wantNewest(cluster);
-      await cluster.keelsonEnds(0, ['prepare', '--yes']);
+      await cluster.keelsonEnds(0, ['prepare', '--yes', '--skip-rehearsal']);
       expect(await pinned(cluster)).toContain(`/kube-proxy:${NEWEST}`);
       const needsPatch = stopOnTheWayTo(NEWEST) !== null && stopBeforeNext(await etcdVersion(cluster)) !== null;
       const ran = await survives(cluster, () => cluster.keelsonEnds(0, ['apply', '--yes', '-o', 'json']));

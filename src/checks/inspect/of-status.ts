@@ -22,6 +22,7 @@ const LEFT_OUT: Readonly<Record<string, readonly Name[]>> = {
     'unopened',
     'rotations',
     'leftLock',
+    'failedDrill',
     'notMade',
   ],
   needPlan: ['mounts', 'lateNodes', 'refusals', 'drift', 'unread'],

@@ -6,6 +6,7 @@ import { endpointOf } from '../../desired/load-balancer.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import { secretKeysFile } from '../../desired/secret-keys.ts';
 import { size } from '../../model/text.ts';
+import { restoreTried } from './restore-tried.ts';
 import type { DemandCheck } from './types.ts';
 
 const part = 'control plane';
@@ -112,12 +113,8 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
     id: 'control-plane.restore-tried',
     part,
     demand: 'a restore that was tried',
-    fault: 'no restore was tried',
-    judge: () => ({
-      is: 'yours',
-      found: 'keelson verifies each backup, but only you can test a restore',
-      next: 'restore the latest backup on spare machines, once a year',
-    }),
+    fault: 'no recent drill has passed',
+    judge: restoreTried,
   },
   {
     id: 'control-plane.certificates',

@@ -22,6 +22,7 @@ import { databaseSize, uncompacted } from './database.ts';
 import { room } from './disk-space.ts';
 import { dnsService } from './dns-service.ts';
 import { drift } from './drift.ts';
+import { failedDrill } from './drill.ts';
 import { formerNetwork } from './former-network.ts';
 import { clusterId, founding, mounts, olderKeelson, refusals, replaceable, unopened, vault } from './identity.ts';
 import { incomplete } from './incomplete.ts';
@@ -83,6 +84,7 @@ export const statusChecks = {
   databaseSize,
   uncompacted,
   backups,
+  failedDrill,
   restoreImages: ({ view }) => lackingRestoreImages(view),
   selfUpkeep,
   metrics,

@@ -3,7 +3,7 @@ import { collect, login } from './options.ts';
 
 export const backupCommand: CommandSpec = {
   name: 'backup',
-  summary: 'Create, list and verify backups of etcd',
+  summary: 'Create, list, verify and drill backups of etcd',
   examples: [],
   commands: [
     {
@@ -94,6 +94,25 @@ export const backupCommand: CommandSpec = {
       arguments: [{ name: '<FILE>', description: 'the backup', values: 'files' }],
       examples: [{ says: 'The copy on another disk', line: 'keelson backup verify /mnt/nas/lab-Mon-06.backup' }],
       load: async () => (await import('../commands/backup.ts')).backupVerify,
+    },
+    {
+      name: 'drill',
+      summary: 'Restore a backup in isolation, and read every object in it',
+      details:
+        'Fetches the backup from each of its targets, and restores it on one control plane with the programs of a real restore. A temporary API server then lists every kind, and decrypts every Secret. The live cluster is unchanged. The vault records the result for keelson production and keelson status. Exit code 3 means that something could not be read. For an etcd without Kubernetes, the drill restores the data and counts its keys.',
+      arguments: [
+        {
+          name: '[BACKUP]',
+          description: 'a file, a name from keelson backup list, or latest (default: latest)',
+          values: 'files',
+        },
+      ],
+      examples: [
+        { says: 'The newest scheduled backup', line: 'keelson backup drill' },
+        { says: 'A file on this computer', line: 'keelson backup drill lab-202612211800.backup' },
+        { says: 'What could not be read', line: `keelson backup drill -o json | jq '.unread'` },
+      ],
+      load: async () => (await import('../commands/backup-drill.ts')).backupDrill,
     },
     {
       name: 'open',

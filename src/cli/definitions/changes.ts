@@ -79,8 +79,11 @@ export const prepareCommand: CommandSpec = {
   name: 'prepare',
   summary: 'Bring the binaries and images of an upgrade to the machines, and restart nothing',
   details:
-    'Run it days before a maintenance window, after you have written the new version into cluster.yaml. Each node gets the new binaries next to its current ones, and the new images. The new components then try your settings, and the plan warns about whatever would stop the upgrade. Workers that are down and machines without disk space are left out. keelson apply makes the upgrade later, and runs all checks again. When it is interrupted, the same command resumes.',
-  options: [{ flags: '--dry-run', description: 'show what the machines would get; change nothing' }],
+    'Run it days before a maintenance window, after you have written the new version into cluster.yaml. Each node gets the new binaries next to its current ones, and the new images. The new components then try your settings, and the plan warns about whatever would stop the upgrade. At the end, keelson rehearses the upgrade: the new etcd and API server read a fresh backup in isolation, as in keelson backup drill. Exit code 3 means that they could not read all of it. Workers that are down and machines without disk space are left out. keelson apply makes the upgrade later, and runs all checks again. When it is interrupted, the same command resumes.',
+  options: [
+    { flags: '--dry-run', description: 'show what the machines would get; change nothing' },
+    { flags: '--skip-rehearsal', description: 'do not let the new version read a copy of the cluster’s data' },
+  ],
   examples: [
     { says: 'Before the maintenance window', line: 'keelson prepare' },
     { says: 'What the machines still lack', line: 'keelson prepare --dry-run' },

@@ -26,9 +26,15 @@ export const backupCodes = {
   },
   'backup.unserved': {
     exit: 1,
-    when: 'keelson backup kubectl or keelson backup export cannot run a temporary etcd and API server for the backup on a control plane. The live cluster is unchanged.',
+    when: 'keelson backup drill, keelson backup kubectl or keelson backup export cannot run a temporary etcd and API server for the backup on a control plane. The live cluster is unchanged.',
     action:
       'Give one control plane what the message names, such as memory, disk space or an image. Then run the same command again; -v shows the log of a server that has failed.',
+  },
+  'backup.drill-failed': {
+    exit: 3,
+    when: 'The last keelson backup drill could not fetch, restore or read all of its backup. keelson status warns of it until a drill passes.',
+    action:
+      'Run keelson backup drill -v with that backup to see all that it cannot read. Repair the cause, make a new backup, and drill that one.',
   },
   'backup.unseen': {
     exit: 5,

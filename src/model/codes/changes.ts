@@ -203,6 +203,12 @@ export const changeCodes = {
     action:
       'Update the clients to a newer version of this API. To find read-only clients, search the audit log of the API servers for the annotation k8s.io/removed-release.',
   },
+  'upgrade.unrehearsed': {
+    exit: 0,
+    when: 'keelson prepare could not rehearse the upgrade with a copy of the cluster’s data, for example because no control plane has the memory for it. This does not block the upgrade.',
+    action:
+      'Give one control plane what the message names, and run keelson prepare again. Or upgrade without a rehearsal.',
+  },
   'upgrade.etcd': {
     exit: 5,
     when: 'The etcd version in spec.etcd.imageTag is too old for the new Kubernetes version. Or the etcd members cannot change from their current version to the required one. Or a member would join or leave before all members are ready for the new minor version.',

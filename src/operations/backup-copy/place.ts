@@ -1,3 +1,4 @@
+import type { Bundle } from '../../desired/bundle.ts';
 import { DEFAULT_CRI_SOCKET } from '../../desired/desire.ts';
 import { fullName } from '../../desired/images.ts';
 import { nodesOf } from '../../desired/nodes.ts';
@@ -8,6 +9,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
 import { restoreToolOf } from '../../model/restore-tool.ts';
 import { plainText } from '../../model/text.ts';
+import { isSameMinor } from '../../model/version.ts';
 import { runRead } from '../../ports/answer.ts';
 import { beginCopy } from '../../ports/commands/backup-copy/backup-copy.ts';
 import { readFiles } from '../../ports/commands/files/files.ts';
@@ -16,13 +18,30 @@ import { imageName } from '../../state/software/bundle-images.ts';
 import type { BackupContents } from '../backup/verify.ts';
 import type { Context } from '../open/context.ts';
 
-/** The control plane that serves a copy. */
+/** The machine that serves a copy. */
 export interface Place {
   machine: ConnectedMachine;
   /** The manifest of its live API server. */
+  live: string;
+  /** The manifest from which the copy's API server takes its image and settings. */
   manifest: string;
+  images: readonly string[];
   /** The name of etcd's image, if the machine does not have it. */
   lacks: string | null;
+}
+
+/** The etcd and API server of another Kubernetes version. */
+export interface Programs {
+  /** Returns the manifests that a machine will have; each is empty if the machine does not run that component. */
+  manifests: (on: HostId) => Promise<{ server: string; etcd: string }>;
+  /** The bundle of that version, if it is not the bundle of cluster.yaml. */
+  bundle: Bundle | undefined;
+}
+
+/** A drill restores as a real restore does, and raises the revision by `bump`. */
+export interface AsDrill {
+  bump: number;
+  next?: Programs;
 }
 
 export function controlPlanesOf({ config }: Context): readonly HostId[] {
@@ -33,53 +52,79 @@ export function controlPlanesOf({ config }: Context): readonly HostId[] {
   });
 }
 
-/** Begins a copy in `folder` on the first control plane that answers, and has enough memory and disk space. */
+function membersOf({ config }: Context): readonly HostId[] {
+  return config.spec.hosts.filter(({ roles }) => roles.includes('etcd')).map(({ name }) => hostId(name));
+}
+
+/** Begins a copy in `folder` on the first control plane that answers, and has enough memory and disk space. A copy of etcd alone begins on a member's machine. */
 export async function takePlace(
   context: Context,
   folder: string,
-  { databaseBytes, etcdVersion }: Pick<BackupContents, 'databaseBytes' | 'etcdVersion'>,
-  signal: AbortSignal,
+  backup: BackupContents,
+  { drill, etcdOnly, signal }: { drill?: AsDrill; etcdOnly: boolean; signal: AbortSignal },
 ): Promise<Place> {
   const socket = socketPath(context.config.spec.runtime.criSocket ?? DEFAULT_CRI_SOCKET);
+  const next = drill?.next;
   const attempt = async (machine: ConnectedMachine): Promise<Place | string> => {
-    const manifest = await firstOf(machine, [paths.apiServerManifest, paths.heldApiServer], signal);
-    const serverImage = manifestImage(manifest);
-    if (serverImage === null) return `it has no ${paths.apiServerManifest}`;
-    const etcdImage = await etcdImageFor(context, machine.id, signal);
+    const live = await firstOf(machine, [paths.apiServerManifest, paths.heldApiServer], signal);
+    if (!etcdOnly && manifestImage(live) === null) return `it has no ${paths.apiServerManifest}`;
+    const coming = await next?.manifests(machine.id);
+    const manifest = coming?.server ?? live;
+    const serverImage = etcdOnly ? null : fullName(manifestImage(manifest) ?? '');
+    const etcdImage = manifestImage(coming?.etcd ?? '') ?? (await etcdImageFor(context, machine.id, next, signal));
     if (etcdImage === null) return `no etcd member that answers has ${paths.manifest}, which names etcd’s image`;
+    if (drill !== undefined && next === undefined) refuseOtherEtcd(backup, etcdImage);
     // A further image has etcd too, so it serves the whole copy.
-    const tool = restoreToolOf(etcdImage, etcdVersion);
+    const tool = restoreToolOf(etcdImage, backup.etcdVersion);
     const etcd = { ...tool, image: fullName(tool.image) };
     const begun = await machine.runUnfenced(
-      beginCopy(folder, { socket, etcd, serverImage: fullName(serverImage) }, databaseBytes),
+      beginCopy(folder, { socket, etcd, serverImage }, backup.databaseBytes, drill?.bump),
       signal,
     );
     if (begun.exitCode !== 0) return plainText(begun.stderr);
-    return { machine, manifest, lacks: begun.stdout.includes('lacks-etcd') ? etcd.image : null };
+    const images = [etcd.image, ...(serverImage === null ? [] : [serverImage])];
+    return { machine, live, manifest, images, lacks: begun.stdout.includes('lacks-etcd') ? etcd.image : null };
   };
   const reasons: string[] = [];
-  for (const host of controlPlanesOf(context)) {
+  for (const host of etcdOnly ? membersOf(context) : controlPlanesOf(context)) {
     const found = await attempt(context.machines.get(host)).catch((error: unknown) => {
-      if (error instanceof KeelsonError && ['host.unreachable', 'host.timeout'].includes(error.code))
+      if (error instanceof KeelsonError && ['host.unreachable', 'host.timeout', 'kubeadm.refuses'].includes(error.code))
         return error.message;
       throw error;
     });
     if (typeof found !== 'string') return found;
     reasons.push(`${host}: ${found}`);
   }
-  throw new KeelsonError('backup.unserved', `no control plane can serve the backup. ${reasons.join('; ')}`);
+  const none = etcdOnly ? 'no machine' : 'no control plane';
+  throw new KeelsonError('backup.unserved', `${none} can serve the backup. ${reasons.join('; ')}`);
+}
+
+/** A real restore refuses data of another minor version of etcd, so a drill must not pass with it. */
+function refuseOtherEtcd({ etcdVersion, kubernetesVersion }: BackupContents, image: string): void {
+  const present = /:(v?\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1];
+  if (present === undefined || isSameMinor(present, etcdVersion)) return;
+  const message = `the backup is from etcd ${etcdVersion}, but the machines run ${present}: a restore needs machines with Kubernetes ${kubernetesVersion}`;
+  const action =
+    'Drill a backup from after the upgrade: keelson backup create makes one. keelson backup kubectl can still read this one.';
+  throw new KeelsonError('backup.version', message, { action });
 }
 
 /** Returns the image of the control plane's own etcd member, or else of an external one, or else of the bundle. */
-async function etcdImageFor({ config, machines, subject }: Context, on: HostId, signal: AbortSignal) {
-  const members = config.spec.hosts.filter(({ roles }) => roles.includes('etcd')).map(({ name }) => hostId(name));
-  for (const host of [on, ...members]) {
-    const image = manifestImage(await firstOf(machines.get(host), [paths.manifest], signal).catch(() => ''));
+async function etcdImageFor(context: Context, on: HostId, next: Programs | undefined, signal: AbortSignal) {
+  const { machines } = context;
+  for (const host of [...(next === undefined ? [on] : []), ...membersOf(context)]) {
+    const manifest =
+      next?.manifests(host).then(({ etcd }) => etcd) ?? firstOf(machines.get(host), [paths.manifest], signal);
+    const image = manifestImage(await manifest.catch(() => ''));
     signal.throwIfAborted();
     if (image !== null) return image;
   }
-  const images = subject.software.source === 'bundle' ? subject.software.bundle.manifest.images : [];
+  const images = (next?.bundle ?? bundleOf(context))?.manifest.images ?? [];
   return images.find(({ name }) => imageName(name) === 'etcd')?.name ?? null;
+}
+
+export function bundleOf({ subject: { software } }: Context): Bundle | undefined {
+  return software.source === 'bundle' ? software.bundle : undefined;
 }
 
 async function firstOf({ read }: ConnectedMachine, files: readonly string[], signal: AbortSignal): Promise<string> {

@@ -6,15 +6,18 @@ import { paths } from '../../desired/paths.ts';
 import { parseTexts } from '../../facts/files.ts';
 import { type CopyClient, openCopyClient } from '../../kube/copy-client.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
+import { parseJson } from '../../model/fields.ts';
+import type { HostId } from '../../model/ids.ts';
 import { plainText, size } from '../../model/text.ts';
 import { copyState, endCopy, putInCopy } from '../../ports/commands/backup-copy/backup-copy.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import { manifestCommand } from '../../render/manifest.ts';
 import { type BackupContents, verifyBackup } from '../backup/verify.ts';
 import type { Context } from '../open/context.ts';
-import { keysFor } from './keys.ts';
-import { type Place, takePlace } from './place.ts';
+import { type CopyEncryption, keysFor } from './keys.ts';
+import { type AsDrill, bundleOf, type Place, takePlace } from './place.ts';
 import { serverFiles } from './server-files.ts';
+import { mapAt } from './stored.ts';
 
 const POLL_MS = 500;
 const ALIVE_MS = 5_000;
@@ -26,6 +29,9 @@ const SERVER_MS = 300_000;
 export interface CopyRequest {
   /** The path of a backup. */
   file: string;
+  /** Its content, if the caller has verified it. */
+  verified?: BackupContents;
+  drill?: AsDrill;
   note: (text: string) => void;
   signal: AbortSignal;
 }
@@ -36,30 +42,79 @@ interface Copy extends CopyRequest {
   folder: string;
 }
 
+/** A copy whose etcd answers. */
+export interface Serving {
+  host: HostId;
+  images: readonly string[];
+  /** The number of keys in etcd. Only a drill counts them. */
+  keys: number;
+}
+
+/** A program of the copy has refused the backup's data. Other failures, such as a lack of memory, say nothing about the backup. */
+export class Broken extends KeelsonError {}
+
 /** Serves a backup read-only from a temporary etcd and API server on one control plane, for as long as `use` takes. Its signal is aborted if the copy fails. */
-export async function withCopy<T>(
+export function withCopy<T>(
   context: Context,
   request: CopyRequest,
-  use: (client: CopyClient, signal: AbortSignal) => Promise<T>,
+  use: (client: CopyClient, signal: AbortSignal, serving: Serving & { encryption: CopyEncryption }) => Promise<T>,
 ): Promise<T> {
-  const backup = await verifyBackup(request.file, context.identityFile);
+  return withEtcd(context, request, false, async (copy, state) => {
+    const { file, place, signal } = copy;
+    const encryption = await keysFor(context, { file, note: state.get('note') ?? '' }, place, signal);
+    refuseAllInKms(encryption);
+    using client = await startServer(copy, encryption);
+    await until(copy, 'the API server is not ready', SERVER_MS, () => client.isReady(signal), Broken);
+    try {
+      return await use(client, signal, { ...servingOf(copy, state), encryption });
+    } finally {
+      // kubectl's watch ends without an error when the server dies, and the machine reports the reason a moment later.
+      await until(copy, 'the API server does not answer again', SERVER_MS, () => client.isReady(signal));
+    }
+  });
+}
+
+/** Like {@link withCopy}, for an etcd without Kubernetes. */
+export function withEtcdCopy<T>(
+  context: Context,
+  request: CopyRequest,
+  use: (serving: Serving) => Promise<T>,
+): Promise<T> {
+  return withEtcd(context, request, true, (copy, state) => use(servingOf(copy, state)));
+}
+
+function servingOf({ place: { machine, images } }: Copy, state: State): Serving {
+  return { host: machine.id, images, keys: Number(mapAt(parseJson(state.get('keys') ?? '')).count ?? 0) };
+}
+
+/** An API server that cannot read namespaces and Services never becomes ready. */
+function refuseAllInKms({ kms }: CopyEncryption): void {
+  const all = kms.find((one) => ['*.*', '*.', 'namespaces', 'services'].includes(one));
+  if (all === undefined) return;
+  const message = `a KMS provider encrypts ${all}, and its plug-in does not run in the copy of the backup`;
+  throw new KeelsonError('backup.unserved', message, {
+    action: 'Restore the backup on spare machines that have the plug-in.',
+  });
+}
+
+async function withEtcd<T>(
+  context: Context,
+  request: CopyRequest,
+  etcdOnly: boolean,
+  use: (copy: Copy, state: State) => Promise<T>,
+): Promise<T> {
+  const backup = request.verified ?? (await verifyBackup(request.file, context.identityFile));
   await refuseForeign(context, backup);
   const folder = `${paths.stateDirectory}/copy-${randomBytes(4).toString('hex')}`;
-  const place = await takePlace(context, folder, backup, request.signal);
+  const place = await takePlace(context, folder, backup, { ...request, etcdOnly });
   const over = new AbortController();
   const signal = AbortSignal.any([request.signal, over.signal]);
   const copy: Copy = { ...request, signal, context, place, folder };
   keepAlive(copy).catch((error: unknown) => over.abort(error));
   try {
     await sendData(copy, backup);
-    using client = await startServer(copy);
-    await until(copy, 'the API server is not ready', SERVER_MS, () => client.isReady(signal));
-    try {
-      return await use(client, signal);
-    } finally {
-      // kubectl's watch ends without an error when the server dies, and the machine reports the reason a moment later.
-      await until(copy, 'the API server does not answer again', SERVER_MS, () => client.isReady(signal));
-    }
+    request.note(`starting a temporary etcd${etcdOnly ? '' : ' and API server'} on ${place.machine.id}`);
+    return await use(copy, await until(copy, 'etcd does not answer', ETCD_MS, (state) => state.has('note')));
   } catch (error) {
     // A broken connection says less than the reason why the server has ended.
     signal.throwIfAborted();
@@ -88,8 +143,7 @@ async function sendData(
   { createdAt, databaseBytes: sizeBytes, databaseSha256: sha256 }: BackupContents,
 ): Promise<void> {
   const { context, place, note, file } = copy;
-  const { software } = context.subject;
-  const bundle = software.source === 'bundle' ? software.bundle : undefined;
+  const bundle = copy.drill?.next?.bundle ?? bundleOf(context);
   const image = bundle?.manifest.images.find(({ name }) => name === place.lacks);
   if (place.lacks !== null) note(`${place.machine.id} gets the image ${place.lacks} for the time of this command`);
   if (bundle !== undefined && image !== undefined)
@@ -120,14 +174,11 @@ async function send(
   outputOf(copy, await copy.place.machine.runUnfenced(putInCopy(copy.folder, name, file), copy.signal, input));
 }
 
-async function startServer(copy: Copy): Promise<CopyClient> {
-  const { context, place, folder, file, signal } = copy;
+async function startServer(copy: Copy, { configuration }: CopyEncryption): Promise<CopyClient> {
+  const { place, folder, signal } = copy;
   const { machine, manifest } = place;
-  copy.note(`starting a temporary etcd and API server on ${machine.id}`);
-  const note = (await until(copy, 'etcd does not answer', ETCD_MS, (state) => state.has('note'))).get('note') ?? '';
   const token = randomBytes(32).toString('hex');
-  const encryption = await keysFor(context, { file, note }, place, signal);
-  for (const [name, content] of serverFiles(manifestCommand(manifest), token, encryption))
+  for (const [name, content] of serverFiles(manifestCommand(manifest), token, configuration))
     outputOf(copy, await machine.runUnfenced(putInCopy(folder, name, content), signal));
   const state = await until(copy, 'the API server does not start', SERVER_MS, (now) => now.has('port'));
   const dial = () => machine.dial('127.0.0.1', Number(state.get('port')), signal);
@@ -136,13 +187,19 @@ async function startServer(copy: Copy): Promise<CopyClient> {
 
 type State = ReadonlyMap<string, string>;
 
-async function until(copy: Copy, late: string, ms: number, holds: (state: State) => boolean | Promise<boolean>) {
+async function until(
+  copy: Copy,
+  late: string,
+  ms: number,
+  holds: (state: State) => boolean | Promise<boolean>,
+  kind = KeelsonError,
+) {
   const { clock } = copy.context.ports;
   for (const end = clock.monotonicMs() + ms; clock.monotonicMs() < end; await clock.sleep(POLL_MS, copy.signal)) {
     const state = await stateOf(copy);
     if (await holds(state)) return state;
   }
-  throw failure(copy, `${late} within ${ms / 60_000} minutes`);
+  throw failure(copy, `${late} within ${ms / 60_000} minutes`, kind);
 }
 
 async function keepAlive(copy: Copy): Promise<never> {
@@ -156,7 +213,7 @@ async function keepAlive(copy: Copy): Promise<never> {
 async function stateOf(copy: Copy): Promise<State> {
   const state = parseTexts(outputOf(copy, await copy.place.machine.runUnfenced(copyState(copy.folder), copy.signal)));
   const failed = state.get('failed');
-  if (failed !== undefined) throw failure(copy, failed);
+  if (failed !== undefined) throw failure(copy, failed, state.has('broken') ? Broken : KeelsonError);
   return state;
 }
 
@@ -165,9 +222,9 @@ function outputOf(copy: Copy, { exitCode, stdout, stderr }: CommandResult): stri
   return stdout;
 }
 
-function failure({ place: { machine } }: Copy, text: string): KeelsonError {
+function failure({ place: { machine } }: Copy, text: string, kind = KeelsonError): KeelsonError {
   const [why = '', ...log] = text.trim().split('\n');
-  return new KeelsonError('backup.unserved', `the copy of the backup on ${machine.id} failed: ${plainText(why)}`, {
+  return new kind('backup.unserved', `the copy of the backup on ${machine.id} failed: ${plainText(why)}`, {
     host: machine.id,
     ...(log.length === 0 ? {} : { output: plainText(log.join('\n')) }),
   });

@@ -5,7 +5,7 @@ import { Secret } from '../../model/secret.ts';
 
 /** These flags of the live API server decide which objects it finds and serves. The copy takes no others, so it knows none of the cluster's credentials. */
 const INHERITED =
-  /^--(?:service-cluster-ip-range|service-node-port-range|feature-gates|runtime-config|emulated-version|etcd-prefix)=/;
+  /^--(?:service-cluster-ip-range|service-node-port-range|feature-gates|runtime-config|emulated-version|(?:runtime-config-)?emulation-forward-compatible|etcd-prefix)=/;
 const USER = 'read-only-backup';
 
 /** Returns the files of the copy's API server by name, in the order in which they must be sent. */
@@ -46,20 +46,38 @@ export function serverFiles(live: readonly string[], token: string, encryption: 
 
 const Configuration = z.object({
   kind: z.literal('EncryptionConfiguration'),
-  resources: z.array(z.object({ providers: z.array(z.record(z.string(), z.unknown())) })),
+  resources: z.array(
+    z.object({ resources: z.array(z.string()).catch([]), providers: z.array(z.record(z.string(), z.unknown())) }),
+  ),
 });
+
+function entriesIn(files: readonly string[]) {
+  return files
+    .filter((text) => text.includes('EncryptionConfiguration'))
+    .flatMap((text) => Configuration.safeParse(parseDocument(text).toJS()).data?.resources ?? []);
+}
+
+/** Returns the providers with keys of each EncryptionConfiguration among `files`, as JSON. */
+export function providersIn(files: readonly string[]): readonly string[] {
+  return entriesIn(files)
+    .flatMap(({ providers }) => providers)
+    .filter((provider) => ['aescbc', 'aesgcm', 'secretbox'].some((kind) => kind in provider))
+    .map((provider) => JSON.stringify(provider));
+}
+
+/** Returns the resources for which an EncryptionConfiguration among `files` has a KMS provider. */
+export function kmsResourcesIn(files: readonly string[]): readonly string[] {
+  return entriesIn(files).flatMap(({ resources, providers }) =>
+    providers.some((one) => 'kms' in one) ? resources : [],
+  );
+}
 
 /**
  * Returns an EncryptionConfiguration that reads every resource as plain text, with keelson's `keys`, and with the keys of each EncryptionConfiguration among
  * `files`. KMS providers are left out, because their plug-ins are outside the copy.
  */
 export function readingWith(keys: ReadonlyMap<string, Secret>, files: readonly string[]): Secret {
-  const own = files
-    .filter((text) => text.includes('EncryptionConfiguration'))
-    .flatMap((text) => Configuration.safeParse(parseDocument(text).toJS()).data?.resources ?? [])
-    .flatMap(({ providers }) => providers)
-    .filter((provider) => ['aescbc', 'aesgcm', 'secretbox'].some((kind) => kind in provider))
-    .map((provider) => `      - ${JSON.stringify(provider)}\n`);
+  const own = providersIn(files).map((provider) => `      - ${provider}\n`);
   return Secret.join([
     'apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\n',
     'resources:\n  - resources: ["*.*"]\n    providers:\n      - identity: {}\n',

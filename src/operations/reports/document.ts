@@ -6,6 +6,7 @@ export const documentKinds = [
   'Audit',
   'Backup',
   'BackupAccess',
+  'BackupDrill',
   'BackupExport',
   'BackupFiles',
   'BackupList',

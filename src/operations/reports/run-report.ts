@@ -2,6 +2,7 @@ import type { ErrorJson } from '../../model/errors.ts';
 import type { EventStep, RunEvent, RunProcess } from '../../model/events.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId, RunId, StepId } from '../../model/ids.ts';
+import type { Rehearsal } from '../drill/report.ts';
 import type { ProbeReport } from './probe-report.ts';
 
 export interface StepReport {
@@ -46,6 +47,8 @@ export interface RunReport {
   earlier?: readonly Omit<RunReport, 'earlier' | 'writes'>[];
   /** Present if the command's final wait has not seen a healthy cluster: says what is left. This field is not stored in the journal. */
   unhealthy?: readonly Finding[];
+  /** The rehearsal of the upgrade, with which `prepare` ends. This field is not stored in the journal. */
+  rehearsal?: Rehearsal;
   error?: ErrorJson;
   /** Set if lines of the journal are missing or damaged. The report may then be incomplete. */
   damaged?: true;

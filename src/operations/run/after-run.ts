@@ -1,6 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Intent } from '../../plan/types.ts';
+import { versionToRehearse } from '../../plan/workflows/prepare.ts';
 import type { OperationDeps } from '../deps.ts';
 import { isAfterTheft } from '../findings/before-run.ts';
 import { mustBeHeldOnce } from '../findings/virtual-ip-unique.ts';
@@ -14,7 +15,7 @@ export function testsAfterRun(
   context: Context,
   deps: OperationDeps,
   { view, intent, isWhole }: { view: View; intent: Intent; isWhole: () => boolean },
-): Pick<Planned, 'verify' | 'testPods' | 'awaitHealthy'> {
+): Pick<Planned, 'verify' | 'testPods' | 'awaitHealthy' | 'rehearse'> {
   const isApply = intent.kind === 'apply';
   const changesIn = (report: RunReport) =>
     [...(report.earlier ?? []), report].flatMap(({ steps }) => steps).filter(({ state }) => state === 'changed');
@@ -22,6 +23,10 @@ export function testsAfterRun(
   const isNeeded = (report: RunReport): boolean =>
     isApply || (intent.kind !== 'revoke' && changesIn(report).some(safeguards.podTest));
   return {
+    rehearse: async (note, signal) => {
+      const version = intent.kind === 'prepare' ? versionToRehearse(view) : null;
+      return version === null ? null : deps.rehearse(context, view, version, { note, signal });
+    },
     verify: async (signal) => {
       if (isApply) await mustBeHeldOnce(view, context.ports, signal);
     },

@@ -41,6 +41,8 @@ export interface Command {
   more?: (plan: Plan) => boolean;
   /** Called after each successful run. */
   ran?: (planned: Runnable) => void;
+  /** Called after the tests. Returns the command's report with whatever it adds. */
+  last?: (report: RunReport, planned: Runnable, signal: AbortSignal) => Promise<RunReport>;
 }
 
 export interface CommandRequest extends Tells {
@@ -66,7 +68,8 @@ export async function runCommand(target: Target, command: Command, request: Comm
   const isHeld = request.reportsLast === true && !isPart;
   const end = async (report: RunReport, planned: Runnable): Promise<RunReport> => {
     unreported = isHeld ? report : null;
-    const whole = await tested(report, planned, job);
+    const proven = await tested(report, planned, job);
+    const whole = (await command.last?.(proven, planned, job.signal)) ?? proven;
     if (isHeld) unreported = whole;
     if (command.needsAll === true) refuseLeftOut(planned.leftOut?.() ?? []);
     return whole;

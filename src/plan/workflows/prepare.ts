@@ -4,8 +4,10 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { compareVersions } from '../../model/version.ts';
 import { isKnown } from '../../state/last-applied.ts';
 import { isContainerdDown } from '../../state/software/bundle-runtime.ts';
+import { isDowngrade, versionChangeOf } from '../../state/software/upgrade.ts';
 import { changeOn } from '../../state/software/workers-behind.ts';
 import { hopParams } from '../../steps/upgrade/hop.ts';
 import { upgradePrepared, upgradeStaged } from '../../steps/upgrade/upgrade-prepared.ts';
@@ -36,6 +38,15 @@ export function prepareCandidates(view: View, { held = [] }: IntentOf<'prepare'>
         writeComponentFiles(view, on, imported(on), add),
       );
   return found;
+}
+
+/** Returns the version to which the control planes are upgraded next; null if there is none. In an upgrade across several minor versions, that is the first. */
+export function versionToRehearse(view: View): string | null {
+  const hops = prepareCandidates(view, { kind: 'prepare' })
+    .filter(({ kind, on }) => kind === upgradeStaged.kind && view.desired.controlPlanes.has(on))
+    .map(({ params }) => hopParams(params));
+  const [first] = hops.toSorted((a, b) => compareVersions(a.to, b.to));
+  return first === undefined || isDowngrade(first) || versionChangeOf(view) === null ? null : first.to;
 }
 
 export function prepareWarnings(view: View): readonly Finding[] {

@@ -12,7 +12,7 @@ import { runRead } from '../../ports/answer.ts';
 import { etcdManifest } from '../../ports/commands/etcd/etcd.ts';
 import { componentManifests } from '../../ports/commands/kubeadm/components.ts';
 import { withProgramsOf } from '../../ports/commands/upgrade/other-version.ts';
-import type { StepContext } from '../../ports/step-context.ts';
+import type { ReadHost } from '../../ports/host.ts';
 import { manifestCommand, manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { withoutOmitted } from '../../render/omitted-flags.ts';
 import { factOf } from '../../state/fact.ts';
@@ -30,7 +30,12 @@ export interface NewManifests {
 }
 
 /** Generates the machine's manifests from cluster.yaml, with the new version's kubeadm. */
-export async function newManifests(ctx: StepContext, view: View, on: HostId, version: string): Promise<NewManifests> {
+export async function newManifests(
+  ctx: { host: ReadHost; signal: AbortSignal },
+  view: View,
+  on: HostId,
+  version: string,
+): Promise<NewManifests> {
   const configs = manifestConfigsFor(view.desired, on, version);
   const made = { components: null, etcd: null } as { components: NewManifests['components']; etcd: string | null };
   const folder = folderOf(version);

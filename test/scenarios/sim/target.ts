@@ -48,6 +48,7 @@ const simulatedMeans: OperationDeps = {
   testAfterRun: async () => {},
   awaitHealthy: async () => [],
   saveBeforeUpgrade: async () => null,
+  rehearse: async () => null,
   saveBeforeRestore: async () => null,
   lastSaved: () => Promise.reject(new KeelsonError('restore.no-way-back', 'no earlier restore has saved anything')),
 };

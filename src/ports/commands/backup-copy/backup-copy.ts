@@ -10,14 +10,19 @@ function control(folder: string, words: readonly string[], options: CommandOptio
   return writeCommand('backup-copy', argv, { timeoutMs: 120_000, ...options });
 }
 
-/** Checks memory, disk space and images, and starts the unit that waits for the copy's files. Prints `lacks-etcd` if etcd's image is missing. */
+/**
+ * Checks memory, disk space and images, and starts the unit that waits for the copy's files. Prints `lacks-etcd` if etcd's image is missing. With a `bump` of
+ * the revision, the snapshot is restored as in a real restore, and its keys are counted.
+ */
 export function beginCopy(
   folder: string,
-  place: { socket: string; etcd: RestoreTool; serverImage: string },
+  place: { socket: string; etcd: RestoreTool; serverImage: string | null },
   databaseBytes: number,
+  bump = 0,
 ): WriteCommand {
   const { socket, etcd, serverImage } = place;
-  const words = ['begin', socket, etcd.image, serverImage, String(Math.ceil(databaseBytes / 2 ** 20)), etcd.program];
+  const mebibytes = String(Math.ceil(databaseBytes / 2 ** 20));
+  const words = ['begin', socket, etcd.image, serverImage ?? '-', mebibytes, etcd.program, String(bump)];
   return control(folder, words, { stdin: shellFile(import.meta.url, './serve.sh') });
 }
 
@@ -33,7 +38,7 @@ export function putInCopy(
   return control(folder, ['put', name, content.sha256], { timeoutMs });
 }
 
-/** Prints `NAME|BASE64` for those of `note`, `port`, `apiserver.crt` and `failed` that exist. A copy that is not asked for a minute removes itself. */
+/** Prints `NAME|BASE64` for those of `note`, `keys`, `port`, `apiserver.crt`, `failed` and `broken` that exist. A copy that is not asked for a minute removes itself. */
 export function copyState(folder: string): WriteCommand {
   return control(folder, ['state']);
 }

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Controls a temporary copy of a backup. The copy itself is the transient unit that runs serve.sh.
 # Arguments: the copy's directory, then one of
-#   begin SOCKET ETCD_IMAGE SERVER_IMAGE DATABASE_MIB TOOL   with serve.sh as input; prints `lacks-etcd` if that image is missing
+#   begin SOCKET ETCD_IMAGE SERVER_IMAGE DATABASE_MIB TOOL BUMP
+#                                                            with serve.sh as input; prints `lacks-etcd` if that image is missing; SERVER_IMAGE may be `-`
 #   put NAME SHA256                                          with the file as input
 #   state                                                    prints `NAME|BASE64` for each result so far, and keeps the copy alive
 #   end
@@ -40,7 +41,7 @@ begin() {
     [ ! -f "$other/serve" ] || systemctl is-active --quiet "keelson-${other##*/}" || sh "$other/serve" clear
   done
   images=$(ctr --connect-timeout 5s --address "$1" -n k8s.io images ls -q 2>/dev/null) || refuse 'containerd does not answer'
-  printf '%s\n' "$images" | grep -qxF -e "$3" || refuse "it lacks the image $3"
+  [ "$3" = - ] || printf '%s\n' "$images" | grep -qxF -e "$3" || refuse "it lacks the image $3"
   space=$((2 * $4 + 256))
   printf '%s\n' "$images" | grep -qxF -e "$2" || {
     echo lacks-etcd
@@ -48,7 +49,7 @@ begin() {
   }
   check_memory "$4"
   check_disk "$space"
-  mkdir -- "$folder" "$folder/data" && echo "$memory $1 $2 $3 $5" >"$folder/settings" && printf '%s\n' "$program" >"$folder/serve" &&
+  mkdir -- "$folder" "$folder/data" && echo "$memory $1 $2 $3 $5 $6" >"$folder/settings" && printf '%s\n' "$program" >"$folder/serve" &&
     systemd-run --quiet --collect --unit "$name" --description 'Temporary copy of a backup' -p After=containerd.service -p KillSignal=SIGKILL \
       -p "ExecStopPost=/bin/sh $folder/serve clear" --setenv "PATH=$PATH" /bin/sh "$folder/serve" run && return
   rm -rf -- "$folder"
@@ -61,7 +62,7 @@ case $verb in
   state)
     cd "$folder/data" 2>/dev/null || refuse 'the machine has removed it, after a reboot or a minute without contact to keelson'
     touch ../alive
-    for file in note port apiserver.crt failed; do
+    for file in note keys port apiserver.crt failed broken; do
       [ ! -f $file ] || echo "$file|$(base64 -w0 $file)"
     done
     ;;

@@ -4,12 +4,13 @@
 . ../lib/flush.sh
 . ../lib/proxy.sh
 . ../lib/pull-image.sh
+. ../lib/restore-snapshot.sh
 folder=${0%/*}
 data=$folder/data
 name=keelson-${folder##*/}
 at_boot=/etc/systemd/system/$name-clear.service
 wanted=/etc/systemd/system/multi-user.target.wants/$name-clear.service
-read -r memory socket etcd_image server_image tool <"$folder/settings"
+read -r memory socket etcd_image server_image tool bump <"$folder/settings"
 umask 077
 
 client() {
@@ -32,8 +33,10 @@ fail() {
   exit 1
 }
 
+# ended PART PROGRAM CODE. The file `broken` says that a program has refused the data, and that no lack of memory is to blame.
 ended() {
   [ "$3" != 137 ] || fail "$1" "$2 was killed, probably at its memory limit of $limit MiB"
+  [ "$1" = ask ] || [ -e "$data/failed" ] || : >"$data/broken"
   fail "$1" "$2 ended with exit code $3"
 }
 
@@ -62,10 +65,17 @@ ask_etcd() {
   contain ask 128 --with-ns "network:$network" "$etcd_image" "$name-ask" etcdctl --dial-timeout 10m --command-timeout 10m "$@"
 }
 
+# Only a drill raises the revision as a real restore does. Without that, objects can be read with an older etcdctl too.
+restore() {
+  set -- contain restore "$memory" "$etcd_image" "$name-restore"
+  snapshot=/copy/etcd.db new=/copy/etcd member=default url=http://localhost:2380 all=default=http://localhost:2380 cluster_token=$name
+  if [ "$bump" = 0 ]; then "$@" "$tool" snapshot restore "$snapshot" --data-dir "$new"; else restore_snapshot "$@"; fi
+}
+
 serve() {
   await "$data/etcd.db"
   get_image >"$folder/image.log" 2>&1 || fail image "the machine lacks the image $etcd_image, and cannot get it"
-  contain restore "$memory" "$etcd_image" "$name-restore" "$tool" snapshot restore /copy/etcd.db --data-dir /copy/etcd || ended restore "$tool" $?
+  restore || ended restore "$tool" $?
   rm -- "$data/etcd.db"
   {
     contain etcd $((memory / 4)) "$etcd_image" "$name-etcd" etcd --data-dir /copy/etcd --unsafe-no-fsync --quota-backend-bytes -1 --log-level error \
@@ -76,6 +86,8 @@ serve() {
   network=/proc/$(cat "$folder/etcd.pid")/ns/net
   # A backup of a full etcd has the alarm NOSPACE, with which no API server starts.
   ask_etcd alarm disarm && ask_etcd get keelson/encryption --print-value-only >"$folder/note" || ended ask etcdctl $?
+  # The answer counts all keys, whatever the limit is.
+  [ "$bump" = 0 ] || ask_etcd get '' --from-key --limit 1 --keys-only --write-out json >"$data/keys" || ended ask etcdctl $?
   mv -- "$folder/note" "$data/note"
 
   await "$data/arguments"

@@ -5,6 +5,7 @@
 . ../lib/flush.sh
 . ../lib/remove-tree.sh
 . ../lib/founding.sh
+. ../lib/restore-snapshot.sh
 socket=$1
 image=$2
 data=$3
@@ -27,10 +28,7 @@ else
 fi
 forget
 remove "$new"* || exit 1
-client run --rm --mount "$(mount_of "$data" rw)" --mount "$(mount_of "${snapshot%/*}" ro)" "$image" "$container" \
-  "$tool" snapshot restore "$snapshot" --data-dir "$new" --name "$member" --initial-cluster "$all" \
-  --initial-advertise-peer-urls "$url" --initial-cluster-token "$cluster_token" --bump-revision "$bump" --mark-compacted \
-  </dev/null >&2 || {
+restore_snapshot client run --rm --mount "$(mount_of "$data" rw)" --mount "$(mount_of "${snapshot%/*}" ro)" "$image" "$container" </dev/null >&2 || {
   code=$?
   forget
   remove "$new" "${snapshot%/*}"

@@ -1,0 +1,21 @@
+import type { View } from '../../facts/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { moment } from '../../model/text.ts';
+import type { DrillRecord } from '../../ports/drill.ts';
+import { sanitizedLine } from '../text.ts';
+import type { StatusInput } from './types.ts';
+
+/** Returns the vault's record of the last drill: null if there is none, and undefined if the vault cannot be read. */
+export function lastDrill({ facts: { vault } }: View): DrillRecord | null | undefined {
+  return vault.is === 'known' && vault.value.is === 'open' ? (vault.value.drill ?? null) : undefined;
+}
+
+export function failureText({ at, backup, failure }: DrillRecord): string {
+  return sanitizedLine(`the drill of ${backup} failed at ${moment(at)}: ${failure}`);
+}
+
+/** Warns of a failed drill until another one passes. */
+export function failedDrill({ view }: Pick<StatusInput, 'view'>): readonly Finding[] {
+  const drill = lastDrill(view);
+  return drill?.failure === undefined ? [] : [finding('backup.drill-failed', 'warning', failureText(drill))];
+}

@@ -1,0 +1,97 @@
+import { rm, statfs } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { backupTargets } from '../../desired/backup.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { plainText, size } from '../../model/text.ts';
+import { contentsOf } from '../backup/copies.ts';
+import { isNameOnTarget, listOf, newestIn } from '../backup/list.ts';
+import { isHere, type OpenTargets, openTargets } from '../backup/open-targets.ts';
+import { type BackupContents, verifyBackup } from '../backup/verify.ts';
+import type { Context, OpenOptions } from '../open/context.ts';
+import type { NotTested, Unread } from './report.ts';
+import { NEEDS_SPACE } from './scratch.ts';
+
+/** A verified backup on this computer, and what was found on the way. */
+export interface Fetched {
+  name: string;
+  /** null if no target has an intact copy. */
+  backup: BackupContents | null;
+  targets: readonly string[];
+  unread: readonly Unread[];
+  notTested: readonly NotTested[];
+}
+
+export function onThisComputer(backup: BackupContents): Fetched {
+  return { name: basename(backup.file), backup, targets: [], unread: [], notTested: [] };
+}
+
+interface Fetching {
+  /** A file, a name on the targets, or `latest`. */
+  named: string;
+  /** Receives the downloads. */
+  folder: string;
+  note: (text: string) => void;
+  signal: AbortSignal;
+}
+
+/** Verifies a file, or else the copy on each target: in an emergency, any of them may be the only one left. */
+export async function fetchForDrill(context: Context, options: OpenOptions, request: Fetching): Promise<Fetched> {
+  const { named, note, signal } = request;
+  const hasTargets = backupTargets(context.config).length > 0;
+  if (named === 'latest' && !hasTargets)
+    throw new KeelsonError('usage', 'latest is the newest scheduled backup, but cluster.yaml has no spec.backup', {
+      action: 'Name a backup’s file: keelson backup drill FILE. keelson backup create makes one.',
+    });
+  if (named !== 'latest' && !(hasTargets && isNameOnTarget(named) && !(await isHere(named)))) {
+    note(`verifying ${named}`);
+    return onThisComputer(await verifyBackup(named, context.identityFile));
+  }
+  const opened = await openTargets(options);
+  const list = await listOf(opened, signal);
+  const stored =
+    named === 'latest' ? newestIn(list) : [...list.backups, ...(list.odd ?? [])].find(({ name }) => name === named);
+  if (stored === undefined)
+    throw new KeelsonError('backup.unfetched', `no target that this computer can read has ${named}`, {
+      action: 'Use a name that keelson backup list shows, or latest.',
+    });
+  await mustHaveSpace(request.folder, stored.sizeBytes * Math.min(2, stored.targets.length));
+  const [targets, unread, notTested]: [string[], Unread[], NotTested[]] = [[], [], []];
+  let backup: BackupContents | null = null;
+  for (const [n, { label }] of opened.targets.entries()) {
+    if (!stored.targets.includes(label)) {
+      const unseen = list.unseen.find(({ target }) => target === label)?.why;
+      const why = unseen === undefined ? 'this backup is not there' : `this computer cannot read it: ${unseen}`;
+      notTested.push({ what: label, because: 'target', why: plainText(why) });
+      continue;
+    }
+    note(`fetching ${stored.name} from ${label} (${size(stored.sizeBytes)})`);
+    const file = join(request.folder, backup === null ? stored.name : 'further.backup');
+    const found = await fetchCopy(opened, stored.name, n, file, signal);
+    if (typeof found === 'string')
+      unread.push({ resource: 'backup', name: label, cause: 'copy', why: plainText(found) });
+    else {
+      targets.push(label);
+      backup ??= found;
+    }
+    if (backup?.file !== file) await rm(file, { force: true });
+  }
+  return { name: stored.name, backup, targets, unread, notTested };
+}
+
+/** Returns the verified copy of one target, or the reason why there is none. */
+async function fetchCopy(opened: OpenTargets, name: string, n: number, file: string, signal: AbortSignal) {
+  const { done, lines } = await opened.ask(['get', name, file, String(n + 1)], signal);
+  if (!done) return `the download failed: ${lines.map((line) => line.replace(/^\S+ ! /, '')).join('; ')}`;
+  const found = await contentsOf(file, opened.identityFile);
+  return found instanceof KeelsonError
+    ? found.message.replace(`${file} cannot be used`, 'its copy is damaged').replace(file, 'its copy')
+    : found;
+}
+
+/** A full disk of this computer must not count as a fault of the backup. */
+async function mustHaveSpace(folder: string, bytes: number): Promise<void> {
+  const { bavail, bsize } = await statfs(folder);
+  if (bavail * bsize >= bytes) return;
+  const message = `the drill needs ${size(bytes)} in ${folder}, which has ${size(bavail * bsize)}`;
+  throw new KeelsonError('backup.unwritten', message, { where: folder, action: NEEDS_SPACE });
+}
