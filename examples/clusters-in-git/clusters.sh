@@ -4,6 +4,7 @@
 #   clusters.sh plan [NAME...]    shows each plan, and saves it in plans/
 #   clusters.sh apply [NAME...]   runs the saved plans, and pushes the vaults to $BRANCH; $REMOVE names the machines that may leave
 #   clusters.sh drift [NAME...]   exits with 2 if a cluster differs from its files
+#   clusters.sh drill [NAME...]   drills the latest backups, and pushes the results to $BRANCH; exits with 3 if one fails
 #
 # Other exit codes are keelson's. An error in one cluster takes precedence over drift in another.
 set -u
@@ -32,6 +33,16 @@ apply() {
   drift "$name" "$config"
 }
 
+drill() {
+  # The newest vault has the newest keys.
+  git pull --quiet --rebase origin "$BRANCH" || return 1
+  keelson backup drill -f "$2"
+  drilled=$?
+  # A failed drill is pushed too, so that keelson status warns everybody.
+  push_vault "$1" || return 1
+  return "$drilled"
+}
+
 push_vault() {
   vault=clusters/$1/.keelson
   [ -d "$vault" ] || return 0
@@ -46,8 +57,8 @@ push_vault() {
 
 task=${1:-}
 case $task in
-  plan | apply | drift) shift ;;
-  *) echo 'usage: clusters.sh plan|apply|drift [NAME...]' >&2 && exit 1 ;;
+  plan | apply | drift | drill) shift ;;
+  *) echo 'usage: clusters.sh plan|apply|drift|drill [NAME...]' >&2 && exit 1 ;;
 esac
 : "${BRANCH:=main}"
 # Without this file, a first apply would make a new identity, which would be lost with the job.
@@ -67,6 +78,7 @@ for cluster; do
     plan) plan "$cluster" "$file" ;;
     apply) apply "$cluster" "$file" ;;
     drift) drift "$cluster" "$file" ;;
+    drill) drill "$cluster" "$file" ;;
   esac
   code=$?
   case $result/$code in

@@ -42,4 +42,19 @@ drift:
   resource_group: clusters
   script: [./clusters.sh drift]
   rules:
-    - if: $CI_PIPELINE_SOURCE == "schedule"
+    - if: $CI_PIPELINE_SOURCE == "schedule" && $TASK != "drill"
+
+# A second schedule, such as a weekly one, sets the variable TASK to drill. The runner also needs a route to the targets of backups.
+drill:
+  stage: plan
+  resource_group: clusters
+  variables:
+    GIT_AUTHOR_NAME: $GITLAB_USER_NAME
+    GIT_AUTHOR_EMAIL: $GITLAB_USER_EMAIL
+    GIT_COMMITTER_NAME: $GITLAB_USER_NAME
+    GIT_COMMITTER_EMAIL: $GITLAB_USER_EMAIL
+  script:
+    - git remote set-url origin "$PUSH_URL"
+    - ./clusters.sh drill $CLUSTERS
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule" && $TASK == "drill"

@@ -50,6 +50,11 @@ const server = createServer({ allowHalfOpen: true }, (connection) => {
 
 async function keelson(argv: readonly string[]) {
   const cluster = dirname(argv[argv.indexOf('-f') + 1] ?? '');
+  if (argv[1] === 'drill') {
+    // Simulated machines cannot serve a backup. This stands for a drill that fails in the first cluster only.
+    write(join(repository, cluster, '.keelson/lab/drill.json'), cluster);
+    return { code: cluster.endsWith('staging') ? 3 : 0, out: '', err: '' };
+  }
   const sim = sims.get(cluster) as SimCluster;
   current = sim.process();
   const ran = await meanwhile(sim, run(argv, { env }));
@@ -131,9 +136,10 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-it('the pipeline calls the three tasks of the script, which refuses to run without an identity', async () => {
+it('the pipeline calls the four tasks of the script, which refuses to run without an identity', async () => {
   const jobs = parse(readFileSync(join(example, 'gitlab-ci.yml'), 'utf8'));
-  for (const task of ['plan', 'apply', 'drift']) expect(jobs[task].script.at(-1)).toMatch(`./clusters.sh ${task}`);
+  for (const task of ['plan', 'apply', 'drift', 'drill'])
+    expect(jobs[task].script.at(-1)).toMatch(`./clusters.sh ${task}`);
   expect(await ends(1, 'apply', { KEELSON_IDENTITY_FILE: join(folder, 'none') })).toContain('must name the file');
 });
 
@@ -151,6 +157,12 @@ it('a merged change is drift until its saved plan is applied, and the vault is p
     'Record the vault of b-production [skip ci]\nRecord the vault of a-staging [skip ci]\n',
   );
   await ends(0, 'drift a-staging');
+});
+
+it('a failed drill fails the job, and the results of all clusters are pushed', async () => {
+  await ends(3, 'drill');
+  for (const name of ['a-staging', 'b-production'])
+    expect(git('-C', origin, 'show', `main:clusters/${name}/.keelson/lab/drill.json`)).toContain(name);
 });
 
 it('a plan is not applied after another change, and the next cluster is left alone', async () => {
