@@ -465,7 +465,7 @@ describe('damage', () => {
   it('is told from a newer version', async () => {
     const made = await filled();
     const text = readFileSync(file('inventory.json'), 'utf8');
-    writeFileSync(file('inventory.json'), text.replace('"version": 1', '"version": 3'));
+    writeFileSync(file('inventory.json'), text.replace('"version": 1', '"version": 4'));
     await expect(made.read()).rejects.toMatchObject({ code: 'vault.version' });
     writeFileSync(file('inventory.json'), text.replace('"version": 1', '"version": 0'));
     await expect(made.read()).rejects.toMatchObject({ code: 'vault.unreadable' });

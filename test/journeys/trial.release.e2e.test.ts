@@ -1,6 +1,6 @@
 import { existsSync, globSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
 import { olderKubernetesVersion as FROM } from '../../lab/bundle/versions.ts';
 import { kindsDone } from '../e2e/events.ts';
@@ -9,6 +9,7 @@ import { type ClusterYaml, hostsOf, type TestCluster } from '../e2e/harness.ts';
 import { configureForUse, putToUse, survives } from '../e2e/in-use/index.ts';
 import { kubectl } from '../e2e/nodes.ts';
 import { expectNewest, NEWEST as TO, wantNewest } from '../e2e/upgrade-cases.ts';
+import { drillCases } from './drill-cases.ts';
 import { journey } from './journey.ts';
 
 // Three control planes and a worker of the older version are in use, without a registry. They try the emergency and the upgrade before these are real.
@@ -35,18 +36,23 @@ journey(create, [
       await putToUse(cluster);
     },
   },
+  ...drillCases,
   {
     name: 'a trial is refused without its images, and with an alpha feature gate',
+    last: true,
     run: async (cluster) => {
-      const refusals = async () => (await cluster.document(5, ['plan'])).refusals.map(({ code }: ClusterYaml) => code);
+      const refusals = async (exitCode: number) =>
+        (await cluster.document(exitCode, ['plan'])).refusals.map(({ code }: ClusterYaml) => code);
+      onTestFinished(() => {
+        setTrial(cluster, undefined);
+        cluster.editConfig(({ spec }) => delete spec.controlPlane.scheduler);
+      });
       setTrial(cluster, TO);
-      expect(await refusals()).toContain('software.bundle');
+      expect(await refusals(1)).toContain('software.bundle');
       cluster.editConfig(({ spec }) => {
         spec.controlPlane.scheduler = { extraArgs: [{ name: 'feature-gates', value: 'AllAlpha=true' }] };
       });
-      expect(await refusals()).toContain('upgrade.setting');
-      cluster.editConfig(({ spec }) => delete spec.controlPlane.scheduler);
-      setTrial(cluster, undefined);
+      expect(await refusals(5)).toContain('upgrade.setting');
     },
   },
   {
@@ -80,6 +86,8 @@ journey(create, [
     run: async (cluster) => {
       await using ha = await watchHaCluster(cluster, 'finished', 400);
       await beginTrial(ha);
+      await cluster.keelsonEnds(0, ['backup', 'create', '--out', 'in-trial.backup']);
+      await cluster.keelsonEnds(0, ['backup', 'drill', 'in-trial.backup']);
       await wantNewest(cluster);
       await cluster.keelsonEnds(0, ['prepare', '--yes'], SLOW);
       await ha.measured('the upgrade', () => survives(cluster, () => cluster.keelsonEnds(0, APPLY, SLOW)));
