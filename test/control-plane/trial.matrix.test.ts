@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { request } from 'node:https';
 import { join } from 'node:path';
@@ -7,7 +8,7 @@ import { ensurePrograms } from '../../lab/bundle/index.ts';
 import { kubernetesRecipe } from '../../lab/bundle/kubernetes-recipe.ts';
 import { versionsOf } from '../../lab/bundle/versions.ts';
 import { staticPodComponents } from '../../src/desired/components.ts';
-import { minors } from '../../src/model/kubernetes/minors.ts';
+import { minors, nearestMinor } from '../../src/model/kubernetes/minors.ts';
 import { reveal } from '../../src/model/reveal.ts';
 import { minorOf } from '../../src/model/version.ts';
 import { type ControlPlane, useControlPlane } from './control-plane.ts';
@@ -36,14 +37,18 @@ describe.each(chosen)('a trial from %s to %s', async (from = '', to = '') => {
   const plane = await useControlPlane({ components: older });
   const emulation = `--emulated-version=1.${minorOf(from)}`;
 
-  it('serves and stores the older version’s API, can be rolled back with all writes, and can be finished', async () => {
+  it('serves the older version’s API, can be rolled back with all writes, and can be finished', async () => {
     const before = await apiOf(plane);
     await putToWork(plane, 'before');
     const kept = await workloadsIn(plane, before);
 
     await run(plane, newer, emulation);
     expect(await get(plane, '/version')).toMatchObject({ gitVersion: expect.stringContaining(`v1.${minorOf(to)}.`) });
-    expect(await apiOf(plane)).toEqual(before);
+    const during = await apiOf(plane);
+    expect([...during.keys()]).toEqual([...before.keys()]);
+    // The storage version may change: 1.36 stores a VolumeAttributesClass as v1, which 1.35 only serves.
+    const readable = [...before.values()].flatMap(({ stored, served }) => [stored, served]);
+    expect([...during].filter(([, { stored }]) => !readable.includes(stored))).toEqual([]);
     await putToWork(plane, 'trial');
     const written = await workloadsIn(plane, before);
     expect(written).toEqual(expect.arrayContaining([...kept]));
@@ -52,12 +57,9 @@ describe.each(chosen)('a trial from %s to %s', async (from = '', to = '') => {
     expect(await get(plane, '/version')).toMatchObject({ gitVersion: expect.stringContaining(`v1.${minorOf(from)}.`) });
     await putToWork(plane, 'rolled-back');
     const now = await workloadsIn(plane, before);
-    expect
-      .soft(
-        written.filter((object) => !now.includes(object)),
-        'lost or replaced',
-      )
-      .toEqual([]);
+    const mayGo =
+      nearestMinor(to).trialRollback === undefined ? [] : written.filter((one) => one.includes(' trial/db-0 '));
+    expect([...now, ...mayGo]).toEqual(expect.arrayContaining([...written]));
 
     await run(plane, newer, emulation);
     await run(plane, newer);
@@ -101,24 +103,27 @@ async function get({ port, ca, admin }: ControlPlane, path: string) {
   return JSON.parse(body);
 }
 
-/** Returns the path of each resource that can be listed, with the hash of the version in which etcd stores it. */
-async function apiOf(plane: ControlPlane): Promise<Record<string, string | undefined>> {
+/** The path of each resource that can be listed, with Kubernetes' hashes of two versions: that in which etcd stores it, and that of the path. */
+type Api = ReadonlyMap<string, { stored: string; served: string }>;
+
+async function apiOf(plane: ControlPlane): Promise<Api> {
   const { groups } = await get(plane, '/apis');
-  const versions = groups.flatMap(({ versions }: { versions: { groupVersion: string }[] }) => versions);
-  const found: Record<string, string | undefined> = {};
-  for (const path of [
-    '/api/v1',
-    ...versions.map(({ groupVersion }: { groupVersion: string }) => `/apis/${groupVersion}`),
-  ])
-    for (const { name, verbs, storageVersionHash } of (await get(plane, path)).resources)
-      if (verbs.includes('list') && name !== 'componentstatuses') found[`${path}/${name}`] = storageVersionHash;
+  const versions: { groupVersion: string }[] = groups.flatMap((group: { versions: unknown }) => group.versions);
+  const found = new Map();
+  for (const { groupVersion } of [{ groupVersion: '/v1' }, ...versions]) {
+    const path = groupVersion === '/v1' ? '/api/v1' : `/apis/${groupVersion}`;
+    for (const { name, kind, verbs, storageVersionHash: stored } of (await get(plane, path)).resources) {
+      const served = hash('sha256', `${groupVersion}/${kind}`, 'buffer').toString('base64', 0, 8);
+      if (verbs.includes('list') && name !== 'componentstatuses') found.set(`${path}/${name}`, { stored, served });
+    }
+  }
   return found;
 }
 
 /** Lists every resource, which fails if an object cannot be decoded. Returns the workloads' objects, which the test and the controllers have written. */
-async function workloadsIn(plane: ControlPlane, api: object): Promise<readonly string[]> {
+async function workloadsIn(plane: ControlPlane, api: Api): Promise<readonly string[]> {
   const found: string[] = [];
-  for (const path of Object.keys(api)) {
+  for (const path of api.keys()) {
     const { items } = await get(plane, path);
     if (/^\/apis\/(?:apps|policy)\/|\/pods$/.test(path))
       for (const { metadata } of items) found.push(`${path} ${metadata.namespace}/${metadata.name} ${metadata.uid}`);

@@ -194,7 +194,7 @@ export const changeCodes = {
   },
   'upgrade.setting': {
     exit: 5,
-    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version, or a feature gate that is locked to another value in that version. Or the cluster sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting. Or a trial meets a setting that emulation does not support, such as an alpha feature gate. keelson also uses this code for warnings: about kubelets whose configuration is missing values from their patches, and for Kubernetes’ urgent upgrade notes.',
+    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version, or a feature gate that is locked to another value in that version. Or the cluster sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting. Or a trial meets a setting that emulation does not support, such as an alpha feature gate. keelson also uses this code for warnings: about kubelets whose configuration is missing values from their patches, for Kubernetes’ urgent upgrade notes, and for a rollback of a trial that restarts pods.',
     action: 'Remove the setting that the message names. Then run the same command again.',
   },
   'upgrade.api': {

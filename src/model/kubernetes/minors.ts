@@ -24,6 +24,8 @@ export interface Minor extends MinorRecord {
   readonly advisedContainerd?: readonly string[];
   /** Set once its control plane has emulated the version before it, and that has then served the data again (test/control-plane/trial.matrix.test.ts). */
   readonly hasTrial?: true;
+  /** What the rollback of its trial does to workloads, if anything. */
+  readonly trialRollback?: string;
   /** The "Urgent Upgrade Notes" that keelson cannot check automatically. A note with `ifSet` concerns only a cluster.yaml whose JSON matches it. */
   readonly advice?: readonly { note: string; ifSet?: RegExp }[];
 }
@@ -33,7 +35,13 @@ export const minors: readonly [Minor, ...Minor[]] = [
   { ...v131, supportedUntil: '2025-11-11', advisedContainerd: ['1.6.34', '1.7.20', '2.0.0'] },
   { ...v132, supportedUntil: '2026-02-28', advisedContainerd: ['1.6.36', '1.7.24', '2.0.1'] },
   { ...v133, supportedUntil: '2026-06-28', advisedContainerd: ['1.6.36', '1.7.24', '2.0.4'] },
-  { ...v134, supportedUntil: '2026-10-27', hasTrial: true, advisedContainerd: ['1.6.39', '1.7.28', '2.0.6', '2.1.3'] },
+  {
+    ...v134,
+    supportedUntil: '2026-10-27',
+    hasTrial: true,
+    trialRollback: 'replaces the pods of StatefulSets that were created or changed during the trial',
+    advisedContainerd: ['1.6.39', '1.7.28', '2.0.6', '2.1.3'],
+  },
   {
     ...v135,
     supportedUntil: '2027-02-28',

@@ -36,6 +36,7 @@ import { awaitedOnWorkers } from '../refusals/upgrade/awaited-programs.ts';
 import { oldVault, outdatedCopy } from '../refusals/vault/old-vault.ts';
 import { settingWarnings } from '../setting-warnings.ts';
 import type { Stage } from '../stage.ts';
+import { trialRollbackWarnings } from '../trial-rollback.ts';
 import type { Intent, IntentOf } from '../types.ts';
 import { adoptCandidates } from './adopt.ts';
 import { applyCandidates } from './apply/index.ts';
@@ -86,6 +87,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       ...exclusionWarnings(view, intent),
       ...settingWarnings(view.desired.config, view.desired.files.patches),
       ...mistakeWarnings(view),
+      ...trialRollbackWarnings(view),
       ...unusedCas(view.desired, historyOf(view), 'warning'),
       ...justIssued(view),
       ...leftToOthers(view),

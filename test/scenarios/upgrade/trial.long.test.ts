@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { componentManifests, staticPodComponents } from '../../../src/desired/components.ts';
 import { hostId } from '../../../src/model/ids.ts';
+import { makePlan } from '../../../src/operations/run/run.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import { manifestCommand, manifestImage } from '../../../src/render/manifest.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
@@ -113,6 +114,22 @@ it.each([
   expect((await statusOf(sim, trying(plain()))).trial).toContain('has run on cp-0:');
   expect(await applyOnce(sim, next)).toBe('done');
   expect([...sim.check(), ...running(sim)]).toEqual(wanted);
+});
+
+it('only the rollback from 1.34 warns of StatefulSets', async () => {
+  const shape = { ...plain('packages', 'stacked-1+1'), version: 'v1.33.4' };
+  const sim = await runningCluster({ ...shape, trial: 'v1.34.3' }, 1);
+  const warns = async (next: Shape) => {
+    const { result } = await asked(sim, subjectOf(next), ({ subject, ports }, signal) =>
+      makePlan(subject, ports, { kind: 'apply' }, signal),
+    );
+    return result.warnings.some(({ message }) => message.includes('StatefulSets'));
+  };
+  expect(await warns(shape)).toBe(true);
+  expect([await warns({ ...shape, trial: 'v1.34.3' }), await warns({ ...shape, version: 'v1.34.3' })]).toEqual([
+    false,
+    false,
+  ]);
 });
 
 it('a recovered vault knows that the cluster still has the old version', async () => {
