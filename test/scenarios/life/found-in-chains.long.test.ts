@@ -49,6 +49,11 @@ const joinWithWrongSetting: readonly LifeEvent[] = [
 
 const found: readonly Found[] = [
   {
+    what: 'an old checkout joins a worker again that has left',
+    shape: of('stacked-1+1'),
+    events: [edits({ adds: 'worker' }), edits({ removes: 'worker-0' }), applies, colleague('desk-3'), applies],
+  },
+  {
     what: 'the only restored member has no power while somebody restores again with an older vault',
     shape: of('3'),
     events: [

@@ -1,3 +1,4 @@
+import { paths } from '../../../src/desired/paths.ts';
 import { type HostId, hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { recordedIn, type VaultStore } from '../../../src/testing/sim/vault.ts';
@@ -62,7 +63,7 @@ export class Life {
   overloadedUntil = 0;
   /** The checkout with which somebody has last changed the cluster. */
   newest: Checkout;
-  /** The machines that were unknown to an old checkout with which somebody has changed the cluster. */
+  /** The machines that were unknown to an old checkout with which somebody has changed the cluster, or that only such a checkout has joined again. */
   readonly overlooked = new Set<HostId>();
   /** The vault before each command that has changed it. */
   readonly formerVaults: VaultStore[] = [];
@@ -71,6 +72,8 @@ export class Life {
   /** Whether somebody has taken another checkout after such a theft. */
   overlookedTheft = false;
   readonly #desks: Desks;
+  /** The machines that had keelson's record when the operator took the present checkout. null for the first checkout. */
+  #claimedAtTake: readonly HostId[] | null = null;
 
   private constructor(sim: SimCluster, shape: Shape, mutation: Mutation) {
     this.sim = sim;
@@ -153,6 +156,11 @@ export class Life {
   /** Works with another checkout from now on. */
   take({ shape, applied, vault }: Checkout): void {
     this.watch.seeVaultGo();
+    // An old checkout may join a machine again that has left. That changes no vault, so the newest one cannot know of it.
+    const claimed = [...this.sim.machines.values()].flatMap(({ id, files }) => (files.has(paths.record) ? id : []));
+    for (const id of claimed.filter((one) => this.#claimedAtTake?.includes(one) === false))
+      if (!recordedIn(this.newest.vault).some(({ name }) => name === id)) this.overlooked.add(id);
+    this.#claimedAtTake = claimed;
     this.sim.vault = { ...vault };
     this.applied = applied;
     this.write(shape);
