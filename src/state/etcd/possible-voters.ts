@@ -1,7 +1,7 @@
 import type { Member } from '../../desired/types.ts';
 import type { View } from '../../facts/types.ts';
 import { needsOldAddresses } from '../network/relocation.ts';
-import { memberLists } from './member-lists.ts';
+import { currentLists, memberLists } from './member-lists.ts';
 import { presentMembers, voters } from './new-member.ts';
 import { restoredOn } from './restored-on.ts';
 
@@ -16,7 +16,8 @@ export function possibleVoters(view: View): readonly Member[] {
  * that starts without a quorum accepts connections, but answers nothing.
  */
 function needsQuorumForList(view: View): boolean {
-  if (presentMembers(view).length === 0) return true;
+  // A leaving member with a quorum reports the list too. It may lack a member that `kubeadm reset` has removed.
+  if (presentMembers(view).length === 0) return currentLists(view).length === 0;
   const { etcd } = view.facts;
   if (etcd.is !== 'known' || memberLists(view).length > 0 || restoredOn(view) !== undefined) return false;
   const waits = ({ host }: Member): boolean => {

@@ -240,6 +240,11 @@ const found: readonly Found[] = [
       days(30),
     ],
   },
+  ...['stacked-3+1', 'stacked-3+1@services'].map((text) => ({
+    what: `${text}: one of two control planes is reset by hand, and both are replaced`,
+    shape: of(text),
+    events: [edits({ removes: 'cp-0' }), applies, reset('cp-1'), edits({ replaces: ['cp-1', 'cp-2'] })],
+  })),
   {
     what: 'a restore brings back the Node of a worker that has left an adopted cluster',
     shape: { ...of('external-3+2+1'), changed: ['the pod network'] },
