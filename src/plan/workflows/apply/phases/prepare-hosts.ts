@@ -69,10 +69,11 @@ export function prepareHosts(view: View, identity: StepKey, add: AddStep): PlanC
   const repairs = repairCluster(view, stacked ? members : [], { after: [keys], claimOf }, add);
   const { repaired, rejoining } = repairs;
   const prepared = new Map<HostId, PreparedNode>();
+  const prepareTrial = trialPreparation(view, add);
   for (const { host } of nodes) {
     const claim = claimOf(host);
     const node = prepareNode(view, host, [claim, ...repaired.values()], claim, add);
-    prepared.set(host, { ...node, ready: prepareTrial(view, host, node.ready, add) });
+    prepared.set(host, { ...node, ready: prepareTrial(host, node.ready) });
   }
   const ready = (on: HostId): StepKeys => prepared.get(on)?.ready ?? [];
   const cleared = repairs.replaceLost(repairs.forgotten, ready);
@@ -109,11 +110,18 @@ export function prepareHosts(view: View, identity: StepKey, add: AddStep): PlanC
   };
 }
 
-/** Lists the step that lets a control plane enter or leave the trial of an upgrade. */
-function prepareTrial(view: View, on: HostId, after: StepKeys, add: AddStep): StepKeys {
+/**
+ * Returns a function that lists the step with which a control plane enters or leaves the trial of an upgrade. The machines take turns, because an image's import
+ * keeps a disk busy, and etcd's writes would stall on a majority of busy disks.
+ */
+function trialPreparation(view: View, add: AddStep): (on: HostId, after: StepKeys) => StepKeys {
   const { controlPlanes, trial } = view.desired;
-  if (!controlPlanes.has(on) || (trial ?? trialOn(view, on)) === undefined) return after;
-  return [add(trialPrepared, on, after, 'no component then stops without its next image')];
+  let turn: StepKeys = [];
+  return (on, after) => {
+    if (!controlPlanes.has(on) || (trial ?? trialOn(view, on)) === undefined) return after;
+    turn = [add(trialPrepared, on, [...after, ...turn], 'no component then stops without its next image')];
+    return turn;
+  };
 }
 
 /**
