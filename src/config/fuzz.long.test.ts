@@ -26,6 +26,7 @@ const withControlPlane = {
   },
 };
 const ofNodes = new Set([
+  'trial',
   'kubernetesCa',
   'frontProxyCa',
   'controlPlane',

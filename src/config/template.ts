@@ -237,6 +237,7 @@ function omitted(spec: JsonSchema, answers: ClusterAnswers): JsonSchema {
 }
 
 const ONLY_WITH_OTHERS = [
+  'spec.upgrade.trial',
   'spec.allowUntestedVersion',
   'spec.controlPlane.featureGates',
   ...['manifests', 'chart', 'crds', 'repo', 'version', 'name', 'namespace', 'values'].map(

@@ -34,7 +34,8 @@ it('an audit log that its disk cannot hold is neither switched on nor enlarged, 
 it('a renewal gets only a warning, and a log that is too large already blocks no repair', async () => {
   const sim = await runningCluster(shape, 1);
   const renewing = { ...audited('200Gi'), renewal: { issuedBefore: '2020-01-01T00:00:00.000Z', hosts: [] } };
-  expect(await planned(sim, renewing)).toMatchObject({ unfit: [], warnings: [{ code: 'check.disk-space' }] });
+  const warnings = [{ code: 'pki.just-issued' }, { code: 'check.disk-space' }];
+  expect(await planned(sim, renewing)).toMatchObject({ unfit: [], warnings });
   expect(await applied(sim, shape, renewing)).toBe('done');
 
   for (const machine of sim.machines.values()) machine.alter('/etc/sysctl.d/99-keelson.conf', { content: '' });
