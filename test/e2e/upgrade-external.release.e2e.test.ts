@@ -65,6 +65,17 @@ describe('three etcd machines, two control planes and a worker of an older versi
   }, 1_200_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
+  it('rehearse with the new etcd, and drill with the old one although cluster.yaml names the new bundle', async () => {
+    await wantNewest(cluster);
+    const { rehearsal } = await cluster.document(0, ['prepare', '--yes']);
+    expect(rehearsal).toMatchObject({
+      drill: { passed: true, copy: { images: expect.arrayContaining([NEW_ETCD.image]) } },
+    });
+    await cluster.keelsonEnds(0, ['backup', 'create', '--out', 'prepared.backup']);
+    const drill = await cluster.document(0, ['backup', 'drill', 'prepared.backup']);
+    expect(drill.copy.images).toContain(STOP === null ? NEW_ETCD.image : PATCHED_ETCD.image);
+  }, 900_000);
+
   it('stop before the last control plane if the user declines at the terminal', async () => {
     await wantNewest(cluster);
     const answers = [

@@ -18,6 +18,7 @@ it.each([
 
 it.each([
   ['v1.36.3', 'v1.36.4', /patch release .*: write it into spec.kubernetesVersion/],
+  ['v1.36.3', 'v1.35.4', /is older than v1.36.3: remove it/],
   ['v1.35.4', 'v1.37.3', /more than one minor version after v1.35.4: choose a release of v1.36/],
   ['v1.32.2', 'v1.33.4', /never been tested as a trial; keelson offers trials of v1.34 to /],
 ])('a cluster of %s may not name the trial %s', (version, trial, why) => {

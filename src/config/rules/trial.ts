@@ -5,13 +5,17 @@ import type { ConfigRule } from './types.ts';
 /** Refuses a trial of another version than the next minor one, and a trial that has never run with Kubernetes' real binaries. */
 export const trialVersion: ConfigRule = ({ spec = {} }) => {
   const { kubernetesVersion: from, upgrade: { trial } = {}, hosts } = spec;
-  if (from === undefined || trial === undefined || compareVersions(trial, from) <= 0) return [];
+  if (from === undefined || trial === undefined) return [];
+  // The field may stay after the upgrade that finishes the trial.
+  if (minorOf(trial) === minorOf(from) && compareVersions(trial, from) <= 0) return [];
   const problem = (message: string, action: string) => [
     { code: 'config.kubernetes-version' as const, path: ['spec', 'upgrade', 'trial'], message, action },
   ];
   const next = `v1.${minorOf(from) + 1}`;
   if (hosts?.some((host) => host?.roles?.includes('control-plane') !== false) === false)
     return problem('is for control planes, and this file has none', 'remove it');
+  if (minorOf(trial) < minorOf(from))
+    return problem(`"${trial}" is older than ${from}`, `remove it, or choose a release of ${next}`);
   if (minorOf(trial) === minorOf(from))
     return problem(
       `"${trial}" is a patch release of the cluster’s own minor version, which can be rolled back without a trial`,

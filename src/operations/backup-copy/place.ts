@@ -32,10 +32,8 @@ export interface Place {
 
 /** The etcd and API server of another Kubernetes version. */
 export interface Programs {
-  /** Returns the manifests that a machine will have; each is empty if the machine does not run that component. */
-  manifests: (on: HostId) => Promise<{ server: string; etcd: string }>;
-  /** The bundle of that version, if it is not the bundle of cluster.yaml. */
-  bundle: Bundle | undefined;
+  /** Returns the manifests that the machine `of` will have, from the new kubeadm on `on`. Each is empty if the machine does not run that component. */
+  manifests: (on: HostId, of?: HostId) => Promise<{ server: string; etcd: string }>;
 }
 
 /** A drill restores as a real restore does, and raises the revision by `bump`. */
@@ -101,7 +99,7 @@ export async function takePlace(
 
 /** A real restore refuses data of another minor version of etcd, so a drill must not pass with it. */
 function refuseOtherEtcd({ etcdVersion, kubernetesVersion }: BackupContents, image: string): void {
-  const present = /:(v?\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1];
+  const present = versionIn(image);
   if (present === undefined || isSameMinor(present, etcdVersion)) return;
   const message = `the backup is from etcd ${etcdVersion}, but the machines run ${present}: a restore needs machines with Kubernetes ${kubernetesVersion}`;
   const action =
@@ -111,20 +109,31 @@ function refuseOtherEtcd({ etcdVersion, kubernetesVersion }: BackupContents, ima
 
 /** Returns the image of the control plane's own etcd member, or else of an external one, or else of the bundle. */
 async function etcdImageFor(context: Context, on: HostId, next: Programs | undefined, signal: AbortSignal) {
-  const { machines } = context;
-  for (const host of [...(next === undefined ? [on] : []), ...membersOf(context)]) {
+  const bundled = bundlesOf(context).flatMap(({ manifest }) =>
+    manifest.images.map(({ name }) => name).filter((name) => imageName(name) === 'etcd'),
+  );
+  for (const host of [on, ...membersOf(context)]) {
+    // The machines of an external etcd get their new kubeadm only in the upgrade, so the control plane's names the image.
     const manifest =
-      next?.manifests(host).then(({ etcd }) => etcd) ?? firstOf(machines.get(host), [paths.manifest], signal);
+      next?.manifests(on, host).then(({ etcd }) => etcd) ??
+      firstOf(context.machines.get(host), [paths.manifest], signal);
     const image = manifestImage(await manifest.catch(() => ''));
     signal.throwIfAborted();
-    if (image !== null) return image;
+    if (image === null) continue;
+    if (host === on || bundled.includes(image)) return image;
+    // Before an upgrade, cluster.yaml already names the next bundle. That has another patch of the running etcd.
+    return bundled.find((name) => isSameMinor(versionIn(name) ?? '', versionIn(image) ?? '')) ?? image;
   }
-  const images = (next?.bundle ?? bundleOf(context))?.manifest.images ?? [];
-  return images.find(({ name }) => imageName(name) === 'etcd')?.name ?? null;
+  return bundled[0] ?? null;
 }
 
-export function bundleOf({ subject: { software } }: Context): Bundle | undefined {
-  return software.source === 'bundle' ? software.bundle : undefined;
+function versionIn(image: string): string | undefined {
+  return /:(v?\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1];
+}
+
+/** Returns the bundle of cluster.yaml, and those of other versions inside it. */
+export function bundlesOf({ subject: { software } }: Context): readonly Bundle[] {
+  return software.source === 'bundle' ? [software.bundle, ...(software.way ?? [])] : [];
 }
 
 async function firstOf({ read }: ConnectedMachine, files: readonly string[], signal: AbortSignal): Promise<string> {

@@ -15,7 +15,7 @@ import { manifestCommand } from '../../render/manifest.ts';
 import { type BackupContents, verifyBackup } from '../backup/verify.ts';
 import type { Context } from '../open/context.ts';
 import { type CopyEncryption, keysFor } from './keys.ts';
-import { type AsDrill, bundleOf, type Place, takePlace } from './place.ts';
+import { type AsDrill, bundlesOf, type Place, takePlace } from './place.ts';
 import { serverFiles } from './server-files.ts';
 import { mapAt } from './stored.ts';
 
@@ -143,7 +143,7 @@ async function sendData(
   { createdAt, databaseBytes: sizeBytes, databaseSha256: sha256 }: BackupContents,
 ): Promise<void> {
   const { context, place, note, file } = copy;
-  const bundle = copy.drill?.next?.bundle ?? bundleOf(context);
+  const bundle = bundlesOf(context).find(({ manifest }) => manifest.images.some(({ name }) => name === place.lacks));
   const image = bundle?.manifest.images.find(({ name }) => name === place.lacks);
   if (place.lacks !== null) note(`${place.machine.id} gets the image ${place.lacks} for the time of this command`);
   if (bundle !== undefined && image !== undefined)

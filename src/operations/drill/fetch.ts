@@ -1,6 +1,7 @@
 import { rm, statfs } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { backupTargets } from '../../desired/backup.ts';
+import { paths } from '../../desired/paths.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { plainText, size } from '../../model/text.ts';
 import { contentsOf } from '../backup/copies.ts';
@@ -48,6 +49,11 @@ export async function fetchForDrill(context: Context, options: OpenOptions, requ
   }
   const opened = await openTargets(options);
   const list = await listOf(opened, signal);
+  if (list.backups.length === 0 && list.unseen.length > 0) {
+    const why = list.unseen.map((one) => plainText(one.why)).join('; ');
+    const action = `If only the machines reach the targets, run ${paths.backupJob} list on one of them as root, and then ${paths.backupJob} get NAME FILE. Copy the file to this computer, and run keelson backup drill FILE.`;
+    throw new KeelsonError('backup.unfetched', `this computer sees no backup on the targets: ${why}`, { action });
+  }
   const stored =
     named === 'latest' ? newestIn(list) : [...list.backups, ...(list.odd ?? [])].find(({ name }) => name === named);
   if (stored === undefined)

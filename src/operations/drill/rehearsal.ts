@@ -4,7 +4,6 @@ import { asKeelsonError } from '../../model/errors.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { newManifests } from '../../steps/upgrade/new-manifests.ts';
-import { intermediateBundle } from '../../steps/upgrade/new-programs.ts';
 import { createBackup } from '../backup/create.ts';
 import { verifyBackup } from '../backup/verify.ts';
 import type { Context } from '../open/context.ts';
@@ -26,8 +25,8 @@ export async function rehearse(
   version: string,
   { note, signal }: { note: (text: string) => void; signal: AbortSignal },
 ): Promise<Rehearsal> {
-  const manifests = async (on: HostId) => {
-    const made = await newManifests({ host: context.machines.get(on).read, signal }, view, on, version);
+  const manifests = async (on: HostId, of = on) => {
+    const made = await newManifests({ host: context.machines.get(on).read, signal }, view, of, version);
     return { server: made.components?.['kube-apiserver'] ?? '', etcd: made.etcd ?? '' };
   };
   const fresh = async (folder: string) => {
@@ -37,8 +36,7 @@ export async function rehearse(
   };
   note(`rehearsing the upgrade to ${version} with a fresh backup`);
   try {
-    const next = { manifests, bundle: intermediateBundle(view, version) };
-    const report = await drill(context, fresh, { note, signal, next });
+    const report = await drill(context, fresh, { note, signal, next: { manifests } });
     return { version, drill: { ...report, notTested: [...report.notTested, NO_WORKLOADS] } };
   } catch (thrown) {
     signal.throwIfAborted();

@@ -75,7 +75,10 @@ async function readBundle(config: ClusterConfig, directory: string): Promise<Sof
   const held = manifest.kubernetesVersion;
   if (held !== kubernetesVersion) {
     const message = `${file} contains Kubernetes ${held}, but the configuration has ${kubernetesVersion}`;
-    const action = `Set spec.kubernetesVersion to ${held}. Or create a bundle of ${kubernetesVersion} in another directory (keelson bundle create), and write that directory into spec.software.bundle.`;
+    const inside = join(directory, WAY, kubernetesVersion);
+    const action = existsSync(join(inside, 'bundle.json'))
+      ? `Write ${inside} into spec.software.bundle.`
+      : `Set spec.kubernetesVersion to ${held}. Or create a bundle of ${kubernetesVersion} in another directory (keelson bundle create), and write that directory into spec.software.bundle.`;
     throw new KeelsonError('software.bundle', message, { where: file, action });
   }
   const { plugin } = podNetworkOf(config);

@@ -17,6 +17,7 @@ import { memberHealth } from '../../state/etcd/member-health.ts';
 import { notJoined } from '../../state/etcd/new-member.ts';
 import { isInMaintenance } from '../../state/nodes/cordoned.ts';
 import { needsManualInstall } from '../../state/software/awaited-programs.ts';
+import { trialOn } from '../../state/software/trial.ts';
 import {
   isControlPlaneAt,
   kubeletVersion,
@@ -111,6 +112,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
               ? `restart API server, controller manager and scheduler ${to} with the current settings`
               : `API server, controller manager and scheduler ${present} -> ${to}`,
         },
+        ...(trialOn(view, on) === undefined ? [] : [{ summary: `end the trial: they no longer emulate ${present}` }]),
         ...kubelet,
         ...(stacked ? [{ summary: etcdRestart(view, on, to) }] : []),
         ...programChanges(view, on, to),

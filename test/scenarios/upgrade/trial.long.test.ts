@@ -69,6 +69,10 @@ it.each(['bundle', 'packages', 'preinstalled'] as const)('a trial is rolled back
   // Somebody has pruned the unused images meanwhile.
   for (const { images } of sim.machines.values()) images.delete(`registry.k8s.io/kube-scheduler:${FROM}`);
   const prepared = (await stepsOf(sim, shape)).find(({ kind }) => kind === 'trial-prepared');
+  const restarts = (await stepsOf(sim, shape)).filter(({ risk }) => risk !== 'safe');
+  expect(restarts.slice(0, 3).map(({ title }) => title)).toEqual(
+    staticPodComponents.toReversed().map((name) => `roll ${name} on cp-0 back to ${FROM}`),
+  );
   expect(prepared?.title).toBe('prepare the rollback of the trial on cp-0');
   expect(prepared?.changes).toContainEqual({
     summary: `${source === 'bundle' ? 'import' : 'pull'} registry.k8s.io/kube-scheduler:${FROM}`,
@@ -111,7 +115,7 @@ it.each([
 ])('an interrupted trial %s', async (_, next, wanted) => {
   const sim = await runningCluster(plain(), 1);
   expect(await applyUntil(sim, trying(plain()), () => sim.kube.serverVersions().size === 2)).toBe(true);
-  expect((await statusOf(sim, trying(plain()))).trial).toContain('has run on cp-0:');
+  expect((await statusOf(sim, trying(plain()))).trial).toContain('has run on cp-0: some components');
   expect(await applyOnce(sim, next)).toBe('done');
   expect([...sim.check(), ...running(sim)]).toEqual(wanted);
 });

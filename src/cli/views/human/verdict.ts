@@ -25,10 +25,12 @@ export function verdictLines(report: StatusReport, style: Style, columns: number
 }
 
 /** Returns the Kubernetes version in cluster.yaml. If API servers or kubelets run other versions, the running versions are listed first. */
-export function versionText({ kubernetesVersion: wanted, kubernetes }: StatusReport): string {
+export function versionText({ kubernetesVersion: wanted, kubernetes, findings }: StatusReport): string {
   const { servers = [], nodes = [] } = kubernetes ?? {};
   const all = [...servers.map(({ version }) => version), ...nodes.map(({ kubeletVersion }) => kubeletVersion)];
   const running = [...new Set(all.filter((version) => version !== null))].toSorted(compareVersions);
+  const isTrial = findings.some(({ code }) => code === 'status.trial');
+  if (isTrial && running.length === 2 && running[0] === wanted) return `${wanted}, with a trial of ${running[1]}`;
   return running.every((version) => version === wanted) ? wanted : `${joinAllWords(running)} (cluster.yaml: ${wanted})`;
 }
 

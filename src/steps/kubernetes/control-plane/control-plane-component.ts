@@ -22,6 +22,7 @@ import { removePaths } from '../../../ports/commands/files/files.ts';
 import { exchangeComponent } from '../../../ports/commands/kubeadm/replace-static-pod.ts';
 import type { StepContext } from '../../../ports/step-context.ts';
 import { keptManifest } from '../../../render/manifest-difference.ts';
+import { trialIn } from '../../../render/trial.ts';
 import { isInUse } from '../../../state/cluster-complete.ts';
 import { argumentsDigest } from '../../../state/control-plane/arguments-digest.ts';
 import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
@@ -103,6 +104,7 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
       changes,
       risk: disturbs ? 'disruptive' : 'safe',
       ...(effect === undefined ? {} : { effect }),
+      ...trialTitle(`${component} on ${on}`, files.text.get(componentManifests[component]), text),
     };
   },
   apply: async ({ component }, ctx, view, on) => {
@@ -157,6 +159,13 @@ async function restart(
 
 export function manifestFile(component: Component, content: string) {
   return { path: componentManifests[component], content, mode: '600' };
+}
+
+/** Names the version if the component enters or leaves the trial of an upgrade. */
+function trialTitle(what: string, present: string | undefined, next: string): { title?: string } {
+  const [before, after] = [trialIn(present), trialIn(next)];
+  if (after !== undefined && after.to !== before?.to) return { title: `run ${what} with ${after.to}, as a trial` };
+  return before !== undefined && after === undefined ? { title: `roll ${what} back to ${before.from}` } : {};
 }
 
 function effectOf(component: Component, { desired }: View, runs: boolean): string | undefined {

@@ -4,6 +4,7 @@ import type { View } from '../../../../facts/types.ts';
 import type { HostId } from '../../../../model/ids.ts';
 import { unhealthyInstances } from '../../../../state/control-plane/component-health.ts';
 import { factIfKnown } from '../../../../state/fact.ts';
+import { isLeavingTrial } from '../../../../state/software/trial.ts';
 import { apiServerCertificate } from '../../../../steps/kubernetes/control-plane/api-server-certificate.ts';
 import { controlPlaneComponent } from '../../../../steps/kubernetes/control-plane/control-plane-component.ts';
 import { controlPlaneKubeconfigs } from '../../../../steps/kubernetes/control-plane/control-plane-kubeconfigs.ts';
@@ -88,10 +89,16 @@ export function controlPlaneMaintenance(
     const rank = (on: HostId): number => (isDown(on, 'kube-apiserver') ? 0 : 1);
     for (const on of hosts.toSorted((a, b) => rank(a) - rank(b))) {
       previous = [...previous, ...filesOf(on, previous)];
-      for (const component of staticPodComponents) previous = run(on, component, previous);
+      for (const component of orderOn(on)) previous = run(on, component, previous);
       previous = renewOn(previous, on);
     }
     return previous;
+  }
+
+  /** A component must not be newer than its API server, so a working one leaves a trial last. The passes of a rotation need it first. */
+  function orderOn(on: HostId): readonly Component[] {
+    const isLast = isLeavingTrial(view, on) && !isDown(on, 'kube-apiserver') && view.desired.keyRotation === undefined;
+    return isLast ? staticPodComponents.toReversed() : staticPodComponents;
   }
 
   function renewOn(after: StepKeys, on: HostId): StepKeys {
