@@ -67,6 +67,7 @@ const afterRestore: readonly Way[] = [
   [ANY, OUT_OF_DATE, newestCheckout],
   [ANY, /Put v1\.36\.3 back/, newerVersion],
   [ANY, /back into cluster\.yaml, then|switch them off instead/, listsNamed],
+  [ANY, /run: apt-get install/, installs],
   [/^(?:change\.|restore\.may-live|backup\.program)/, EDIT, takeBack],
   [ANY, REMOVAL, withoutDead],
   [/^backup\.member$/, /keelson restore FILE/, restore],

@@ -246,6 +246,11 @@ const found: readonly Found[] = [
     events: [edits({ removes: 'cp-0' }), applies, reset('cp-1'), edits({ replaces: ['cp-1', 'cp-2'] })],
   })),
   {
+    what: 'the machine for a restore lacks a program that the bundle does not have',
+    shape: shapeOf('stacked-1+1', 'bundle'),
+    events: [{ is: 'fault', fault: { is: 'destroy', host: 'cp-0' } }, edits({ changes: 'backups to a file server' })],
+  },
+  {
     what: 'a restore brings back the Node of a worker that has left an adopted cluster',
     shape: { ...of('external-3+2+1'), changed: ['the pod network'] },
     isAdopted: true,
