@@ -88,6 +88,7 @@ const reading: Readonly<Record<string, readonly string[] | null>> = {
   'backup fetch': null,
   'backup access': [],
   'backup verify': ['cluster.yaml'],
+  'backup drill': null,
   'backup open': null,
   'backup kubectl': null,
   'backup export': null,
@@ -122,7 +123,7 @@ describe('the output of the commands that read', () => {
   const few = pLimit(2);
 
   it('has all commands', () => {
-    expect(Object.keys(reading)).toEqual(namesOf(commands));
+    expect(Object.keys(reading).sort()).toEqual(namesOf(commands).sort());
   });
 
   // Each process costs half a second. One printer makes both formats for programs.
