@@ -10,6 +10,6 @@ export interface DrillRecord {
   objects: number;
   /** The number of parts that the drill could not test. */
   notTested: number;
-  /** What could not be read; absent if the drill has passed. */
+  /** The sentence that names the unreadable parts; absent if the drill has passed. */
   failure?: string;
 }

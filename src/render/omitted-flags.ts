@@ -1,5 +1,5 @@
-import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
-import { yaml11 } from '../model/yaml-words.ts';
+import { isScalar } from 'yaml';
+import { editManifest } from './edit-manifest.ts';
 
 // kubeadm has no setting that removes one of its default flags from a static pod. So keelson lists the unwanted flags as comments in the kubeadm configuration,
 // and deletes these flags from the manifests that kubeadm generates.
@@ -15,13 +15,9 @@ export function withoutOmitted(manifest: string, pod: string, config: string): s
     of === pod ? `--${flag}` : [],
   );
   if (flags.length === 0) return manifest;
-  const document = parseDocument(manifest, yaml11.change);
-  const containers = document.getIn(['spec', 'containers']);
-  const own = isSeq(containers) ? containers.items.filter(isMap).find((one) => one.get('name') === pod) : undefined;
-  const command = own?.get('command');
-  if (!isSeq(command)) return manifest;
-  command.items = command.items.filter(
-    (word) => !(isScalar(word) && flags.includes(String(word.value).replace(/=.*/s, ''))),
-  );
-  return document.toString({ lineWidth: 0, indentSeq: false });
+  return editManifest(manifest, pod, (command) => {
+    command.items = command.items.filter(
+      (word) => !(isScalar(word) && flags.includes(String(word.value).replace(/=.*/s, ''))),
+    );
+  });
 }

@@ -1,6 +1,5 @@
-import { isMap, isSeq, parseDocument } from 'yaml';
 import { minorOf } from '../model/version.ts';
-import { yaml11 } from '../model/yaml-words.ts';
+import { editManifest } from './edit-manifest.ts';
 import { manifestImage } from './manifest.ts';
 
 // kubeadm gives a component the image of the cluster's own version. So keelson names a trial in a comment of the kubeadm configuration, and changes the
@@ -27,15 +26,11 @@ export function withTrial(config: string, trial: Trial | undefined): string {
 export function inTrial(manifest: string, pod: string, config: string): string {
   const [, from, to] = /^#trial (\S+) (\S+)$/m.exec(config) ?? [];
   if (from === undefined || to === undefined) return manifest;
-  const document = parseDocument(manifest, yaml11.change);
-  const containers = document.getIn(['spec', 'containers']);
-  const own = isSeq(containers) ? containers.items.filter(isMap).find((one) => one.get('name') === pod) : undefined;
-  const command = own?.get('command');
-  if (own === undefined || !isSeq(command)) return manifest;
-  own.set('image', withVersion(String(own.get('image')), to));
-  command.add(`--emulated-version=1.${minorOf(from)}`);
-  document.setIn(['metadata', 'annotations', EMULATES], from);
-  return document.toString({ lineWidth: 0, indentSeq: false });
+  return editManifest(manifest, pod, (command, container, document) => {
+    container.set('image', withVersion(String(container.get('image')), to));
+    command.add(`--emulated-version=1.${minorOf(from)}`);
+    document.setIn(['metadata', 'annotations', EMULATES], from);
+  });
 }
 
 /** Returns the image with another version in its tag, and without the digest of the former one. An image whose tag has no version stays as it is. */

@@ -25,7 +25,7 @@ it('tells its story briefly, without the permission to write a file or to start 
 });
 
 it('shows the file that its init command writes', async () => {
-  // Without ssh, the ssh_config of this computer does not count.
+  // The test hides ssh, so that the ssh_config of this computer does not count.
   vi.stubEnv('PATH', import.meta.dirname);
   onTestFinished(() => void vi.unstubAllEnvs());
   const { out } = await run([...INIT.split(' '), '-f', '-']);

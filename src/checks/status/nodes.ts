@@ -202,7 +202,7 @@ export const nodes = ofCluster((input, kubernetes) => {
         return [finding('status.node-leaving', 'warning', message, insteadOfApply(plan))];
       }
       // In an adopted cluster, an unlisted worker is already reported elsewhere: see `unlisted-nodes` in state/adoption/holds.ts.
-      // That hold takes it for a working node, so it does not fit one that is not Ready, such as a removed worker that a restore has brought back.
+      // A worker that is not Ready is reported here, because the hold describes working nodes. A restore can bring back the Node of a removed worker.
       if (role === 'worker' && view.desired.cluster.adoptedAt !== undefined && ready === true) return [];
       return [
         finding(

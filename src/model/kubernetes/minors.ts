@@ -24,7 +24,7 @@ export interface Minor extends MinorRecord {
   readonly advisedContainerd?: readonly string[];
   /** Set once its control plane has emulated the version before it, and that has then served the data again (test/control-plane/trial.matrix.test.ts). */
   readonly hasTrial?: true;
-  /** What the rollback of its trial does to workloads, if anything. */
+  /** The effect on workloads when a trial of this version is rolled back, if there is one. */
   readonly trialRollback?: string;
   /** The "Urgent Upgrade Notes" that keelson cannot check automatically. A note with `ifSet` concerns only a cluster.yaml whose JSON matches it. */
   readonly advice?: readonly { note: string; ifSet?: RegExp }[];

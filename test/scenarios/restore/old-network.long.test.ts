@@ -136,7 +136,7 @@ describe('a backup from before the replacement of flannel', () => {
     expect(await warnings('2026-01-01T00:10:00.500Z')).toEqual([]);
     byHand(sim, ...networkOf(configOf(shape), subject.software, noFiles).map(({ object }) => object));
     expect(await warnings('2026-01-01T00:10:00.500Z')).toEqual([expect.stringContaining('finishes the replacement')]);
-    // Without an API server, the vault shows the age of the network.
+    // The vault shows the age of the network while no API server answers.
     sim.wipe(hostId('cp-0'), '/var/lib/etcd');
     await sim.clock.advance(60_000);
     const inventory = sim.vault.inventory ?? expect.fail();
