@@ -12,6 +12,12 @@ async function ipvsState(cluster: TestCluster): Promise<string[]> {
   return (await sh(cluster, script)).split('\n').filter((line) => line !== '');
 }
 
+async function bootstrap(cluster: TestCluster): Promise<void> {
+  await run(cluster, 'hosts', 'trust', '--yes');
+  await run(cluster, 'apply', '--yes');
+  await startApplication(cluster);
+}
+
 async function changeMode(cluster: TestCluster, mode: string): Promise<void> {
   cluster.editConfig(({ spec }) => {
     spec.kubeProxy.mode = mode;
@@ -20,32 +26,14 @@ async function changeMode(cluster: TestCluster, mode: string): Promise<void> {
   await expectApplication(cluster);
 }
 
-export const cases: readonly Case[] = [
+export const nodeCases: readonly Case[] = [
   {
-    name: 'a cluster with IPVS and an external etcd is bootstrapped on cgroup v2',
+    name: 'a cluster with IPVS is bootstrapped on cgroup v2',
     needed: true,
     run: async (cluster) => {
-      await run(cluster, 'hosts', 'trust', '--yes');
-      await run(cluster, 'apply', '--yes');
-      await startApplication(cluster);
+      await bootstrap(cluster);
       // The kernel lists the Service `kubernetes`, 10.96.0.1:443, in hexadecimal.
       expect(await ipvsState(cluster)).toContainEqual(expect.stringMatching(/^TCP +0A600001:01BB /));
-      const { stdout } = await cluster.machine('etcd-0').exec(['sh', '-c', 'cat "/proc/$(pgrep -x etcd)/cgroup"']);
-      expect(stdout).toMatch(/^0::\/kubepods/);
-    },
-  },
-  {
-    name: 'the etcd member keeps a confirmed write through a power cut, and is restored from a backup',
-    run: async (cluster) => {
-      await takeOrder(cluster, 'before-cut');
-      await cluster.machine('etcd-0').powerOff();
-      await cluster.machine('etcd-0').boot();
-      await recovers(cluster);
-      await run(cluster, 'backup', 'create', '--out', 'lab.backup');
-      await takeOrder(cluster, 'after-backup');
-      await run(cluster, 'restore', 'lab.backup', '--yes', '--confirm', 'lab');
-      expect(await ordersIn(cluster)).toEqual(['before-cut']);
-      await expectApplication(cluster);
     },
   },
   {
@@ -79,6 +67,32 @@ export const cases: readonly Case[] = [
       expect((await ipvsState(cluster)).filter((line) => !/^(TCP|UDP) /.test(line))).toEqual([]);
       await cluster.machine('cp-0').reboot();
       expect(await ipvsState(cluster)).toEqual([]);
+    },
+  },
+];
+
+export const memberCases: readonly Case[] = [
+  {
+    name: 'an external etcd is bootstrapped on cgroup v2',
+    needed: true,
+    run: async (cluster) => {
+      await bootstrap(cluster);
+      const { stdout } = await cluster.machine('etcd-0').exec(['sh', '-c', 'cat "/proc/$(pgrep -x etcd)/cgroup"']);
+      expect(stdout).toMatch(/^0::\/kubepods/);
+    },
+  },
+  {
+    name: 'the etcd member keeps a confirmed write through a power cut, and is restored from a backup',
+    run: async (cluster) => {
+      await takeOrder(cluster, 'before-cut');
+      await cluster.machine('etcd-0').powerOff();
+      await cluster.machine('etcd-0').boot();
+      await recovers(cluster);
+      await run(cluster, 'backup', 'create', '--out', 'lab.backup');
+      await takeOrder(cluster, 'after-backup');
+      await run(cluster, 'restore', 'lab.backup', '--yes', '--confirm', 'lab');
+      expect(await ordersIn(cluster)).toEqual(['before-cut']);
+      await expectApplication(cluster);
     },
   },
 ];
