@@ -1,4 +1,5 @@
 import type { Fields } from '../model/fields.ts';
+import { rememberedByIdentity } from '../model/memoize.ts';
 import type { NodeSettings } from './fields/node-settings.ts';
 import { patched } from './kubelet/settings.ts';
 import type { ClusterConfig } from './schema.ts';
@@ -15,7 +16,7 @@ export interface NodeLayer {
  * not a node.
  */
 export function layersOf({ spec }: ClusterConfig, name: string): readonly NodeLayer[] {
-  const index = spec.hosts.findIndex((host) => host.name === name);
+  const index = indexesOf(spec.hosts).get(name) ?? -1;
   const host = spec.hosts[index];
   if (host === undefined || !host.roles.some((role) => role === 'control-plane' || role === 'worker')) return [];
   const { group } = host;
@@ -25,6 +26,12 @@ export function layersOf({ spec }: ClusterConfig, name: string): readonly NodeLa
     { path: ['spec', 'hosts', index], fields: host },
   ];
 }
+
+/** Of two hosts with one name, the first counts. */
+const indexesOf = rememberedByIdentity(
+  (hosts: ClusterConfig['spec']['hosts']) =>
+    new Map(hosts.map(({ name }, index) => [name as string, index] as const).toReversed()),
+);
 
 /** Returns the KubeletConfiguration fields that are set in the node's group or in the node's entry in `spec.hosts`. */
 export function ownKubeletFields(config: ClusterConfig, name: string): Fields {

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import type { HostId } from '../model/ids.ts';
+import { rememberedByIdentity } from '../model/memoize.ts';
 import { accessPaths, type BackupConfig } from './backup.ts';
 import { certificateFiles, etcdCa } from './certificates.ts';
 import { clusterKeyFiles, controlPlaneCertificateFiles } from './cluster-keys.ts';
@@ -14,6 +15,7 @@ import { ownTimers } from './own-timers.ts';
 import { paths } from './paths.ts';
 import { CA, HOSTS, registriesOf } from './registries.ts';
 import { plainPaths } from './release.ts';
+import { roleOf } from './role-of.ts';
 import { secretKeysFile } from './secret-keys.ts';
 import type { Desired, DesiredMachine } from './types.ts';
 import { dutiesOf, successorOf } from './upkeep.ts';
@@ -189,11 +191,13 @@ interface Listed {
   machines: readonly Pick<DesiredMachine, 'id' | 'role'>[];
 }
 
+const hostsOf = rememberedByIdentity((nodes: Listed['nodes']) => new Set(nodes.map(({ host }) => host)));
+
 /**
  * Whether the machine is a node, or may have been one. If the configuration no longer lists a machine, only the machine's own files show whether it was a node.
  */
 export function mayBeNode({ nodes, machines }: Listed, on: HostId): boolean {
-  return nodes.some((node) => node.host === on) || !machines.some((machine) => machine.id === on);
+  return hostsOf(nodes).has(on) || roleOf(machines, on) === undefined;
 }
 
 /**
@@ -201,7 +205,7 @@ export function mayBeNode({ nodes, machines }: Listed, on: HostId): boolean {
  * one before.
  */
 export function mayBalance({ machines }: Pick<Listed, 'machines'>, on: HostId): boolean {
-  const role = machines.find(({ id }) => id === on)?.role;
+  const role = roleOf(machines, on);
   return role !== 'worker' && role !== 'etcd';
 }
 
@@ -250,7 +254,7 @@ function componentFilePaths(
   desired: Listed & Pick<Desired, 'files'> & { config: FilesConfig },
   on: HostId,
 ): ManagedPaths {
-  const isControlPlane = desired.machines.some(({ id, role }) => id === on && role === 'control-plane');
+  const isControlPlane = roleOf(desired.machines, on) === 'control-plane';
   const sets = isControlPlane ? fileSetsOf(desired.config, desired.files) : [];
   const folders = sets.flatMap(({ folder, files }) => [folder, ...files.map(({ name }) => `${folder}/${name}`)]);
   return { text: [], plain: [], keys: [], folders };

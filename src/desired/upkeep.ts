@@ -4,6 +4,7 @@ import type { CertificateSpec } from './certificates.ts';
 import { etcdClientCertificateOf } from './certificates.ts';
 import type { OwnTimer } from './own-timers.ts';
 import { paths } from './paths.ts';
+import { roleOf } from './role-of.ts';
 import type { Desired, DesiredMachine } from './types.ts';
 
 type Duty = Exclude<OwnTimer['name'], 'backup'>;
@@ -17,7 +18,7 @@ interface Machines {
 /** Returns the scheduled work that a machine does by itself. */
 export function dutiesOf({ config, machines }: Machines, on: HostId): readonly Duty[] {
   const { etcd, pki } = config.spec;
-  const role = machines.find(({ id }) => id === on)?.role;
+  const role = roleOf(machines, on);
   const isMember = role === memberRole(etcd);
   return [
     ...(etcd.maintenance !== undefined && isMember ? (['maintenance'] as const) : []),

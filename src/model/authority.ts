@@ -1,4 +1,5 @@
 import { type DerNode, derChildren, derTag, expectTag, readDer, readOid } from './der.ts';
+import { memoize } from './memoize.ts';
 import { DIRECTORY_NAME, type NameConstraints, readNameConstraints, refusedNames } from './name-constraints.ts';
 import { readPem } from './pem.ts';
 import { certificatesIn } from './trusted.ts';
@@ -172,10 +173,10 @@ function formProblems(pem: string, of: string): string[] {
   return problems;
 }
 
-function constraintsOf(pem: string): NameConstraints | null {
+const constraintsOf = memoize((pem): NameConstraints | null => {
   const found = extensionsOf(fieldsOf(pem)).find(({ oid }) => oid === NAME_CONSTRAINTS);
   return found === undefined ? null : tryConstraints(found.value);
-}
+});
 
 function tryConstraints(value: Uint8Array): NameConstraints | null {
   try {

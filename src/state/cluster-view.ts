@@ -3,6 +3,7 @@ import type { Leaving } from '../desired/types.ts';
 import type { KubeClusterFact, KubeNodeFact, View } from '../facts/types.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
+import { rememberedByIdentity } from '../model/memoize.ts';
 
 /** Returns the cluster as the Kubernetes API reports it; null while no API server answers. */
 export function liveCluster({ facts }: View): KubeClusterFact | null {
@@ -29,7 +30,9 @@ export function nodeVanished(on: HostId, name: string): KeelsonError {
 
 /** Returns this machine's node settings from cluster.yaml. */
 export function desiredNode({ desired }: View, on: HostId): Node {
-  const node = desired.nodes.find((n) => n.host === on);
+  const node = byHost(desired.nodes).get(on);
   if (node === undefined) throw new Error(`${on} is no node of the configuration`);
   return node;
 }
+
+const byHost = rememberedByIdentity((nodes: readonly Node[]) => new Map(nodes.map((node) => [node.host, node])));

@@ -228,6 +228,8 @@ export class SimEtcd {
   }
 
   process(id: HostId): Pick<SimProcess, 'pid' | 'argv' | 'podsIn' | 'version'> | null {
+    const machine = this.#options.machines.get(id);
+    if (machine !== undefined && this.#isWithoutEtcd(machine)) return null;
     this.settle();
     const process = this.#processes.get(id);
     return process === undefined || process.crashedAt !== null ? null : process;
@@ -415,11 +417,15 @@ export class SimEtcd {
     return process !== undefined && process.crashedAt === null && process.readyAt <= this.#options.wallMs();
   }
 
+  #isWithoutEtcd(machine: SimMachine): boolean {
+    const { id, founding } = machine;
+    const mayHaveEtcd = founding !== null || this.#processes.has(id) || this.#data.has(id) || this.#beside.size > 0;
+    return !mayHaveEtcd && outlineOf(machine).isPlain;
+  }
+
   #settleMachine(machine: SimMachine): void {
     const { id } = machine;
-    const mayHaveEtcd =
-      machine.founding !== null || this.#processes.has(id) || this.#data.has(id) || this.#beside.size > 0;
-    if (!mayHaveEtcd && outlineOf(machine).isPlain) return;
+    if (this.#isWithoutEtcd(machine)) return;
     if (!machine.up) {
       this.machineDown(id);
       return;

@@ -49,6 +49,8 @@ export class KubeStore {
   readonly #objects = new Map<string, Stored>();
   /** An index of `#objects` by kind, with the same keys in the same order. */
   readonly #kinds = new Map<string, Map<string, KubeObject>>();
+  /** The objects of each kind in the order of their keys, until one of them changes. */
+  readonly #sorted = new Map<string, readonly KubeObject[]>();
   #revision = 1;
   /** How the value of each encrypted object begins in etcd. */
   readonly #encrypted = new Map<string, { kind: string; envelope: string }>();
@@ -108,7 +110,7 @@ export class KubeStore {
   /** Returns the object with `metadata.managedFields`, as the API server answers a GET. */
   withManagedFields(object: KubeObject): KubeObject {
     const owners = this.#objects.get(keyOf(refOf(object)))?.owners ?? new Map();
-    // Few callers read the field, and cluster-info has one entry in it for each machine that has joined.
+    // Few callers read the field.
     const metadata = {
       ...object.metadata,
       get managedFields() {
@@ -156,10 +158,10 @@ export class KubeStore {
     if (!this.#serves({ apiVersion, kind })) return unknownKind({ apiVersion, kind });
     const begin = Number(query.continue ?? 0);
     const ofKind = this.#kinds.get(kind);
-    const found = [...(ofKind?.keys() ?? [])]
-      .sort()
-      .map((key) => ofKind?.get(key))
-      .filter((object): object is KubeObject => object?.apiVersion === apiVersion && matches(object, query));
+    const sorted =
+      this.#sorted.get(kind) ?? [...(ofKind?.keys() ?? [])].sort().flatMap((key) => ofKind?.get(key) ?? []);
+    this.#sorted.set(kind, sorted);
+    const found = sorted.filter((object) => object.apiVersion === apiVersion && matches(object, query));
     const end = begin + query.limit;
     return {
       is: 'ok',
@@ -254,6 +256,7 @@ export class KubeStore {
   #set(key: string, stored: Stored): void {
     const { object } = stored;
     this.#objects.set(key, stored);
+    this.#sorted.delete(object.kind);
     this.#kinds.set(object.kind, (this.#kinds.get(object.kind) ?? new Map()).set(key, object));
   }
 
@@ -261,6 +264,7 @@ export class KubeStore {
     const gone = this.find(ref);
     this.#objects.delete(keyOf(ref));
     this.#kinds.get(ref.kind)?.delete(keyOf(ref));
+    this.#sorted.delete(ref.kind);
     this.#encrypted.delete(keyOf(ref));
     this.#revision += 1;
     if (gone === undefined || !withOwned) return;

@@ -10,6 +10,7 @@ import type { KubeDeprecatedUse } from '../../ports/kube-api.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { admitAgain } from './admission.ts';
 import { flagsOf } from './bootstrap.ts';
+import { removeSignatures } from './bootstrap-signer.ts';
 import { initialiseNodes } from './cloud-controller.ts';
 import { ClusterClients } from './cluster-clients.ts';
 import { type Envelopes, envelopesOn, KINDS, unreadable } from './encryption.ts';
@@ -36,7 +37,7 @@ const ETCD_SERVER = '/etc/kubernetes/pki/etcd/server.crt';
 const ETCD_CLIENT = '/etc/kubernetes/pki/apiserver-etcd-client.crt';
 /** The time until an API server listens, counted from when its manifest is written or the kubelet starts. */
 const START_MS = 4_000;
-/** The minimum interval between two updates of the simulated machines and controllers. A call to a machine takes about as long. */
+/** The minimum interval between two updates of the simulated machines and controllers, for each hundred machines. A call to a machine takes about as long. */
 const SETTLE_EVERY_MS = 50;
 const KUBE_VIP = '/etc/kubernetes/manifests/kube-vip.yaml';
 
@@ -254,7 +255,7 @@ export class SimKube {
   settle(): void {
     const { machines, etcd, wallMs } = this.#options;
     // Updates are throttled. Every API call triggers one, and each visits all machines, so the cost would otherwise be quadratic in the number of machines.
-    if (wallMs() < this.#settledAt + SETTLE_EVERY_MS) return;
+    if (wallMs() < this.#settledAt + SETTLE_EVERY_MS * Math.ceil(machines.size / 100)) return;
     this.#settledAt = wallMs();
     this.#byAddress.clear();
     for (const machine of machines.values()) {
@@ -532,6 +533,7 @@ export class SimKube {
       const { name, namespace = 'kube-system' } = secret.metadata;
       store.remove({ apiVersion: 'v1', kind: 'Secret', name, namespace }, {});
     }
+    removeSignatures(store);
     for (const definition of store.all('CustomResourceDefinition'))
       store.put({ ...definition, status: { conditions: [{ type: 'Established', status: 'True' }] } }, 'the server');
     const speaking = this.#runKubelets(store);

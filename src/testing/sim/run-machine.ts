@@ -10,6 +10,7 @@ import { fail, type HandlerWorld, ok } from './handler.ts';
 import { asTransient, handle } from './handlers.ts';
 import { separateHolders } from './keepalived.ts';
 import type { SimMachine, SimTransient } from './machine.ts';
+import { outlineOf } from './outline.ts';
 import type { InProcess } from './ports.ts';
 import { refusalOf } from './safe-paths.ts';
 
@@ -92,7 +93,8 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
         if (machine.fence !== binding.fence)
           throw new KeelsonError('lock.lost', `another run has taken over ${id}`, { host: id });
         sim.watch.received(id, binding, what);
-        for (const both of separateHolders(sim)) sim.violate('one-virtual-ip', both);
+        // The check visits all machines, and a write to a plain worker changes nothing that it reads.
+        if (!outlineOf(machine).isPlain) for (const both of separateHolders(sim)) sim.violate('one-virtual-ip', both);
         machine.last = { ...binding };
         const result = onAccountOf(actor, () => act(portion));
         machine.last = { ...binding, exitCode: exitCode(result) };
