@@ -10,6 +10,7 @@ import { ensureAnsible } from './contenders/ansible.ts';
 import { backupContenders } from './contenders/backup.ts';
 import { clusterContenders } from './contenders/cluster.ts';
 import { setContenders } from './contenders/etcd-set.ts';
+import { restoreContenders } from './contenders/restore.ts';
 import { upgradeContenders } from './contenders/upgrade.ts';
 import { describeCommit, describeComputer, described, opensshVersion } from './lib/computer.ts';
 import { ensurePython } from './lib/python.ts';
@@ -25,6 +26,7 @@ import { contendersOf, installSuite } from './suites/install.ts';
 import { largeSuite } from './suites/large.ts';
 import { memorySuite } from './suites/memory.ts';
 import { noOpSuite } from './suites/no-op.ts';
+import { restoreSuite } from './suites/restore.ts';
 import { startSuite } from './suites/start.ts';
 import { transferContenders, transferSuite } from './suites/transfer.ts';
 import type { Bench, Suite } from './suites/types.ts';
@@ -41,6 +43,7 @@ const suites: readonly Suite[] = [
   memorySuite,
   backupSuite,
   ...clusterSuites,
+  restoreSuite,
   farSuite,
   largeSuite,
   transferSuite,
@@ -147,6 +150,7 @@ function describeContenders(
     install: contendersOf(prepared),
     stacked: clusterContenders(keelsonVersion, kubernetesVersion),
     external: clusterContenders(keelsonVersion, kubernetesVersion),
+    restore: restoreContenders(keelsonVersion, kubernetesVersion),
     transfer: transferContenders,
     upgrade: upgradeContenders(keelsonVersion),
     statefulset: setContenders(keelsonVersion),

@@ -5,7 +5,7 @@ import { stringify } from 'yaml';
 import type { MeasuredCommand } from '../lib/measured.ts';
 import { memberNames, type Site } from '../lib/site.ts';
 import { writeProcedureFiles } from './files.ts';
-import { keelsonCommand, trustHosts } from './keelson.ts';
+import { type Keelson, keelsonCommand, keelsons, trustHosts } from './keelson.ts';
 import { cleanEnvironment } from './types.ts';
 
 export type Topology = 'stacked' | 'external';
@@ -22,39 +22,44 @@ export function machinesOf(topology: Topology): readonly string[] {
 
 /** One way from machines with their software to a highly available Kubernetes cluster. */
 export interface ClusterContender {
-  readonly name: 'keelson-cluster' | 'shell-cluster';
+  readonly name: string;
   readonly description: string;
   readonly prepare: (site: Site, topology: Topology) => MeasuredCommand;
 }
 
 export function clusterContenders(version: string, kubernetesVersion: string): readonly ClusterContender[] {
-  return [
-    {
-      name: 'shell-cluster',
-      description:
-        'the page “Creating Highly Available Clusters with kubeadm” as shell over kept connections, with haproxy and keepalived on the control planes (bench/contenders/shell-cluster.sh)',
-      prepare: (site, topology) => {
-        const files = writeFiles(site, topology, kubernetesVersion);
-        const { controlPlanes, workers, etcd } = parts[topology];
-        const hosts = [controlPlanes.join(), workers.join(), ...etcd];
-        const script = join(import.meta.dirname, 'shell-cluster.sh');
-        return {
-          argv: ['bash', script, site.sshConfig, files, virtualOf(site), ...hosts],
-          cwd: site.folder,
-          env: cleanEnvironment(site),
-        };
-      },
+  return [shellCluster(kubernetesVersion), ...keelsons(version).map((one) => keelsonCluster(one, kubernetesVersion))];
+}
+
+export function shellCluster(kubernetesVersion: string): ClusterContender {
+  return {
+    name: 'shell-cluster',
+    description:
+      'the page “Creating Highly Available Clusters with kubeadm” as shell over kept connections, with haproxy and keepalived on the control planes (bench/contenders/shell-cluster.sh)',
+    prepare: (site, topology) => {
+      const files = writeFiles(site, topology, kubernetesVersion);
+      const { controlPlanes, workers, etcd } = parts[topology];
+      const hosts = [controlPlanes.join(), workers.join(), ...etcd];
+      const script = join(import.meta.dirname, 'shell-cluster.sh');
+      return {
+        argv: ['bash', script, site.sshConfig, files, virtualOf(site), ...hosts],
+        cwd: site.folder,
+        env: cleanEnvironment(site),
+      };
     },
-    {
-      name: 'keelson-cluster',
-      description: `keelson ${version}: \`apply --yes\`, with planning, vault, hardening and verification from every node`,
-      prepare: (site, topology) => {
-        writeFileSync(join(site.folder, 'cluster.yaml'), stringify(configOf(site, topology, kubernetesVersion)));
-        trustHosts(site);
-        return keelsonCommand(site, ['apply', '--yes']);
-      },
+  };
+}
+
+export function keelsonCluster({ name, version, program }: Keelson, kubernetesVersion: string): ClusterContender {
+  return {
+    name: `${name}-cluster`,
+    description: `keelson ${version}: \`apply --yes\`, with planning, vault, hardening and verification from every node`,
+    prepare: (site, topology) => {
+      writeFileSync(join(site.folder, 'cluster.yaml'), stringify(configOf(site, topology, kubernetesVersion)));
+      trustHosts(site, program);
+      return keelsonCommand(site, ['apply', '--yes'], program);
     },
-  ];
+  };
 }
 
 /** Writes the configuration of a cluster with one control plane, whose nodes all take pods. */

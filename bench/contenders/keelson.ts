@@ -4,31 +4,56 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import type { MeasuredCommand } from '../lib/measured.ts';
 import type { Site } from '../lib/site.ts';
+import { PREVIOUS, programOf } from './baseline.ts';
 import { type Contender, cleanEnvironment } from './types.ts';
 
-const program = join(import.meta.dirname, '../../bin/keelson');
+const PROGRAM = join(import.meta.dirname, '../../bin/keelson');
 
-export function keelsonContender(version: string, kubernetesVersion: string): Contender {
+/** A version of keelson. `name` begins the names of its contenders. */
+export interface Keelson {
+  readonly name: string;
+  readonly version: string;
+  readonly program: string;
+}
+
+export function thisKeelson(version: string): Keelson {
+  return { name: 'keelson', version, program: PROGRAM };
+}
+
+/** Returns this checkout's keelson and the previous release, which a suite has to install. */
+export function keelsons(version: string): readonly Keelson[] {
+  const { commit } = PREVIOUS;
+  return [
+    thisKeelson(version),
+    { name: 'previous', version: `${PREVIOUS.version} (${commit})`, program: programOf(commit) },
+  ];
+}
+
+export function keelsonContender({ name, version, program }: Keelson, kubernetesVersion: string): Contender {
   return {
-    name: 'keelson',
+    name,
     description: `keelson ${version}: \`apply --yes\` from the build in dist/, with planning, vault, hardening and verification`,
     prepare: async (site) => {
       writeConfig(site, kubernetesVersion);
-      trustHosts(site);
-      return keelsonCommand(site, ['apply', '--yes']);
+      trustHosts(site, program);
+      return keelsonCommand(site, ['apply', '--yes'], program);
     },
   };
 }
 
 /** Trusts the host keys, as a person does who has seen them. */
-export function trustHosts(site: Pick<Site, 'folder' | 'home'>): void {
-  const trust = keelsonCommand(site, ['hosts', 'trust', '--yes']);
+export function trustHosts(site: Pick<Site, 'folder' | 'home'>, program = PROGRAM): void {
+  const trust = keelsonCommand(site, ['hosts', 'trust', '--yes'], program);
   const [file, ...args] = trust.argv;
   const said = spawnSync(file, args, { cwd: trust.cwd, env: trust.env, encoding: 'utf8' });
   if (said.status !== 0) throw new Error(`keelson hosts trust: ${said.stderr}`);
 }
 
-export function keelsonCommand(site: Pick<Site, 'folder' | 'home'>, args: readonly string[]): MeasuredCommand {
+export function keelsonCommand(
+  site: Pick<Site, 'folder' | 'home'>,
+  args: readonly string[],
+  program = PROGRAM,
+): MeasuredCommand {
   return { argv: [program, ...args], cwd: site.folder, env: cleanEnvironment(site) };
 }
 

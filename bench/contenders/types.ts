@@ -3,7 +3,7 @@ import type { Site } from '../lib/site.ts';
 
 /** One way from three machines with their software to a healthy etcd. */
 export interface Contender {
-  readonly name: 'shell-serial' | 'shell-parallel' | 'shell-parallel-ecdsa' | 'ansible' | 'keelson';
+  readonly name: string;
   /** Version and settings, for the report. */
   readonly description: string;
   /** Makes what a person has ready before: written files and recorded host keys. Returns the command that is measured. */

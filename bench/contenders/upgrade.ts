@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import type { MeasuredCommand } from '../lib/measured.ts';
 import type { Site } from '../lib/site.ts';
-import { type ClusterContender, clusterContenders, configOf, parts } from './cluster.ts';
+import { configOf, parts, shellCluster } from './cluster.ts';
 import { keelsonCommand, trustHosts } from './keelson.ts';
 import { cleanEnvironment } from './types.ts';
 
@@ -66,12 +66,6 @@ function shellUpgrade(site: Site, { version, bundle }: Release, part: 'prepare' 
     cwd: site.folder,
     env: cleanEnvironment(site),
   };
-}
-
-function shellCluster(kubernetesVersion: string): ClusterContender {
-  const found = clusterContenders('', kubernetesVersion).find(({ name }) => name === 'shell-cluster');
-  if (found === undefined) throw new Error('there is no shell-cluster');
-  return found;
 }
 
 function writeConfig(site: Site, { version, bundle }: Release): void {

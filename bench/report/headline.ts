@@ -14,10 +14,13 @@ interface Row {
 }
 
 const clusters = ['keelson-cluster', 'shell-cluster'] as const;
+const restores = ['keelson-restore', 'shell-restore'] as const;
 const upgrades = ['keelson-upgrade', 'shell-upgrade'] as const;
 const rows: readonly Row[] = [
   { what: 'a new stacked cluster, four machines', suite: 'stacked', cases: clusters },
   { what: 'a new cluster with an external etcd, six machines', suite: 'external', cases: clusters },
+  { what: 'the restore of a stacked cluster', suite: 'restore', cases: restores },
+  { what: 'its time until the API has the backup’s data', suite: 'restore', cases: restores, metric: 'answersMs' },
   { what: 'an upgrade to the next minor version, four machines', suite: 'upgrade', cases: upgrades },
   { what: 'its part after `prepare`', suite: 'upgrade', cases: upgrades, metric: 'afterPrepareMs' },
   {

@@ -78,15 +78,30 @@ export function startSection(records: readonly RunRecord[]): string {
 
 /** `where` says which machines. */
 export function clusterSection(where: string): (records: readonly RunRecord[]) => string {
-  return (records) => {
-    const pairs = pairsOf(records, 'ms', 'keelson-cluster', 'shell-cluster');
-    return [
+  return (records) =>
+    [
       `## ${where} become a Kubernetes cluster\n`,
       caseTable(records, [wall, ...traffic]),
       caseTable(records, cost),
-      pairs.length === 0 ? '' : `keelson’s time divided by the shell’s: ${shown(ratio(pairs), units.times)}.\n`,
+      ...timeRatios(records, 'cluster'),
     ].join('\n');
-  };
+}
+
+export function restoreSection(records: readonly RunRecord[]): string {
+  const answers = { head: 'the API has the backup’s data', metric: 'answersMs', unit: units.milliseconds };
+  return [
+    '## Three control planes and a worker are restored\n',
+    caseTable(records, [wall, answers, ...cost]),
+    ...timeRatios(records, 'restore'),
+  ].join('\n');
+}
+
+/** Compares keelson's time with that of the shell and of the previous release. The contenders' names end with `work`. */
+function timeRatios(records: readonly RunRecord[], work: string): readonly string[] {
+  return Object.entries({ shell: 'the shell’s', previous: 'the previous release’s' }).flatMap(([other, whose]) => {
+    const pairs = pairsOf(records, 'ms', `keelson-${work}`, `${other}-${work}`);
+    return pairs.length === 0 ? [] : [`keelson’s time divided by ${whose}: ${shown(ratio(pairs), units.times)}.\n`];
+  });
 }
 
 export function farSection(records: readonly RunRecord[]): string {

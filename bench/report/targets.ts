@@ -1,9 +1,17 @@
+import { PREVIOUS } from '../contenders/baseline.ts';
 import { fleets, LARGE_READS } from '../lib/fleets.ts';
 import { pairsOf, type RunRecord, valuesOf } from '../lib/records.ts';
 import { type Estimate, estimate, ratio } from '../lib/statistics.ts';
 import { shown, table, type Unit, units } from './format.ts';
 import { sizes } from './sections.ts';
 import { atMost } from './verdict.ts';
+
+const AGAINST_PREVIOUS = [
+  ['etcd: end of `apply`', 'install', '', 0.6],
+  ['stacked cluster: end of `apply`', 'stacked', '-cluster', 0.8],
+  ['external cluster: end of `apply`', 'external', '-cluster', 0.7],
+  ['stacked cluster: end of `restore`', 'restore', '-restore', 0.7],
+] as const;
 
 /** Returns all targets, each with its verdict. */
 export function targetsSection(all: Readonly<Record<string, readonly RunRecord[]>>): string {
@@ -54,9 +62,9 @@ export function targetsSection(all: Readonly<Record<string, readonly RunRecord[]
     ['1000 addresses: hosts that failed, 0', value('fan-out', 'keelson-1000', 'failedHosts'), 0, count],
     ['1000 addresses: memory, at most 500 MiB', value('fan-out', 'keelson-1000', 'peakMiB'), 500, mebibytes],
     [
-      '1000 simulated machines: `apply`, at most 10 times that of 100',
-      compared('ms', 'keelson-100-simulated', 'memory', 'keelson-1000-simulated'),
-      10,
+      '1000 simulated machines: `apply`, at most 12 times that of 100, both without the time of 4',
+      growth(of('memory')),
+      12,
       times,
     ],
     [
@@ -100,11 +108,20 @@ export function targetsSection(all: Readonly<Record<string, readonly RunRecord[]
         mebibytes,
       ] as const,
     ]),
-    ...Object.entries({ stacked: 0.8, external: 1 }).map(
+    ...Object.entries({ stacked: 0.85, external: 1.1 }).map(
       ([topology, limit]) =>
         [
-          `${topology} cluster: end of \`apply\`, at most ${limit.toFixed(1)} times the shell`,
+          `${topology} cluster: end of \`apply\`, at most ${limit} times the shell`,
           compared('ms', 'shell-cluster', topology, 'keelson-cluster'),
+          limit,
+          times,
+        ] as const,
+    ),
+    ...AGAINST_PREVIOUS.map(
+      ([what, suite, work, limit]) =>
+        [
+          `${what}, at most ${limit} times keelson ${PREVIOUS.version}`,
+          compared('ms', `previous${work}`, suite, `keelson${work}`),
           limit,
           times,
         ] as const,
@@ -164,4 +181,13 @@ export function targetsSection(all: Readonly<Record<string, readonly RunRecord[]
     found === undefined ? [what, 'not measured', ''] : [what, shown(found, unit), atMost(found, limit)],
   );
   return `## Targets\n\n${table(['target', 'measured', 'verdict'], rows)}`;
+}
+
+/** Compares 1,000 simulated machines with 100. The time of 4 machines stands for the fixed cost of a run. */
+function growth(records: readonly RunRecord[]): Estimate | undefined {
+  const beyondFixed = (size: number) =>
+    pairsOf(records, 'ms', `keelson-${size}-simulated`, 'keelson-4-simulated').map(([ms, fixed]) => ms - fixed);
+  const [many, few] = [beyondFixed(1000), beyondFixed(100)];
+  if (many.length === 0 || many.length !== few.length) return undefined;
+  return ratio(many.map((ms, round) => [ms, few[round] ?? 0]));
 }

@@ -1,3 +1,4 @@
+import { installCommit, PREVIOUS } from '../contenders/baseline.ts';
 import { type ClusterContender, clusterContenders, machinesOf, type Topology } from '../contenders/cluster.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
 import { measured } from './measuring.ts';
@@ -9,6 +10,7 @@ export const clusterSuites: readonly Suite[] = (['stacked', 'external'] as const
   name: topology,
   content: 'cluster',
   run: async (bench) => {
+    await installCommit(PREVIOUS.commit);
     const cases = clusterContenders(bench.keelsonVersion, bench.kubernetesVersion).map((contender) => ({
       name: contender.name,
       run: () => onFreshMachines(contender, topology, bench),

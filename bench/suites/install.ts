@@ -1,5 +1,6 @@
 import { ansibleContender } from '../contenders/ansible.ts';
-import { keelsonContender } from '../contenders/keelson.ts';
+import { installCommit, PREVIOUS } from '../contenders/baseline.ts';
+import { keelsonContender, keelsons } from '../contenders/keelson.ts';
 import { shellContender } from '../contenders/shell.ts';
 import type { Contender } from '../contenders/types.ts';
 import { createMeter } from '../lib/cgroup.ts';
@@ -13,6 +14,7 @@ import type { Bench, CaseResult, Suite } from './types.ts';
 export const installSuite: Suite = {
   name: 'install',
   run: async (bench) => {
+    await installCommit(PREVIOUS.commit);
     const cases = contendersOf(bench).map((contender) => ({
       name: contender.name,
       run: () => onFreshMachines(contender, bench),
@@ -30,7 +32,7 @@ export function contendersOf(
     shellContender('shell-parallel', kubernetesVersion),
     shellContender('shell-parallel-ecdsa', kubernetesVersion),
     ...(ansible.is === 'there' ? [ansibleContender(ansible, kubernetesVersion)] : []),
-    keelsonContender(keelsonVersion, kubernetesVersion),
+    ...keelsons(keelsonVersion).map((keelson) => keelsonContender(keelson, kubernetesVersion)),
   ];
 }
 

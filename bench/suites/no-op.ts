@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AnsibleFound, ansibleAgain, ansibleContender } from '../contenders/ansible.ts';
-import { keelsonCommand, keelsonContender } from '../contenders/keelson.ts';
+import { keelsonCommand, keelsonContender, thisKeelson } from '../contenders/keelson.ts';
 import type { Contender } from '../contenders/types.ts';
 import { type MeasuredRun, measure, mustSucceed } from '../lib/measured.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
@@ -14,7 +14,10 @@ import type { Bench, Case, Suite } from './types.ts';
 export const noOpSuite: Suite = {
   name: 'no-op',
   run: async (bench) => {
-    await using own = await founded(keelsonContender(bench.keelsonVersion, bench.kubernetesVersion), bench);
+    await using own = await founded(
+      keelsonContender(thisKeelson(bench.keelsonVersion), bench.kubernetesVersion),
+      bench,
+    );
     const { ansible } = bench;
     if (ansible.is === 'missing') return await runRounds('no-op', keelsonCases(own, bench), bench);
     await using other = await founded(ansibleContender(ansible, bench.kubernetesVersion), bench);
