@@ -445,7 +445,11 @@ const Concurrency = z
       .meta({ description: 'Machines worked on at a time.', examples: [10] }),
     joins: wholeNumber(1, 100)
       .default(10)
-      .meta({ description: 'Workers that join at a time; control planes join one by one.', examples: [10] }),
+      .meta({
+        description:
+          'Workers that join at a time. Control planes join a new cluster together, and an existing one in turn.',
+        examples: [10],
+      }),
     connects: wholeNumber(1, 100)
       .default(8)
       .meta({

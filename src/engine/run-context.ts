@@ -76,6 +76,7 @@ export function stepContextFor<V>(ctx: RunContext<V>, step: StepId, on: HostId):
     random,
     runLocally,
     takeTurn,
+    endTurn: () => ctx.turns.ended(step, true),
     signal: ctx.hard,
     idle,
     note,

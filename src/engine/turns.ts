@@ -2,7 +2,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { StepId } from '../model/ids.ts';
 import type { Turn } from '../ports/step-context.ts';
 
-/** Limits which parallel steps may work at the same time: a step waits for a free slot (its turn), and keeps it until the step ends. */
+/** Limits which parallel steps may work at the same time: a step waits for a free slot (its turn), and keeps it until the step ends or gives it up. */
 export interface Turns {
   /** Resolves when the step may begin. Rejects when `signal` is aborted first, or when a step with a turn has failed. */
   take: (step: StepId, read: () => Promise<Turn>, waits: (turn: Turn) => void, signal: AbortSignal) => Promise<void>;

@@ -53,6 +53,7 @@ export type BuilderName =
   | 'node-words'
   | 'service-log'
   | 'founding-words'
+  | 'snapshot-applied'
   | 'audit-events'
   | 'package-lock'
   | 'package-trial'

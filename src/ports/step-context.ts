@@ -45,6 +45,8 @@ export interface StepContext {
    * defines the conflicts, such as a shared PodDisruptionBudget. It is called again whenever another step ends, because that step may have changed the result.
    */
   readonly takeTurn: (read: () => Promise<Turn>) => Promise<void>;
+  /** Lets the conflicting steps go on before this step has ended. */
+  readonly endTurn: () => void;
   /** Aborted when everything must stop at once. */
   readonly signal: AbortSignal;
   /**

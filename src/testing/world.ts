@@ -21,6 +21,7 @@ export function worldWith({ host, etcd, kube, pki, vault, clock, random, ...more
     random: portWith('random', random),
     runLocally: portWith<StepContext>('world').runLocally,
     takeTurn: async () => {},
+    endTurn: () => {},
     signal,
     idle: signal,
     note: () => {},

@@ -588,6 +588,7 @@ export const contractCases = {
   'service-to-pod': { heldBy: 'test/journeys/kubespray.release.e2e.test.ts' },
   'pod-to-service': { heldBy: 'test/journeys/kubespray.release.e2e.test.ts' },
   'founding-words': { heldBy: 'src/steps/etcd/join-member.test.ts' },
+  'snapshot-applied': { heldBy: 'src/ports/commands/etcd/snapshot-applied.test.ts' },
   'backup-copy': { heldBy: 'test/journeys/keys.release.e2e.test.ts' },
   'audit-events': { heldBy: 'test/scenarios/settings/audit.test.ts' },
   'service-log': { heldBy: 'test/journeys/balancers.release.e2e.test.ts' },

@@ -9,9 +9,10 @@ import { lacksSpace } from '../../state/etcd/etcd-disk-space.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { damageOf, type Loss, lossOf } from '../../state/etcd/lost-member.ts';
 import { isLetGo, isToJoin } from '../../state/etcd/new-member.ts';
+import { restoredOn } from '../../state/etcd/restored-on.ts';
 import { formerCluster } from '../../state/etcd/set-aside-data.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { type Change, defineStep, type NoParams, type StepVerdict } from '../lib/types.ts';
+import { type Change, defineStep, type NoParams, type Risk, type StepVerdict } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { joinMember } from './join-member.ts';
 import { resignLeadership } from './leadership.ts';
@@ -78,9 +79,15 @@ export const etcdMemberReplace = defineStep({
       learner: ['it is promoted from learner to voter when it has all data'],
     };
     const member = view.desired.members.find(({ host }) => host === on);
-    // After a restore, etcd no longer lists this member. The restore has moved the member's old data aside, so the plan does not warn of lost data.
+    // After a restore, etcd no longer lists this member, and its old data lies aside. The step is then a plain join, which may run beside other steps.
+    const risk = restoredOn(view) === undefined ? undefined : 'safe';
     if (loss === 'data' && member !== undefined && isLetGo(view, member))
-      return withDiskSpace(view, on, [{ summary: 'add it as a new member, which copies the data of the others' }]);
+      return withDiskSpace(
+        view,
+        on,
+        [{ summary: 'add it as a new member, which copies the data of the others' }],
+        risk,
+      );
     const titles: Partial<Record<Loss, string>> = {
       elsewhere: `move etcd’s data on ${on} to ${dataDir}`,
       data: `replace the member of etcd on ${on}, whose data is gone`,
@@ -90,6 +97,7 @@ export const etcdMemberReplace = defineStep({
       view,
       on,
       changes[loss].map((summary) => ({ summary })),
+      loss === 'learner' ? risk : undefined,
     );
     return title === undefined || check.is !== 'needed' ? check : { ...check, title };
   },
@@ -100,9 +108,9 @@ export const etcdMemberReplace = defineStep({
  * Returns a check that lists `changes` as the step's work. If there are changes and the disk is full, blocks the step instead, because an etcd member cannot
  * start on a full disk. Moving the member's old data aside would free no space, because the data stays on the same disk.
  */
-function withDiskSpace(view: View, on: HostId, changes: readonly Change[]): StepVerdict {
+function withDiskSpace(view: View, on: HostId, changes: readonly Change[], risk?: Risk): StepVerdict {
   const full = changes.length === 0 ? null : lacksSpace(view, on);
-  return full === null ? verdictFor(changes) : { is: 'blocked', finding: full };
+  return full === null ? verdictFor(changes, risk) : { is: 'blocked', finding: full };
 }
 
 /** Returns the lines of the plan about the data of a member that was removed from etcd's member list. */

@@ -30,6 +30,8 @@ interface Scene {
   promotions?: Reply<true>[];
   /** What the new member writes when it ends. */
   ends?: string;
+  /** Whether the new member gets a snapshot, and so answers no client before its next start. */
+  snapshot?: true;
 }
 
 const notYet: Reply<true> = { is: 'failed', reason: 'other', message: 'not in sync with leader' };
@@ -44,6 +46,10 @@ async function join(scene: Scene): Promise<string[]> {
     ...listed.map((m) => ({ name: '', clientUrls: [], ...m })),
   ];
   let running = scene.running;
+  const logged: Record<string, string> = {
+    'founding-words': scene.ends ?? '',
+    'snapshot-applied': scene.snapshot ? 'applied\n' : '',
+  };
   const clock = manualClock();
   const world = worldWith({
     clock,
@@ -73,13 +79,11 @@ async function join(scene: Scene): Promise<string[]> {
     host: {
       id: on,
       runAll: async (commands) =>
-        commands.map(({ builder }) =>
-          builder === 'founding-words' ? done(scene.ends ?? '') : { ...done(manifest), stderr: '1' },
-        ),
+        commands.map(({ builder }) => (builder in logged ? done(logged[builder]) : { ...done(manifest), stderr: '1' })),
       run: async ({ builder, argv: words }) => {
         const cluster = words.find((word) => word.startsWith('--initial-cluster='));
         did.push(cluster === undefined ? builder : `${builder} ${cluster}`);
-        if (builder === 'found-member' && scene.ends === undefined) running = 'b1';
+        if (builder === 'found-member' && scene.ends === undefined && !scene.snapshot) running = 'b1';
         return done();
       },
       putFiles: async (files) => {
@@ -118,6 +122,10 @@ const anew = [
 describe('a further control plane becomes a member of etcd', () => {
   it('follows first, is handed to the kubelet then, and votes last', async () => {
     expect(await join({})).toEqual(anew);
+  });
+
+  it('is handed over as soon as it has stored a snapshot, although it answers no client yet', async () => {
+    expect(await join({ snapshot: true })).toEqual(anew);
   });
 
   it('waits for its vote until it has the log', async () => {

@@ -7,7 +7,7 @@ import { adviceOf } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { runRead } from '../../ports/answer.ts';
-import { readInitialCluster } from '../../ports/commands/etcd/etcd.ts';
+import { readInitialCluster, snapshotApplied } from '../../ports/commands/etcd/etcd.ts';
 import { LET_GO, putAside } from '../../ports/commands/etcd/restore.ts';
 import { makeDirectory } from '../../ports/commands/files/files.ts';
 import { clearData, endStaticPod } from '../../ports/commands/reset/reset.ts';
@@ -140,6 +140,8 @@ async function begin(joining: Joining): Promise<string> {
   await startOutsideKubelet(ctx, view, made.text, argv);
   let nextLook = ctx.clock.monotonicMs() + LOOK_MS;
   await until(joining, 'does not follow the others', async () => {
+    // A snapshot swallows the member's announcement of itself. The member answers no client until it repeats that, after 7 s or at its next start.
+    if ((await runRead(ctx.host, snapshotApplied(), ctx.signal)).stdout.trim() === 'applied') return null;
     const status = await ctx.etcd.status(clientEndpoint(view.desired, self), ctx.signal);
     if (status.is === 'failed' && ctx.clock.monotonicMs() > nextLook) {
       await refuseEnded(joining);

@@ -1,11 +1,18 @@
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import type { HelmRelease } from '../../desired/charts.ts';
+import { serviceAddresses } from '../../desired/service-addresses.ts';
 import type { View } from '../../facts/types.ts';
+import type { HostId } from '../../model/ids.ts';
+import { ifAnswered, runRead } from '../../ports/answer.ts';
+import { apiServiceReach, reachesApi } from '../../ports/commands/node/service-reach.ts';
+import type { StepContext } from '../../ports/step-context.ts';
+import { wasEverComplete } from '../../state/cluster-complete.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { hasOldNetwork, networkChange, presentNodes } from '../../state/network/network-change.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { verdictFor } from '../lib/compare.ts';
 import { defineStep } from '../lib/types.ts';
+import { waitUntil } from '../lib/wait.ts';
 import { installChart } from './chart-install.ts';
 import { chartChanges, riskOf, withoutRisks } from './chart-plan.ts';
 import { chartRefusal } from './chart-refusals.ts';
@@ -16,8 +23,7 @@ import { mustApply, mustRemove, unapplied } from './manifest-changes.ts';
 import { disturbsPods, manifestChanges, removeReplacedJobs } from './manifest-plan.ts';
 
 /**
- * Installs the pod network: first its manifests by server-side apply, then its Helm chart, if it has one. This step runs before other nodes join, because a
- * node becomes Ready only with a pod network.
+ * Installs the pod network: first its manifests by server-side apply, then its Helm chart, if it has one. A node becomes Ready only with a pod network.
  */
 export const podNetwork = defineStep({
   kind: 'pod-network',
@@ -49,6 +55,7 @@ export const podNetwork = defineStep({
     const cluster = liveCluster(view);
     if (cluster === null) return retryWhenApiReady(ctx, view);
     const call = { on: cluster.through, signal: ctx.signal };
+    if (!wasEverComplete(view)) await awaitKubeProxy(ctx, view, cluster.through);
     await mustRemove(ctx, call, startedHooks(view, view.desired.files.manifests));
     await removeReplacedJobs(ctx, call, view, missing(view));
     await mustApply(ctx, call, missing(view));
@@ -56,6 +63,21 @@ export const podNetwork = defineStep({
       await installChart(ctx, call, view, release, remove, view.desired.network.length > 0);
   },
 });
+
+const PROXY_WAIT = { withinMs: 30_000, everyMs: 500, mayStop: true };
+
+/**
+ * Waits until kube-proxy forwards the API's Service on the first node. CoreDNS starts as soon as the pod network exists. If it connects before kube-proxy's rules
+ * exist, that connection hangs for 30 s. A later step explains a kube-proxy that does not work.
+ */
+async function awaitKubeProxy(ctx: StepContext, { desired: { config } }: View, on: HostId): Promise<void> {
+  if (config.spec.network.withoutKubeProxy === true) return;
+  const question = apiServiceReach(serviceAddresses(config).api);
+  await waitUntil(ctx, PROXY_WAIT, async () => {
+    const answer = await ifAnswered(runRead(ctx.reader(on), question, ctx.signal));
+    return answer === null || reachesApi(answer.stdout) ? null : 'kube-proxy has no rules yet';
+  });
+}
 
 function releases({ desired }: View): readonly HelmRelease[] {
   return desired.releases.filter(({ isPodNetwork }) => isPodNetwork);

@@ -65,8 +65,10 @@ export const nodeHandlers = {
     const hasExited = isUnreadable && [...m.files.keys()].some((path) => path.includes(`/${SURVIVOR_COPY}/`));
     return ok(hasExited ? `${etcd.corruption.lastLine}\n` : '');
   },
-  /** Simulated API servers write no audit log. */
+  /** Simulated members write no log. */
+  'snapshot-applied': () => ok(''),
   'backup-copy': () => ({ exitCode: 75, stdout: '', stderr: 'a simulated machine runs no containers' }),
+  /** Simulated API servers write no audit log. */
   'audit-events': () => ok('absent\n'),
   'node-words': (m, _c, world) => {
     const ends = [KUBELET_CONFIG, paths.kubeletConfig].some((path) => REFUSED.test(m.files.get(path)?.content ?? ''));

@@ -121,7 +121,7 @@ it('workers with local volumes of the same StatefulSets take turns, and others g
   const both = ['worker-0', 'worker-1'];
   await deploy(sim, ...['kafka', 'search'].flatMap((app) => [statefulSet(app, both), budget(app, 1)]));
   const together = new Set<string>();
-  const onCall = () => together.add(cordoned(sim).join());
+  const onCall = () => together.add(cordoned(sim).toSorted().join());
   expect(await run({ upgrade: { maxUnavailable: 3 }, onCall })).toBe('done');
   expect([...together].filter((nodes) => nodes.startsWith('worker-0,worker-1'))).toEqual([]);
   expect([...together].some((nodes) => nodes.endsWith(',worker-2'))).toBe(true);

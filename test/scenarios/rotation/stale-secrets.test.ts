@@ -34,8 +34,8 @@ it.each([
     what: 'the keys that were uploaded',
     shape: 'stacked-3+1',
     fits: /^kubeadm-certs$/,
-    step: 'join the control plane cp-1',
-    said: 'the keys that were uploaded for cp-1 are gone: their certificate key has expired',
+    step: expect.stringMatching(/^join the control plane cp-[12]$/),
+    said: /the keys that were uploaded for cp-[12] are gone: their certificate key has expired/,
   },
 ])('$what is missed within minutes, and the same command finishes', async ({ shape: text, fits, step, said }) => {
   const shape = shapeOf(text, 'preinstalled');
@@ -44,7 +44,7 @@ it.each([
   const begun = sim.clock.monotonicMs();
   const failed = await sim.clock.drive(apply(sim.process(), shape));
   expect(failed).toMatchObject({ is: 'failed', error: { code: 'kubeadm.failed', details: { step } } });
-  expect(failed.is === 'failed' && failed.error.message).toContain(said);
+  expect(failed.is === 'failed' && failed.error.message).toMatch(said);
   expect(sim.clock.monotonicMs() - begun).toBeLessThan(3 * 60_000);
   stop();
   expect(await sim.clock.drive(apply(sim.process(), shape))).toEqual({ is: 'done' });

@@ -103,6 +103,11 @@ export function readInitialCluster(): ReadCommand {
   return readCommand('founding-words', script(text, []));
 }
 
+/** Prints `applied` once a learner in that container has stored the leader's snapshot. Prints nothing if etcd's log level hides that. */
+export function snapshotApplied(): ReadCommand {
+  return readCommand('snapshot-applied', script(shellFile(import.meta.url, './snapshot-applied.sh'), []));
+}
+
 /**
  * Bootstraps an etcd member that has no data yet. The member runs in a separate container, without the kubelet. So no machine ever has a manifest with
  * `initial-cluster-state: new`, and nothing restarts such a member after it was stopped. The member keeps running after the command has exited. If an earlier

@@ -8,7 +8,7 @@ component=$2
 find_pod "$component"
 rm -f -- "$target"
 [ ! -d "${target%/*}" ] || flush "${target%/*}"
-let_go 130
+let_go 10
 [ -z "$cgroup" ] || [ ! -d "/proc/$pid" ] || {
   echo "$component (process $pid) does not end" >&2
   exit 1

@@ -78,7 +78,7 @@ export function replaceEtcdPod(
 /** The length to which the kernel truncates process names. */
 const NAME_LENGTH = 15;
 
-/** Removes the manifest of a control plane component, and waits until its process has exited. The process is killed after 4 s. */
+/** Removes the manifest of a control plane component, and waits until its process has exited. The process is killed after 0.3 s, because its data is replaced. */
 export function endComponent(component: string, manifest: string): WriteCommand {
   const text = shellFile(import.meta.url, './end-component.sh');
   return writeCommand('end-component', script(text, [manifest, component.slice(0, NAME_LENGTH)]), {

@@ -12,6 +12,15 @@ export function serviceReach(api: string, dns: string, name: string): ReadComman
   return readCommand('service-reach', script(text, [api, dns, question(name)]), { timeoutMs: 15_000 });
 }
 
+/** Like {@link serviceReach}, but it tests only the API's Service, and gives up after half a second. */
+export function apiServiceReach(api: string): ReadCommand {
+  return readCommand('service-reach', script(shellFile(import.meta.url, './service-reach.sh'), [api]));
+}
+
+export function reachesApi(stdout: string): boolean {
+  return /^api=ok$/m.test(stdout);
+}
+
 export interface PodNeeds {
   /** The name to look up. */
   name: string;
@@ -54,7 +63,7 @@ function question(name: string): string {
 /** Returns one line for each Service that the machine does not reach. */
 export function reachProblems(stdout: string): readonly string[] {
   const problems: string[] = [];
-  if (!/^api=ok$/m.test(stdout)) problems.push('the Service kubernetes.default accepts no connection');
+  if (!reachesApi(stdout)) problems.push('the Service kubernetes.default accepts no connection');
   const dns = dnsProblem(/^dns=(.*)$/m.exec(stdout)?.[1] ?? '');
   if (dns !== null) problems.push(`the cluster’s DNS ${dns}`);
   return problems;

@@ -1,5 +1,7 @@
 import { type Component, componentManifests, nextManifest, staticPodComponents } from '../../../desired/components.ts';
 import { changedByPass } from '../../../desired/key-rotation.ts';
+import { paths } from '../../../desired/paths.ts';
+import { KUBELET } from '../../../desired/units.ts';
 import {
   backOffNote,
   causeIn,
@@ -20,6 +22,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { ifAnswered, runRead } from '../../../ports/answer.ts';
 import { removePaths } from '../../../ports/commands/files/files.ts';
 import { exchangeComponent } from '../../../ports/commands/kubeadm/replace-static-pod.ts';
+import { systemctl } from '../../../ports/commands/services.ts';
 import type { StepContext } from '../../../ports/step-context.ts';
 import { keptManifest } from '../../../render/manifest-difference.ts';
 import { trialIn } from '../../../render/trial.ts';
@@ -27,9 +30,11 @@ import { isInUse } from '../../../state/cluster-complete.ts';
 import { argumentsDigest } from '../../../state/control-plane/arguments-digest.ts';
 import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
 import { longShutdownDelayMs } from '../../../state/control-plane/shutdown-delay.ts';
-import { factOf, fileExists } from '../../../state/fact.ts';
+import { restoredOn } from '../../../state/etcd/restored-on.ts';
+import { factIfKnown, factOf, fileExists } from '../../../state/fact.ts';
 import { getsOtherKeys } from '../../../state/keys/key-files.ts';
 import { serverLags } from '../../../state/keys/rotation.ts';
+import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
 import { fileChanges } from '../../lib/compare.ts';
 import { wordParam } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
@@ -94,6 +99,8 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     if (running.length === 0 && changes.length > 0) changes.push({ summary: `start ${component}` });
     else if (restarts) changes.push({ summary: `restart ${component} ${what}`.trim() });
     else if (left) changes.push({ summary: `remove ${nextManifest(component)}, left by an interrupted run` });
+    if (reconnectsKubelet(view, on, component))
+      changes.push({ summary: 'restart the kubelet, so that it connects at once' });
     // Editing the manifest can be disruptive even if the component is down now. The kubelet keeps trying to start the component, so it may be up by the time of
     // the edit, which would restart it.
     const mayStart = edited && fileExists(files, componentManifests[component]);
@@ -119,6 +126,7 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
       await placeFiles(ctx, view, on, [manifest]);
       if (fileExists(files, next)) await runOrThrow(ctx, removePaths([next]));
       await awaitComponent(ctx, view, on, component, argumentsDigest(manifest.content));
+      if (reconnectsKubelet(view, on, component)) await runOrThrow(ctx, systemctl('restart', [KUBELET]));
     } else {
       await tryManifest(ctx, view, on, component, manifest.content);
       await placeFiles(ctx, view, on, [{ ...manifest, path: next }]);
@@ -126,6 +134,18 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     }
   },
 });
+
+/**
+ * Whether the kubelet restarts once the API server is back from a restore. Its attempts to watch pods are up to a minute apart by then, and so are its restarts
+ * of the controllers. A kubelet with a new binary, or whose restart would replace pods, is left to its own step.
+ */
+function reconnectsKubelet(view: View, on: HostId, component: Component): boolean {
+  const files = factOf(view, on, 'files');
+  if (component !== 'kube-apiserver' || restoredOn(view) === undefined) return false;
+  const isReplaced = factIfKnown(view.facts, on, 'units')?.get(KUBELET)?.former !== undefined;
+  if (fileExists(files, componentManifests[component]) || isReplaced) return false;
+  return !restartReplacesPods(view, on, files.text.get(paths.nodeKubeletConfig) ?? '');
+}
 
 /**
  * Marks a component as due for a restart, by copying its manifest to the path `nextManifest(component)`. As long as this copy exists, each run treats the

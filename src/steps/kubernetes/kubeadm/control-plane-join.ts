@@ -1,21 +1,24 @@
 import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { staticPodComponents } from '../../../desired/components.ts';
 import { API_SERVER_PORT, controlPlaneEndpoint, registrationOf } from '../../../desired/kubeadm-cluster.ts';
-import { paths } from '../../../desired/paths.ts';
+import { paths, socketPath } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
 import { makeDirectory } from '../../../ports/commands/files/files.ts';
+import { pullImages } from '../../../ports/commands/upgrade/next-packages.ts';
 import type { StepContext } from '../../../ports/step-context.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { kubeadmJoinConfig } from '../../../render/kubeadm-cluster.ts';
-import { kubeadmBegan } from '../../../state/cluster-complete.ts';
+import { kubeadmBegan, wasEverComplete } from '../../../state/cluster-complete.ts';
 import { desiredNode, liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { isBootstrapping, isMarked } from '../../../state/control-plane/control-plane.ts';
 import { countsInVain } from '../../../state/etcd/lost-member.ts';
 import { memberHealth } from '../../../state/etcd/member-health.ts';
 import { factOf } from '../../../state/fact.ts';
+import { imagePulls } from '../../../state/software/image-pulls.ts';
+import { etcdStarts } from '../../etcd/etcd-starts.ts';
 import { joinMember } from '../../etcd/join-member.ts';
 import { verdictFor } from '../../lib/compare.ts';
 import { waitParam } from '../../lib/params.ts';
@@ -34,7 +37,10 @@ import { leftByBootstrap, leftByInit, leftByJoin, ownDataDirectory } from './lef
 import { runJoinControlPlane } from './run-kubeadm.ts';
 import { uploadKeys } from './upload-keys.ts';
 
-/** Joins an additional control plane. Control planes join one at a time, because each join adds a learner to etcd, and etcd allows only one learner. */
+/**
+ * Joins an additional control plane. In a new cluster several joins run at once. With a stacked etcd they take turns until the machine's member runs, because
+ * they share the Secret kubeadm-certs, and because a member stops while the kubelet takes it over.
+ */
 export const controlPlaneJoin = defineStep<{ within: string }, { within: string }>({
   kind: 'control-plane-join',
   traits: { addsMember: true, seenByApi: true },
@@ -87,6 +93,7 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     await awaitFormerKubelet(ctx, view, on);
     await placeOwnSettings(ctx, view, on);
     await issueBeforeKubeadm(ctx, view, on, 'join');
+    if (stacked) await awaitTurn(ctx, view, on);
     await withBootstrapToken(ctx, cluster.through, `keelson joins ${on}`, async (token) => {
       const certificateKey = uploads ? await uploadKeys(ctx, cluster.through, token) : undefined;
       ctx.note('kubeadm join: preparing the machine and starting its kubelet');
@@ -114,11 +121,22 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
       const apiServer = { address: node.address, port, version: config.spec.kubernetesVersion };
       const secrets = [token.token, token.secret, ...(certificateKey === undefined ? [] : [certificateKey])];
       await runJoinControlPlane(ctx, text, apiServer, secrets, async () => {
-        if (stacked) await joinMember(ctx, view, on);
+        if (!stacked) return;
+        await joinMember(ctx, view, on);
+        await etcdStarts(ctx, view, on);
+        ctx.endTurn();
       });
     });
   },
 });
+
+/** Waits for the other joins. The images are pulled first, so that no join waits for another one's registry. kubeadm explains a pull that fails. */
+async function awaitTurn(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  const images = imagePulls(view, on).flatMap(({ image }) => (/[:@][^/]+$/.test(image) ? [image] : []));
+  if (images.length > 0 && !wasEverComplete(view))
+    await ctx.host.run(pullImages(socketPath(view.desired.criSocket), images), ctx.signal);
+  await ctx.takeTurn(async () => ({ atOnce: 1, shares: [] }));
+}
 
 /**
  * Writes the missing static pod manifests of a control plane whose join was interrupted. They can be missing because an etcd restore removes the manifests,
@@ -171,7 +189,7 @@ function unmarked(view: View, on: HostId): boolean {
   );
 }
 
-/** Returns why the API server is not ready; null when it is. It must be ready before the next control plane joins, so that it takes its share of the load. */
+/** Returns why the API server is not ready; null when it is. */
 function apiProblem(view: View, on: HostId): string | null {
   const server = view.facts.kube.is === 'known' ? view.facts.kube.value.servers.get(on) : undefined;
   if (server === undefined) return 'its API server was not asked';

@@ -5,6 +5,7 @@ import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import type { StepContext } from '../../../ports/step-context.ts';
+import { isBootstrapped } from '../../../ports/vault.ts';
 import { restartReplacesPods } from '../../../state/nodes/pod-cgroup.ts';
 import { resignLeadership } from '../../etcd/leadership.ts';
 import { previousFiles, restartService, type Service } from '../../lib/service.ts';
@@ -15,8 +16,8 @@ export const kubeletUnit: Service = {
   unit: KUBELET,
   name: 'the kubelet',
   code: 'kubelet.ends',
-  // A kubelet that rejects its configuration exits within a second.
-  staysMs: () => 5_000,
+  // A kubelet that rejects its configuration exits within a second. A bootstrap has no margin, because no client depends on this kubelet yet.
+  staysMs: ({ desired }) => (isBootstrapped(desired.cluster.phase) ? 5_000 : 2_000),
   log: async (ctx) => {
     const words = await readNodeLogs(ctx, (text) => text);
     return words === null ? { reason: '' } : { reason: exitReason(words.complaints), output: nodeLogsText(words) };

@@ -39,12 +39,12 @@ function listPhases(input: ModeInput): StepKey {
   if (context === null) return finish(removeMachines(view, beforeKubeadm, add));
 
   const initialised = initControlPlane(context, beforeKubeadm);
-  if (situationOf(view).api === 'silent') return finish([repairApiServers(context, initialised)]);
-  const configured = configureCluster(context, initialised);
+  if (situationOf(view).api === 'silent') return finish([repairApiServers(context, initialised, beforeKubeadm)]);
+  const { configured, network } = configureCluster(context, initialised);
   const controlPlanes = joinControlPlanes(context, configured);
   const workers = joinWorkers(context, configured, controlPlanes);
   const nodes = configureNodes(context, controlPlanes, workers);
-  const verified = verifyNodes(context, nodes);
+  const verified = verifyNodes(context, [...nodes, ...network]);
   const cleanedUp = cleanUp(context, verified);
   // Machines leave only now, because the API servers must know etcd's new members first.
   const removed = removeNodes(context, verified.reached, cleanedUp);

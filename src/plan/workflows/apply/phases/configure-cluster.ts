@@ -17,8 +17,11 @@ import { verifyEndpoint } from '../tasks/load-balancer.ts';
 import { putBackObjects } from '../tasks/lost-objects.ts';
 import type { PlanContext } from './prepare-hosts.ts';
 
-/** Lists all that a join waits for: kubeadm's ConfigMaps, the pod network, and a control plane endpoint that answers. */
-export function configureCluster(context: PlanContext, after: StepKeys): StepKeys {
+/**
+ * Lists all that a join waits for (`configured`): kubeadm's ConfigMaps, the pod network, and a control plane endpoint that answers. A new cluster's joins need
+ * no pod network, so they run beside its steps (`network`).
+ */
+export function configureCluster(context: PlanContext, after: StepKeys): { configured: StepKeys; network: StepKeys } {
   const { view, add, first, stacked, exists, replacesAll } = context;
   const restored = putBackObjects(view, after, add);
   const begin = [...restored, ...signKubelets(view, 'first', restored, add)];
@@ -33,11 +36,13 @@ export function configureCluster(context: PlanContext, after: StepKeys): StepKey
   const network = workersJoinFirst(context)
     ? before
     : [add(podNetwork, OPERATOR, before, 'nodes are Ready only with it')];
-  return [
-    ...network,
+  const isNew = !exists && view.desired.cluster.seed === null;
+  const configured = [
+    ...(isNew ? before : network),
     ...restartRestoredProxy(context, begin),
     ...(replacesAll || changed !== null ? [] : verifyEndpoint(view, first, safe, add)),
   ];
+  return { configured, network: isNew ? network : [] };
 }
 
 /** Updates kubeadm's ConfigMaps before anything is generated from them: kubeadm reads them when a machine joins or is upgraded. */

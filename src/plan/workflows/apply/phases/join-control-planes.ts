@@ -3,6 +3,7 @@ import { staticPodComponents } from '../../../../desired/components.ts';
 import type { HostId } from '../../../../model/ids.ts';
 import { unhealthyInstances } from '../../../../state/control-plane/component-health.ts';
 import { votersLeft } from '../../../../state/etcd/leaving-members.ts';
+import { situationOf } from '../../../../state/situation.ts';
 import { secretKeysHost } from '../../../../steps/kubernetes/control-plane/secret-keys.ts';
 import { controlPlaneJoin } from '../../../../steps/kubernetes/kubeadm/control-plane-join.ts';
 import type { StepKey, StepKeys } from '../../../candidate.ts';
@@ -23,10 +24,7 @@ export interface JoinedControlPlanes {
   readonly endpointReady: StepKeys;
 }
 
-/**
- * Adds the other control planes one by one, because each join adds or restarts an etcd member. Also lists the repairs of existing control planes, before or
- * after the joins.
- */
+/** Adds the other control planes. Also lists the repairs of existing control planes, before or after the joins. */
 export function joinControlPlanes(context: PlanContext, after: StepKeys): JoinedControlPlanes {
   const { view, add, stacked, controlPlanes, first, replacesAll, rejoining, existing, maintenance } = context;
   const updatesEtcd = stacked && !updatesEtcdLast(context);
@@ -44,7 +42,7 @@ export function joinControlPlanes(context: PlanContext, after: StepKeys): Joined
   if (existing.length > 0 && !repairsLater)
     begin = maintenance.keep(updatesEtcd && !joinsFirst ? setInitialClusterExisting(context, existing, after) : after);
 
-  const joins = joinOneByOne(context, replacesAll ? controlPlanes : controlPlanes.slice(1), begin, replacesAll);
+  const joins = listJoins(context, replacesAll ? controlPlanes : controlPlanes.slice(1), begin, replacesAll);
   const endpointReady = [...joins.endpointReady, ...verifyEndpointFromOthers(view, first, joins.joined, add)];
 
   const others = view.desired.members.filter(({ host }) => joinsFirst || !existing.some((node) => node.host === host));
@@ -61,8 +59,11 @@ export function updatesEtcdLast({ view, stacked, controlPlanes }: PlanContext): 
   return stacked && controlPlanes.length === 1 && reachableLeavers(view).some(({ role }) => role === 'control-plane');
 }
 
-/** Lists the steps that join control planes one at a time. `replacesAll` is true when all existing control planes leave. */
-export function joinOneByOne(
+/**
+ * Lists the steps that join control planes. They join a new cluster at once, and an existing one in turn, so that a fault stops only one of them. `replacesAll`
+ * is true when all existing control planes leave.
+ */
+export function listJoins(
   context: JoinContext,
   hosts: readonly HostId[],
   after: StepKeys,
@@ -80,25 +81,20 @@ export function joinOneByOne(
     hasCompanyCa(view.desired);
   const waits = { within: spec.timeouts.nodeReady };
   const endpointReady: StepKey[] = [];
-  let joined = after;
+  const atOnce = situationOf(view).goal === 'bootstrap';
+  const joins: StepKey[] = [];
   for (const host of hosts) {
-    const before = manual ? place(host) : ready(host);
-    const keyed =
-      !replacesAll && host === secretKeysHost(view) ? [] : copySecretKeys(context, host, [...joined, ...before]);
-    const given = [...keyed, ...context.encryption.give(host, [...joined, ...before])];
-    joined = [
-      add(
-        controlPlaneJoin,
-        host,
-        [...joined, ...before, ...given],
-        'the cluster can then survive the loss of a machine',
-        waits,
-      ),
-    ];
+    const turn = atOnce || joins.length === 0 ? after : joins.slice(-1);
+    const before = [...turn, ...(manual ? place(host) : ready(host))];
+    const keyed = !replacesAll && host === secretKeysHost(view) ? [] : copySecretKeys(context, host, before);
+    const given = [...keyed, ...context.encryption.give(host, before)];
+    const why = 'the cluster can then survive the loss of a machine';
+    const join = add(controlPlaneJoin, host, [...before, ...given], why, waits);
+    joins.push(join);
     // A control plane releases the virtual IP for a moment when its kube-vip manifest changes. So these steps run one at a time, and another control plane can
     // take over.
     if (!earlyKubeVipHosts(view).includes(host))
-      endpointReady.push(...updateKubeVip(view, [host], [...joined, ...endpointReady.slice(-1)], add));
+      endpointReady.push(...updateKubeVip(view, [host], [join, ...endpointReady.slice(-1)], add));
   }
-  return { joined, endpointReady };
+  return { joined: joins.length === 0 ? after : atOnce ? joins : joins.slice(-1), endpointReady };
 }

@@ -45,6 +45,8 @@ export interface PlanContext extends JoinContext {
   readonly repaired: ReadonlyMap<HostId, StepKey>;
   /** The keys of the steps that remove dead machines from the cluster, and replace members that have lost their data. */
   readonly cleared: StepKeys;
+  /** For each stacked member that has lost its data: the key of the step that replaces it. */
+  readonly replaced: ReadonlyMap<HostId, StepKey>;
   /** Control planes that have lost their stacked etcd member, and must join again with kubeadm. The join creates a new member. */
   readonly rejoining: readonly HostId[];
   /** The control planes that kubeadm has already created, as far as this is known. `maintenance` adds the steps that maintain them. */
@@ -67,7 +69,7 @@ export function prepareHosts(view: View, identity: StepKey, add: AddStep): PlanC
   const claimOf = claims([identity], add);
   // The members of an external etcd are left out here, because the steps for the external etcd have already repaired them.
   const repairs = repairCluster(view, stacked ? members : [], { after: [keys], claimOf }, add);
-  const { repaired, rejoining } = repairs;
+  const { repaired, replaced, rejoining } = repairs;
   const prepared = new Map<HostId, PreparedNode>();
   const prepareTrial = trialPreparation(view, add);
   for (const { host } of nodes) {
@@ -100,6 +102,7 @@ export function prepareHosts(view: View, identity: StepKey, add: AddStep): PlanC
     keys,
     repaired,
     cleared,
+    replaced,
     rejoining,
     existing: joinedControlPlanes(view),
     maintenance: controlPlaneMaintenance(view, repairs.able, place, add),

@@ -1,4 +1,5 @@
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
+import { servesRestoredData } from '../../../../state/etcd/restored-data.ts';
 import { hasExpiredServer } from '../../../../state/keys/expired-server.ts';
 import { isKnown } from '../../../../state/last-applied.ts';
 import { situationOf } from '../../../../state/situation.ts';
@@ -10,10 +11,11 @@ import type { PlanContext } from './prepare-hosts.ts';
 
 /**
  * Lists the steps for the case that no API server answers, so that the cluster's state is unknown. The steps repair the machines as far as possible, and then
- * wait for an API server.
+ * wait for an API server. `members` has the keys of the steps for an external etcd.
  */
-export function repairApiServers(context: PlanContext, after: StepKeys): StepKey {
+export function repairApiServers(context: PlanContext, initialised: StepKeys, members: StepKeys): StepKey {
   const { view, add, stacked, maintenance } = context;
+  const after = servesRestoredData(view) ? [...members, ...startRestored(context, initialised)] : initialised;
   const known = view.desired.members.filter(({ host }: { host: HostId }) => isKnown(view, host));
   // All API servers get their certificates before anything restarts. A kubelet that has not reached its API server since its start stops no static pod.
   // An adopted member is the exception: it keeps its manifest only until an API server answers, so a later step would restart it unplanned.
@@ -24,4 +26,13 @@ export function repairApiServers(context: PlanContext, after: StepKeys): StepKey
   const onlyIssues = situationOf(view).etcd === 'stopped' && known.some(({ host }) => hasExpiredServer(view, host));
   const started = onlyIssues ? maintenance.start(issued) : maintenance.keep(issued);
   return add(apiServersBack, OPERATOR, started, 'the cluster’s objects cannot be read until then');
+}
+
+/** Starts the API servers after a restore. The first one serves while the other members rejoin, and the controllers wait for their Leases meanwhile. */
+function startRestored({ maintenance, replaced, cleared }: PlanContext, after: StepKeys): StepKeys {
+  const started = maintenance.startAll((on) => {
+    const member = replaced.get(on);
+    return member === undefined ? after : [...after, member];
+  });
+  return [...after, ...cleared, ...started];
 }

@@ -20,6 +20,8 @@ export interface ControlPlaneMaintenance {
   readonly restore: (after: StepKeys) => StepKeys;
   /** Starts one API server if no control plane that stays has its manifest. Restarts nothing. */
   readonly start: (after: StepKeys) => StepKeys;
+  /** Starts all API servers that have no manifest, each as soon as the steps of `after` for its machine are done. Restarts nothing. */
+  readonly startAll: (after: (on: HostId) => StepKeys) => StepKeys;
   /** Updates all remaining components, one machine at a time. Machines whose API server is down come first. */
   readonly keep: (after: StepKeys) => StepKeys;
   /** Issues missing certificates and kubeconfigs, and renews API server certificates that need renewal. Restarts nothing. */
@@ -77,11 +79,12 @@ export function controlPlaneMaintenance(
     return previous;
   }
 
+  const hasServer = (on: HostId) => factIfKnown(view.facts, on, 'node')?.manifests.has('kube-apiserver') !== false;
+  const startOn = (on: HostId, after: StepKeys) => run(on, 'kube-apiserver', [...after, ...filesOf(on, after)]);
+
   function start(after: StepKeys): StepKeys {
-    const hasServer = (on: HostId) => factIfKnown(view.facts, on, 'node')?.manifests.has('kube-apiserver') !== false;
     const [first] = hosts;
-    if (first === undefined || hosts.some(hasServer)) return after;
-    return run(first, 'kube-apiserver', [...after, ...filesOf(first, after)]);
+    return first === undefined || hosts.some(hasServer) ? after : startOn(first, after);
   }
 
   function keep(after: StepKeys): StepKeys {
@@ -112,6 +115,7 @@ export function controlPlaneMaintenance(
   return {
     restore,
     start,
+    startAll: (after) => hosts.flatMap((on) => (hasServer(on) ? [] : startOn(on, after(on)))),
     keep,
     issue: (after) => [...after, ...hosts.flatMap((on) => filesOf(on, after))],
     renew: (after) => hosts.reduce(renewOn, after),

@@ -22,6 +22,8 @@ export interface Repairs {
    * if there are none. `ready` returns the keys of the steps that must finish before a machine can run a member.
    */
   readonly replaceLost: (after: StepKeys, ready: (on: HostId) => StepKeys) => StepKeys;
+  /** The key of the step that `replaceLost` has listed for each machine. */
+  readonly replaced: ReadonlyMap<HostId, StepKey>;
   /** Control planes that have lost their stacked member, and must join again with kubeadm, which creates a new one. */
   readonly rejoining: readonly HostId[];
   /** The control planes whose components can run after these repairs. */
@@ -48,17 +50,20 @@ export function repairCluster(
   // Replacing a lost member needs a quorum, except during the bootstrap. Without a quorum, this plan starts the stopped members, and the next plan replaces the
   // lost ones.
   const canReplace = goal === 'bootstrap' || currentLists(view).length > 0;
+  const replaced = new Map<HostId, StepKey>();
   const replaceLost: Repairs['replaceLost'] = (begin, ready) => {
     let last = begin;
     for (const on of canReplace ? lost.filter((host) => !cleared.includes(host)) : []) {
       const before = [...last, ...ready(on)];
       const issued = repaired.get(on) ?? add(etcdCertificates, on, before, 'mutual TLS between members and clients');
-      last = [add(etcdMemberReplace, on, [...before, issued], 'it counts against the quorum')];
+      const key = add(etcdMemberReplace, on, [...before, issued], 'it counts against the quorum');
+      replaced.set(on, key);
+      last = [key];
     }
     return last;
   };
   // A stacked control plane is left out if its etcd member has lost its data and this plan cannot replace the member. Its API server cannot run without that
   // member.
   const able = standing.filter(({ host }) => canReplace || !stacked || lossOf(view, host) !== 'data');
-  return { repaired, forgotten, replaceLost, rejoining: api === 'answers' ? cleared : [], able };
+  return { repaired, forgotten, replaceLost, replaced, rejoining: api === 'answers' ? cleared : [], able };
 }

@@ -7,7 +7,7 @@ import { joinsWithVersion } from '../../../../steps/upgrade/joins-with-version.t
 import { presentImages } from '../../../../steps/upgrade/present-images.ts';
 import type { AddStep, StepKeys } from '../../../candidate.ts';
 import { uploadConfig } from '../phases/configure-cluster.ts';
-import { joinOneByOne } from '../phases/join-control-planes.ts';
+import { listJoins } from '../phases/join-control-planes.ts';
 import { type JoinContext, keyPlacement } from '../phases/prepare-hosts.ts';
 import { encryptionKeys } from './encryption.ts';
 import { reconcileBalancer } from './load-balancer.ts';
@@ -43,6 +43,6 @@ export function joinReplacements(view: View, hop: VersionChange, after: StepKeys
   const balanced = reconcileBalancer(view, begin, claimOf, add);
   const told = uploadConfig([...begin, ...balanced], add);
   const version = add(joinsWithVersion, OPERATOR, told, 'they have only the binaries of this version', hop);
-  const { joined, endpointReady } = joinOneByOne(context, hosts, [version]);
+  const { joined, endpointReady } = listJoins(context, hosts, [version]);
   return [...joined, ...endpointReady];
 }
