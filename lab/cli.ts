@@ -8,7 +8,7 @@ import { ensureLab, type LabSummary, listLabs, openLab, removeAllLabs, removeLab
 import type { Machine } from './machine.ts';
 import type { Partition } from './network.ts';
 import type { MachineSpec } from './options.ts';
-import { hasHardwareVirtualisation } from './own-kernel/virtual-machine.ts';
+import { hasHardwareVirtualisation } from './own-kernel/emulation.ts';
 import { cacheDirectory } from './paths.ts';
 import { installPrerequisites, type MissingPrerequisite, missingPrerequisites } from './prerequisites.ts';
 import { readState } from './state.ts';

@@ -17,6 +17,6 @@ export type { Machine, MachineCondition, NewUser } from './machine.ts';
 export type { ExecOptions } from './machine-exec.ts';
 export type { Partition, PartitionDirection } from './network.ts';
 export type { LabOptions, MachineSpec } from './options.ts';
-export { hasHardwareVirtualisation } from './own-kernel/virtual-machine.ts';
+export { hasHardwareVirtualisation } from './own-kernel/emulation.ts';
 export { installPrerequisites, type MissingPrerequisite, missingPrerequisites } from './prerequisites.ts';
 export type { DiskSpec } from './state.ts';

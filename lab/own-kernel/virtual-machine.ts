@@ -1,4 +1,4 @@
-import { accessSync, constants, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { quote } from '../../src/model/shell-word.ts';
 import { type CgroupTrees, endProcesses, processesIn } from '../cgroups.ts';
@@ -8,23 +8,13 @@ import { launch, type Runner, unplug, waitForBoot } from '../runner.ts';
 import { makeHostKeys } from '../ssh.ts';
 import type { LabState, MachineRecord } from '../state.ts';
 import { mountDisk, unmountDisk } from './disk.ts';
+import { hasHardwareVirtualisation } from './emulation.ts';
 import { QEMU } from './server.ts';
 
 const script = join(import.meta.dirname, 'run-virtual-machine.sh');
 /** An emulated machine boots in about a minute, and in ten on a busy computer. */
 const bootTimeoutMs = 900_000;
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
-
-/** Returns whether this computer runs virtual machines at full speed. Otherwise qemu emulates their processor. */
-export function hasHardwareVirtualisation(): boolean {
-  try {
-    accessSync('/dev/kvm', constants.R_OK | constants.W_OK);
-    // A /dev/kvm without these CPU flags is implemented in software, and needs a special kernel in the guest.
-    return /^flags.* (?:vmx|svm)\b/m.test(readFileSync('/proc/cpuinfo', 'utf8'));
-  } catch {
-    return false;
-  }
-}
 
 /** Runs a machine in qemu, with its own kernel. */
 export function virtualMachine(trees: CgroupTrees, state: LabState, record: MachineRecord): Runner {
