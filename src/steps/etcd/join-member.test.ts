@@ -32,6 +32,8 @@ interface Scene {
   ends?: string;
   /** Whether the new member gets a snapshot, and so answers no client before its next start. */
   snapshot?: true;
+  /** Whether the kubelet never starts the member. */
+  staysDown?: true;
 }
 
 const notYet: Reply<true> = { is: 'failed', reason: 'other', message: 'not in sync with leader' };
@@ -84,6 +86,7 @@ async function join(scene: Scene): Promise<string[]> {
         const cluster = words.find((word) => word.startsWith('--initial-cluster='));
         did.push(cluster === undefined ? builder : `${builder} ${cluster}`);
         if (builder === 'found-member' && scene.ends === undefined && !scene.snapshot) running = 'b1';
+        if (builder === 'swap-manifest') running = scene.staysDown ? undefined : 'b1';
         return done();
       },
       putFiles: async (files) => {
@@ -126,6 +129,12 @@ describe('a further control plane becomes a member of etcd', () => {
 
   it('is handed over as soon as it has stored a snapshot, although it answers no client yet', async () => {
     expect(await join({ snapshot: true })).toEqual(anew);
+  });
+
+  it('gets no vote while the kubelet has not started it, although etcd would agree', async () => {
+    await expect(join({ staysDown: true })).rejects.toMatchObject({
+      message: expect.stringMatching(/cp-1 gets no vote within \w+: it does not answer: nothing listens/),
+    });
   });
 
   it('waits for its vote until it has the log', async () => {

@@ -173,8 +173,11 @@ async function refuseEnded({ ctx, on }: Joining): Promise<void> {
 }
 
 async function promote(joining: Joining, id: string): Promise<void> {
-  const { ctx, view, through } = joining;
+  const { ctx, view, self, through } = joining;
   const isPromoted = async (): Promise<string | null> => {
+    // etcd promotes a learner that has the log, even while it is down. Beside a single voter, that would cost the quorum.
+    const status = await ctx.etcd.status(clientEndpoint(view.desired, self), ctx.signal);
+    if (status.is === 'failed') return `it does not answer: ${status.message}`;
     const promoted = await ctx.etcd.memberPromote(through, id, ctx.signal);
     if (promoted.is === 'ok') return null;
     // The member may have been promoted although the answer was lost, so etcd's member list decides.
