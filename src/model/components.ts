@@ -3,9 +3,9 @@
  * into cluster.yaml, and the binaries reach a machine only with a new bundle. Each version exists for amd64 and arm64.
  */
 export const componentVersions = {
-  containerd: 'v2.4.3',
+  containerd: 'v2.4.4',
   // The newest patch of the minor version with which this containerd is tested.
-  runc: 'v1.5.4',
+  runc: 'v1.6.1',
   'cni-plugins': 'v1.10.0',
   // Before you raise it, compare its kube-flannel.yml with render/flannel.ts. The image needs a shell.
   flannel: 'v0.29.0',

@@ -79,9 +79,9 @@ describe('a bundle from releases', () => {
     expect(manifest.images.map(({ name }) => name).toSorted()).toEqual([...kubeadmImages, ...flannelImages].toSorted());
     expect(manifest.files.map(({ install, version: of }) => `${install} ${of}`)).toEqual([
       '/opt/cni/bin/bridge v1.10.0',
-      '/usr/local/bin/containerd v2.4.3',
-      '/usr/local/bin/containerd-shim-runc-v2 v2.4.3',
-      '/usr/local/bin/ctr v2.4.3',
+      '/usr/local/bin/containerd v2.4.4',
+      '/usr/local/bin/containerd-shim-runc-v2 v2.4.4',
+      '/usr/local/bin/ctr v2.4.4',
       '/opt/cni/bin/flannel v1.9.1-flannel1',
       '/opt/cni/bin/host-local v1.10.0',
       '/usr/local/bin/kubeadm v1.36.3',
@@ -89,7 +89,7 @@ describe('a bundle from releases', () => {
       '/usr/local/bin/kubelet v1.36.3',
       '/opt/cni/bin/loopback v1.10.0',
       '/opt/cni/bin/portmap v1.10.0',
-      '/usr/local/sbin/runc v1.5.4',
+      '/usr/local/sbin/runc v1.6.1',
     ]);
     for (const { path, sha256: digest, sizeBytes } of [...manifest.files, ...manifest.images])
       expect(await digestFile(join(out, path))).toEqual({ sha256: digest, sizeBytes });

@@ -11,10 +11,10 @@ it('the files for a whole cluster are where their projects publish them, each wi
       ['https://dl.k8s.io/release/v1.36.3/bin/linux/arm64/kubeadm', 'kubeadm.sha256'],
       ['https://dl.k8s.io/release/v1.36.3/bin/linux/arm64/kubelet', 'kubelet.sha256'],
       [
-        'https://github.com/containerd/containerd/releases/download/v2.4.3/containerd-static-2.4.3-linux-arm64.tar.gz',
-        'containerd-static-2.4.3-linux-arm64.tar.gz.sha256sum',
+        'https://github.com/containerd/containerd/releases/download/v2.4.4/containerd-static-2.4.4-linux-arm64.tar.gz',
+        'containerd-static-2.4.4-linux-arm64.tar.gz.sha256sum',
       ],
-      ['https://github.com/opencontainers/runc/releases/download/v1.5.4/runc.arm64', 'runc.sha256sum'],
+      ['https://github.com/opencontainers/runc/releases/download/v1.6.1/runc.arm64', 'runc.sha256sum'],
       [
         'https://github.com/containernetworking/plugins/releases/download/v1.10.0/cni-plugins-linux-arm64-v1.10.0.tgz',
         'cni-plugins-linux-arm64-v1.10.0.tgz.sha256',
