@@ -42,6 +42,7 @@ for (const cluster of ['adopted', ...readdirSync(inputs)]) {
   const stored = await (cluster === 'adopted' ? adoptStored('.') : bareMachines());
   const { sim } = stored;
   if (cluster === 'groups') extendKernels(stored);
+  if (cluster === 'trial') await prepareTrial(stored);
   await (cluster === 'half-made' ? makeHalf(stored) : expectEnd('done', applyStored(stored, 'cluster.yaml')));
   if (cluster === 'half-restored') await restoreHalf(stored);
   if (cluster === 'half-moved') await moveHalf(stored);
@@ -71,6 +72,14 @@ function extendKernels({ sim }: StoredCluster): void {
     modules.set('iscsi_tcp', 'available');
     sysctls.set('vm.max_map_count', '65530');
   }
+}
+
+/** Makes the cluster without its trial, as the saved plan of the rollback wants it. The simulation runs no drills, so only the record of one is written. */
+async function prepareTrial(stored: StoredCluster): Promise<void> {
+  await expectEnd('done', applyStored(stored, 'changed.yaml'));
+  await using context = await stored.open('changed.yaml');
+  const at = stored.sim.clock.now().toISOString();
+  await context.ports.vault.recordDrill({ at, backup: 'lab.backup', seconds: 9.5, objects: 300, notTested: 0 });
 }
 
 async function expectEnd(wanted: Applied['is'], ended: Promise<Applied>): Promise<void> {

@@ -81,6 +81,7 @@ const announced: Readonly<Record<string, Readonly<Record<string, Announced>>>> =
   },
   caff0fb0: { kept: NEW_JOBS },
   '0.2.0': { kept: NEW_JOBS, 'company-ca': { [NEW_RENEWAL]: ['upkeep-schedule on cp-0'] } },
+  '0.3.0': {},
 };
 
 function announcedSteps({ release, cluster }: { release: string; cluster: string }): readonly string[] {
@@ -196,8 +197,9 @@ it.each(clusters)('$release, $cluster: the vault tells what was written into it'
   const copy = copyOf(one);
   await using context = await (await openStoredCluster(copy)).open('cluster.yaml');
   const state = await context.ports.vault.read();
-  const { inventory = null, told = null } = state.is === 'open' ? state : {};
-  expect({ inventory, told }).toEqual({
+  const { inventory = null, told = null, drill = null } = state.is === 'open' ? state : {};
+  expect({ inventory, told, drill }).toEqual({
+    drill: Object(written(copy, 'drill.json')).drill ?? null,
     inventory: written(copy, 'inventory.json'),
     told: written(copy, 'told.json'),
   });

@@ -1,0 +1,6 @@
+spec:
+  containers:
+    - name: kube-scheduler
+      resources:
+        requests:
+          cpu: 150m

@@ -1,0 +1,18 @@
+apiVersion: keelson.dev/v1alpha1
+kind: Cluster
+metadata:
+  name: lab
+spec:
+  kubernetesVersion: v1.36.3
+  ssh: { user: admin, become: sudo }
+  software:
+    source: bundle
+    bundle: bundle
+  etcd:
+    topology: external
+    extraArgs:
+      - { name: quota-backend-bytes, value: '4294967296' }
+  hosts:
+    - { name: etcd-0, address: 10.77.0.10, roles: [etcd] }
+    - { name: etcd-1, address: 10.77.0.11, roles: [etcd] }
+    - { name: etcd-2, address: 10.77.0.12, roles: [etcd], ssh: { port: 2222 } }
