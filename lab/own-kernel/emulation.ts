@@ -1,5 +1,5 @@
-import { accessSync, constants, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { accessSync, constants, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 
 /** Returns whether this computer runs virtual machines at full speed. Otherwise qemu emulates their processor. */
 export function hasHardwareVirtualisation(): boolean {
@@ -12,30 +12,12 @@ export function hasHardwareVirtualisation(): boolean {
   }
 }
 
-const UNIT = 'lab-scheduler.service';
-
-const files = {
-  'etc/systemd/system.conf.d/lab.conf': '[Manager]\nTimerSlackNSec=20ms\n',
-  [`etc/systemd/system/${UNIT}`]: `[Unit]
-DefaultDependencies=no
-RequiresMountsFor=/sys/kernel/debug
-[Service]
-Type=oneshot
-WorkingDirectory=/sys/kernel/debug/sched
-ExecStart=/bin/sh -c 'echo NO_WAKEUP_PREEMPTION >features; echo 12000000 >base_slice_ns'
-`,
-};
-
 /**
- * Writes the settings with which an emulated machine switches less often between processes. qemu forgets its jump cache at each switch, and each busy Go program
- * wakes a thread every 20 µs. Coarser timers and longer time slices leave a third of the switches.
+ * Makes the timers of an emulated machine coarser. Each busy Go program wakes a thread every 20 µs, and qemu forgets its jump cache at each switch between
+ * processes. Longer time slices would save more switches, but let etcd wait for seconds.
  */
 export function spareEmulatedCpus(root: string): void {
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(root, path)), { recursive: true });
-    writeFileSync(join(root, path), text, { mode: 0o644 });
-  }
-  const wants = join(root, 'etc/systemd/system/sysinit.target.wants');
-  mkdirSync(wants, { recursive: true });
-  symlinkSync(`../${UNIT}`, join(wants, UNIT));
+  const directory = join(root, 'etc/systemd/system.conf.d');
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, 'lab.conf'), '[Manager]\nTimerSlackNSec=20ms\n', { mode: 0o644 });
 }
