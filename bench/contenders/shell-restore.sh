@@ -48,7 +48,7 @@ restore() {
     set -e
     mv /var/lib/etcd /var/lib/etcd-old
     image=\$(sed -n 's/^ *image: //p' /root/manifests/etcd.yaml)
-    ctr -n k8s.io run --rm --cgroup '' --mount type=bind,src=/var/lib,dst=/var/lib,options=rbind:rw \"\$image\" restore \
+    ctr -n k8s.io run --rm --mount type=bind,src=/var/lib,dst=/var/lib,options=rbind:rw \"\$image\" restore \
       etcdutl snapshot restore /var/lib/snapshot.db --data-dir /var/lib/etcd --name $1 --initial-cluster $members \
       --initial-advertise-peer-urls https://$(address "$1"):2380 --bump-revision 1000000000 --mark-compacted
     mv /root/manifests/*.yaml /etc/kubernetes/manifests/

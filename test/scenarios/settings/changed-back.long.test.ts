@@ -24,10 +24,10 @@ const changes: readonly Change[] = [
   { from: '3', to: '4-etcd-0', later: '5-etcd-1-etcd-3', calls: 280 },
   { from: '3', to: '4-etcd-0', later: '6-etcd-0-etcd-1-etcd-2', calls: 280 },
   { from: '3', to: '3-etcd-0-etcd-1', calls: 180 },
-  { from: 'stacked-3+1', to: 'stacked-5+1', calls: 1300 },
-  { from: 'stacked-1+1', to: 'stacked-3+1', calls: 1050 },
+  { from: 'stacked-3+1', to: 'stacked-5+1', calls: 1080 },
+  { from: 'stacked-1+1', to: 'stacked-3+1', calls: 940 },
   { from: 'stacked-3+1', to: 'stacked-3+1-cp-1-cp-2', calls: 600 },
-  { from: 'stacked-3+1', to: 'stacked-4+1-cp-0', calls: 1200 },
+  { from: 'stacked-3+1', to: 'stacked-4+1-cp-0', calls: 1140 },
 ];
 
 const shape = (text: string): Shape => shapeOf(text, 'preinstalled');
