@@ -101,7 +101,6 @@ async function main(): Promise<number> {
       keelson: keelsonVersion,
     },
     anyLoad,
-    missing,
   };
 
   const interrupted = new AbortController();
@@ -118,7 +117,12 @@ async function main(): Promise<number> {
     ? (await ensureBundle({ content: 'cluster', progress: say })).dir
     : prepared.bundle;
   for (const suite of chosen) {
-    const run = { ...description, contenders: describeContenders(suite.name, prepared) };
+    const usesAnsible = suite === installSuite || suite === noOpSuite;
+    const run = {
+      ...description,
+      missing: usesAnsible ? missing : [],
+      contenders: describeContenders(suite.name, prepared),
+    };
     const records = described(openRecords(results, suite.name, values.resume), results, suite.name, run);
     const bundle = suite.content === 'cluster' ? clusterBundle : prepared.bundle;
     const bench: Bench = { ...prepared, bundle, rounds, anyLoad, signal: interrupted.signal, say, records };

@@ -6,7 +6,7 @@ import type { Site } from '../lib/site.ts';
 import { writeProcedureFiles } from './files.ts';
 import { type Contender, cleanEnvironment } from './types.ts';
 
-const VERSION = '2.19.14';
+const VERSION = '2.22.1';
 const settings =
   'pipelining, ControlPersist, forks 50, no fact gathering, fixed interpreter, piped transfer, linear strategy';
 
@@ -28,7 +28,7 @@ async function found(programs: string): Promise<AnsibleFound> {
   const said = await attempt([join(programs, 'ansible-playbook'), '--version']);
   const version = /core ([\d.]+)/.exec(said.stdout)?.[1];
   if (said.code === 0 && version !== undefined) return { is: 'there', programs, version };
-  return { is: 'missing', because: said.stderr.trim() };
+  return { is: 'missing', because: said.stderr.trim().split('\n').at(-1) ?? '' };
 }
 
 /**
