@@ -34,7 +34,10 @@ export function turns(): Turns {
         for (let round = 0; ; round += 1) {
           const next = change.promise;
           const turn = await read();
-          if (signal.aborted) throw new KeelsonError('interrupted', 'not begun', { cause: signal.reason });
+          if (signal.aborted)
+            throw new KeelsonError('interrupted', 'interrupted while a step waited for its turn', {
+              cause: signal.reason,
+            });
           if (hasFailed)
             throw new KeelsonError(
               'interrupted',

@@ -40,3 +40,9 @@ export function lossOf(view: View, host: HostId): Loss | null {
   const entries = currentLists(view).flatMap((list) => list.filter((entry) => isMember(entry, member)));
   return entries.some(({ isLearner }) => isLearner) ? 'learner' : null;
 }
+
+/** Returns the hosts whose members have to be replaced. A learner comes first, because any other join would remove it. */
+export function lostMembers(view: View, hosts: readonly HostId[]): readonly HostId[] {
+  const rank = (host: HostId): number => (lossOf(view, host) === 'learner' ? 0 : 1);
+  return hosts.filter((host) => lossOf(view, host) !== null).toSorted((a, b) => rank(a) - rank(b));
+}

@@ -78,7 +78,7 @@ export function isLetGo(view: View, member: Member): boolean {
  * Just after a restore, there may be no such list. In that case a member without data counts as having no vote, because it has not joined the restored member
  * yet.
  */
-function hasNoVote(view: View, member: Member): boolean {
+export function hasNoVote(view: View, member: Member): boolean {
   const lists = currentLists(view);
   const on = restoredOn(view);
   if (lists.length === 0 && on !== undefined && on !== member.host) {

@@ -8,7 +8,7 @@ import type { StepContext } from '../../ports/step-context.ts';
 import { lacksSpace } from '../../state/etcd/etcd-disk-space.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { damageOf, type Loss, lossOf } from '../../state/etcd/lost-member.ts';
-import { isLetGo, isToJoin } from '../../state/etcd/new-member.ts';
+import { hasNoVote, isLetGo, isToJoin } from '../../state/etcd/new-member.ts';
 import { restoredOn } from '../../state/etcd/restored-on.ts';
 import { formerCluster } from '../../state/etcd/set-aside-data.ts';
 import { verdictFor } from '../lib/compare.ts';
@@ -79,9 +79,9 @@ export const etcdMemberReplace = defineStep({
       learner: ['it is promoted from learner to voter when it has all data'],
     };
     const member = view.desired.members.find(({ host }) => host === on);
-    // After a restore, etcd no longer lists this member, and its old data lies aside. The step is then a plain join, which may run beside other steps.
-    const risk = restoredOn(view) === undefined ? undefined : 'safe';
-    if (loss === 'data' && member !== undefined && isLetGo(view, member))
+    // After a restore, the member's old data lies aside, and it has no vote until it has rejoined. The step is then a plain join, which may run beside other steps.
+    const risk = restoredOn(view) !== undefined && member !== undefined && hasNoVote(view, member) ? 'safe' : undefined;
+    if (loss === 'data' && member !== undefined && (isLetGo(view, member) || risk === 'safe'))
       return withDiskSpace(
         view,
         on,

@@ -28,16 +28,18 @@ const STARTS_MS = 120_000;
 
 /**
  * Waits until the member answers with its new manifest. If etcd exits repeatedly, for example because of an unknown flag, rejects with an error that quotes
- * etcd's log. If the member is only slow, the wait ends without an error, and the step's own check decides.
+ * etcd's log. If the member is only slow, the wait ends without an error, and returns false.
  */
-export async function etcdStarts(ctx: StepContext, { desired }: View, on: HostId): Promise<void> {
+export async function etcdStarts(ctx: StepContext, { desired }: View, on: HostId): Promise<boolean> {
   const member = desired.members.find(({ host }) => host === on);
-  if (member === undefined) return;
+  if (member === undefined) return false;
   const begun = ctx.clock.monotonicMs();
   let looks = 1;
   let delayedMs = 0;
+  let answers = false;
   await waitUntil(ctx, { withinMs: LONGEST_BACK_OFF_MS + STARTS_MS, everyMs: POLL_MS, mayStop: false }, async () => {
     const status = await ctx.etcd.status(clientEndpoint(desired, member), ctx.signal);
+    answers = status.is === 'ok';
     if (status.is === 'ok') return null;
     const waitedMs = ctx.clock.monotonicMs() - begun;
     if (waitedMs >= looks * LOOK_MS) {
@@ -58,6 +60,7 @@ export async function etcdStarts(ctx: StepContext, { desired }: View, on: HostId
     }
     return waitedMs < delayedMs + STARTS_MS * (ctx.patience ?? 1) ? status.message : null;
   });
+  return answers;
 }
 
 /**

@@ -24,11 +24,13 @@ import { verdictFor } from '../../lib/compare.ts';
 import { waitParam } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
+import { refuseEndedService } from '../../lib/service.ts';
 import { defineStep, type StepVerdict } from '../../lib/types.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
 import { makeComponents, manifestFile } from '../control-plane/control-plane-component.ts';
 import { markControlPlane } from '../control-plane/mark-control-plane.ts';
 import { placeOwnSettings } from '../kubelet/own-settings.ts';
+import { kubeletUnit } from '../kubelet/restart-kubelet.ts';
 import { withBootstrapToken } from './bootstrap-token.ts';
 import { awaitFormerKubelet } from './former-kubelet.ts';
 import { issueBeforeKubeadm } from './issue-before-kubeadm.ts';
@@ -121,14 +123,19 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
       const apiServer = { address: node.address, port, version: config.spec.kubernetesVersion };
       const secrets = [token.token, token.secret, ...(certificateKey === undefined ? [] : [certificateKey])];
       await runJoinControlPlane(ctx, text, apiServer, secrets, async () => {
-        if (!stacked) return;
-        await joinMember(ctx, view, on);
-        await etcdStarts(ctx, view, on);
-        ctx.endTurn();
+        if (stacked) await runMember(ctx, view, on);
       });
     });
   },
 });
+
+/** Gives the machine's member to its kubelet. The next join may stop its own member only when this one answers. */
+async function runMember(ctx: StepContext, view: View, on: HostId): Promise<void> {
+  await refuseEndedService(ctx, view, kubeletUnit);
+  await joinMember(ctx, view, on);
+  if (await etcdStarts(ctx, view, on)) ctx.endTurn();
+  else await refuseEndedService(ctx, view, kubeletUnit);
+}
 
 /** Waits for the other joins. The images are pulled first, so that no join waits for another one's registry. kubeadm explains a pull that fails. */
 async function awaitTurn(ctx: StepContext, view: View, on: HostId): Promise<void> {

@@ -3,7 +3,7 @@ import type { View } from '../../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
 import { quorumOf } from '../../../../model/quorum.ts';
 import { isBootstrapped } from '../../../../ports/vault.ts';
-import { countsInVain, lossOf } from '../../../../state/etcd/lost-member.ts';
+import { countsInVain, lossOf, lostMembers } from '../../../../state/etcd/lost-member.ts';
 import { memberHealth } from '../../../../state/etcd/member-health.ts';
 import { currentLists } from '../../../../state/etcd/member-lists.ts';
 import { cannotVote, formerPeerUrl } from '../../../../state/etcd/moved-member.ts';
@@ -113,7 +113,7 @@ function willVote(view: View, member: Member): boolean {
 
 /** Returns the etcd members that have to join: first the members that lost their data, then the new members. */
 function joiningMembers(view: View, hosts: readonly HostId[]): readonly HostId[] {
-  return [...hosts.filter((on) => lossOf(view, on) !== null), ...hosts.filter((on) => isToJoin(view, on))];
+  return [...lostMembers(view, hosts), ...hosts.filter((on) => isToJoin(view, on))];
 }
 
 interface BeforeJoin {

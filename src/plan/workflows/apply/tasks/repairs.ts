@@ -1,7 +1,7 @@
 import type { Node } from '../../../../desired/nodes.ts';
 import type { View } from '../../../../facts/types.ts';
 import type { HostId } from '../../../../model/ids.ts';
-import { lossOf } from '../../../../state/etcd/lost-member.ts';
+import { lossOf, lostMembers } from '../../../../state/etcd/lost-member.ts';
 import { currentLists } from '../../../../state/etcd/member-lists.ts';
 import { situationOf } from '../../../../state/situation.ts';
 import { joinedControlPlanes } from '../../../../state/software/upgrade.ts';
@@ -43,7 +43,7 @@ export function repairCluster(
   const forgotten = goal === 'bootstrap' ? [] : removeDeadMachines(view, [...after, ...repaired.values()], add);
   const standing = joinedControlPlanes(view);
   const stacked = view.desired.config.spec.etcd.topology === 'stacked';
-  const lost = stacked ? hosts.filter((on) => lossOf(view, on) !== null) : [];
+  const lost = stacked ? lostMembers(view, hosts) : [];
   // `cleared` lists the machines that have lost both their etcd member and the kubelet that could run a new one. This happens after a manual `kubeadm reset` or
   // an interrupted removal.
   const cleared = goal === 'bootstrap' ? [] : lost.filter((on) => !standing.some(({ host }) => host === on));
