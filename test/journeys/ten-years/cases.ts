@@ -41,6 +41,9 @@ async function makeLateBackup(cluster: TestCluster): Promise<void> {
   await run(cluster, 'backup', 'create', '--to-targets');
 }
 
+/** The orders that must outlast the restore and the rotation. A run of the last years alone takes none on day 400. */
+const lastingOrders = ['day-0', 'day-3600'];
+
 export const cases: readonly Case[] = [
   {
     name: 'day 0: the file of init becomes a cluster on cgroup v2',
@@ -112,6 +115,7 @@ export const cases: readonly Case[] = [
     name: 'day 400: a power cut loses no confirmed write, and needs no repair',
     run: async (cluster) => {
       await takeOrder(cluster, 'day-400');
+      lastingOrders.push('day-400');
       await cluster.machine('cp-0').powerOff();
       await cluster.machine('cp-0').boot();
       await expectApplication(cluster);
@@ -173,7 +177,7 @@ export const cases: readonly Case[] = [
       await expectApplication(cluster);
       await makeLateBackup(cluster);
       await recovers(cluster);
-      expect(await ordersIn(cluster)).toEqual(expect.arrayContaining(['day-0', 'day-3600']));
+      expect(await ordersIn(cluster)).toEqual(lastingOrders);
     },
   },
 ];
