@@ -69,6 +69,7 @@ export function withMachines(state: LabState, specs: readonly MachineSpec[]): La
       ...(spec.disk === undefined ? {} : { disk: spec.disk }),
       ...(spec.kernel === undefined ? {} : { kernel: spec.kernel }),
       ...(spec.oneCpu === undefined ? {} : { oneCpu: spec.oneCpu }),
+      ...(spec.userMode === undefined ? {} : { userMode: spec.userMode }),
       ...(spec.bare === undefined ? {} : { bare: spec.bare }),
       ...otherBase(state, spec),
       prepared: false,

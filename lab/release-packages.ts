@@ -13,6 +13,17 @@ export async function downloadFromRelease(release: DebianRelease, name: string, 
   return archive;
 }
 
+/** Downloads the newest source of Linux among a release's backports into an empty directory, and returns the package's path. */
+export async function downloadLinuxSource(release: DebianRelease, folder: string): Promise<string> {
+  const apt = await aptOf(release, folder, `${suites[release]}-backports`);
+  const fetch = async (name: string): Promise<string> => {
+    await apt('download', name);
+    return join(folder, readdirSync(folder).find((file) => file.startsWith(`${name}_`)) ?? name);
+  };
+  const needs = await run(['dpkg-deb', '--field', await fetch('linux-source'), 'Depends']);
+  return fetch(needs.replace(/\s.*/s, ''));
+}
+
 /** Downloads packages, and all that they need and a machine does not have, into a directory. Returns their paths. `root` is that machine's, by default a new one's. */
 export async function downloadWithNeeds(
   release: DebianRelease,
@@ -36,13 +47,17 @@ function archivesIn(folder: string): string[] {
 }
 
 /** Returns this computer's apt with its mirror. It gets lists and settings of its own in the directory, because the computer itself may be another release. */
-async function aptOf(release: DebianRelease, folder: string): Promise<(...args: string[]) => Promise<string>> {
+async function aptOf(
+  release: DebianRelease,
+  folder: string,
+  suite: string = suites[release],
+): Promise<(...args: string[]) => Promise<string>> {
   const { uri } = await debianMirror(suites[release]);
   const base = await ensureBase(() => undefined, release);
   const at = (name: string): string => join(folder, '.apt', name);
   for (const name of ['state/lists/partial', 'cache/archives/partial']) mkdirSync(at(name), { recursive: true });
   const key = join(base, 'usr/share/keyrings/debian-archive-keyring.gpg');
-  writeFileSync(at('sources.list'), `deb [signed-by=${key}] ${uri} ${suites[release]} main\n`);
+  writeFileSync(at('sources.list'), `deb [signed-by=${key}] ${uri} ${suite} main\n`);
   writeFileSync(at('status'), '');
   const settings = [
     `Dir::State=${at('state')}`,

@@ -22,6 +22,7 @@ export interface MachineRecord {
   readonly disk?: DiskSpec;
   readonly kernel?: 'own';
   readonly oneCpu?: true;
+  readonly userMode?: true;
   readonly bare?: true;
   /** The base file system of a machine that has another one than the lab. */
   readonly base?: string;

@@ -7,7 +7,7 @@ import { labPaths, type MachinePaths } from '../paths.ts';
 import { waitFor } from '../poll.ts';
 import { type LabState, type MachineRecord, softwareOf } from '../state.ts';
 import { gatewayOf, ipv6Twin } from '../subnets.ts';
-import { hasHardwareVirtualisation, spareEmulatedCpus } from './emulation.ts';
+import { hypervisorOf } from './hypervisor.ts';
 
 // A machine with its own kernel has one disk image. This computer mounts the image while the machine is off. The
 // directory `upper` keeps the files that make the machine itself, so that its host keys are known while it runs.
@@ -23,7 +23,7 @@ export async function prepareDisk(state: LabState, record: MachineRecord, public
   writeFileSync(join(upper, 'etc/systemd/network/10-lab.network'), networkOf(state, record), { mode: 0o644 });
   rmSync(join(upper, 'etc/resolv.conf'));
   symlinkSync('../run/systemd/resolve/stub-resolv.conf', join(upper, 'etc/resolv.conf'));
-  if (!hasHardwareVirtualisation()) spareEmulatedCpus(upper);
+  hypervisorOf(record).adaptDisk(upper);
 
   // The image is sparse, so its tables of inodes are zero already.
   const settings = 'assume_storage_prezeroed=1';
@@ -56,5 +56,5 @@ export async function unmountDisk({ root, directory }: MachinePaths): Promise<vo
 function networkOf({ subnet }: LabState, { address, address6 }: MachineRecord): string {
   const gateway = gatewayOf(subnet);
   const ipv6 = address6 === undefined ? '' : `Address=${address6}/64\nGateway=${ipv6Twin(gateway)}\n`;
-  return `[Match]\nDriver=virtio_net\n\n[Network]\nAddress=${address}/24\nGateway=${gateway}\nDNS=${gateway}\n${ipv6}`;
+  return `[Match]\nDriver=virtio_net uml-vector\n\n[Network]\nAddress=${address}/24\nGateway=${gateway}\nDNS=${gateway}\n${ipv6}`;
 }

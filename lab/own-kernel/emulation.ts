@@ -13,10 +13,10 @@ export function hasHardwareVirtualisation(): boolean {
 }
 
 /**
- * Makes the timers of an emulated machine coarser. Each busy Go program wakes a thread every 20 µs, and qemu forgets its jump cache at each switch between
- * processes. Longer time slices would save more switches, but let etcd wait for seconds.
+ * Makes the timers of a machine without hardware virtualisation coarser. Each busy Go program wakes a thread every 20 µs, and such a machine switches slowly
+ * between processes. Longer time slices would save more switches, but let etcd wait for seconds.
  */
-export function spareEmulatedCpus(root: string): void {
+export function coarsenTimers(root: string): void {
   const directory = join(root, 'etc/systemd/system.conf.d');
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, 'lab.conf'), '[Manager]\nTimerSlackNSec=20ms\n', { mode: 0o644 });

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Connects a network namespace to the lab's bridge, and becomes qemu there. The arguments are qemu's command line.
+# Connects a network namespace to the lab's bridge, and runs its arguments there.
 set -eu
 
 for group in $MACHINE_GROUPS; do
@@ -16,6 +16,4 @@ link set host0 master wire up
 link set tap0 master wire up
 link set wire up
 END
-exec nsenter --net="/run/netns/$NETWORK_NAMESPACE" "$@" \
-  -netdev tap,id=net,ifname=tap0,script=no,downscript=no \
-  -device "virtio-net-pci,netdev=net,mac=$HARDWARE_ADDRESS,romfile="
+exec nsenter --net="/run/netns/$NETWORK_NAMESPACE" "$@"

@@ -8,11 +8,11 @@ import { LabError } from '../errors.ts';
 import type { MachineSpec } from '../options.ts';
 import { cacheDirectory } from '../paths.ts';
 import { installPackages, isProgram } from '../prerequisites.ts';
+import { QEMU } from './qemu.ts';
+import { ensureUserModeKernel } from './user-mode-kernel.ts';
 
 // The file system of machines with their own kernel is that of a rented server: Debian 13 with its cloud kernel, udev,
 // AppArmor, systemd-networkd and systemd-resolved.
-
-export const QEMU = 'qemu-system-x86_64';
 
 const ofEveryServer = [
   ...ofEveryMachine,
@@ -40,14 +40,15 @@ export function serverDirectory(further: readonly string[] = []): string {
   return join(cacheDirectory(), 'base', `server-${shortDigest({ revision: 1, packages, files, profiles })}`);
 }
 
-/** Installs qemu and builds the file system, where they are missing. Refuses a machine that cannot have its own kernel. */
+/** Installs qemu or builds User-mode Linux, and builds the file system, where they are missing. Refuses a machine that cannot have its own kernel. */
 export async function ensureServer(machine: MachineSpec, progress: (line: string) => void): Promise<void> {
   const obstacle = obstacleFor(machine);
   if (obstacle !== undefined) {
     const message = `${machine.name} cannot have its own kernel: ${obstacle}.`;
     throw new LabError('lab-no-own-kernel', message, 'Make it a container: leave out --kernel own.');
   }
-  if (!isProgram(QEMU)) await installPackages(['qemu-system-x86'], progress);
+  if (machine.userMode) await ensureUserModeKernel(progress);
+  else if (!isProgram(QEMU)) await installPackages(['qemu-system-x86'], progress);
   const [directory, packages] = [serverDirectory(machine.packages), [...ofEveryServer, ...(machine.packages ?? [])]];
   await ensureFileSystem({ directory, release: 13, packages, adapt }, progress);
 }

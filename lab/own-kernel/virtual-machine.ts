@@ -3,23 +3,23 @@ import { join } from 'node:path';
 import { quote } from '../../src/model/shell-word.ts';
 import { type CgroupTrees, endProcesses, processesIn } from '../cgroups.ts';
 import { attempt, CommandError } from '../command.ts';
-import { labPaths, type MachinePaths } from '../paths.ts';
+import { hardwareAddress, labPaths, type MachinePaths } from '../paths.ts';
 import { launch, type Runner, unplug, waitForBoot } from '../runner.ts';
 import { makeHostKeys } from '../ssh.ts';
 import type { LabState, MachineRecord } from '../state.ts';
 import { mountDisk, unmountDisk } from './disk.ts';
-import { hasHardwareVirtualisation } from './emulation.ts';
-import { QEMU } from './server.ts';
+import { hypervisorOf } from './hypervisor.ts';
 
 const script = join(import.meta.dirname, 'run-virtual-machine.sh');
 /** An emulated machine boots in about a minute, and in ten on a busy computer. */
 const bootTimeoutMs = 900_000;
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 
-/** Runs a machine in qemu, with its own kernel. */
+/** Runs a machine with its own kernel. */
 export function virtualMachine(trees: CgroupTrees, state: LabState, record: MachineRecord): Runner {
   const { name } = record;
   const paths = labPaths(state.name).machine(name);
+  const hypervisor = hypervisorOf(record);
   const isOn = (): boolean => processesIn(trees, state.name, name).length > 0;
 
   const exec: Runner['exec'] = async (argv, { allowFailure = false, ...options } = {}) => {
@@ -41,7 +41,14 @@ export function virtualMachine(trees: CgroupTrees, state: LabState, record: Mach
       if (!isOn()) {
         await unmountDisk(paths);
         await unplug(state.name, name);
-        await launch(trees, state, name, [script, ...qemuCommand(record.base ?? state.base, record, paths)]);
+        const command = hypervisor.command({
+          base: record.base ?? state.base,
+          diskImage: paths.diskImage,
+          hardwareAddress: hardwareAddress(state.name, name),
+          cpus: record.oneCpu ? 1 : 2,
+          secondsAhead: secondsAhead(paths),
+        });
+        await launch(trees, state, name, [script, ...command]);
       }
       await waitForOtherBoot('');
     },
@@ -56,9 +63,10 @@ export function virtualMachine(trees: CgroupTrees, state: LabState, record: Mach
       await waitForOtherBoot(before);
     },
     setClockAhead: async (seconds) => {
-      // The time is relative, because a login takes seconds in emulation. The hardware clock outlasts a reboot.
-      const move = `date --set '${seconds - secondsAhead(paths)} seconds' && hwclock --systohc --utc --noadjfile`;
-      if (isOn()) await exec(['sh', '-c', move]);
+      // The time is relative, because a login takes seconds in emulation.
+      if (isOn()) await exec(['date', '--set', `${seconds - secondsAhead(paths)} seconds`]);
+      const keep = hypervisor.keepClock(seconds, isOn());
+      if (keep !== undefined) await exec(keep);
       writeFileSync(paths.clock, String(seconds));
     },
     makeHostKeys: async () => {
@@ -74,36 +82,6 @@ export function virtualMachine(trees: CgroupTrees, state: LabState, record: Mach
 
 function secondsAhead({ clock }: MachinePaths): number {
   return existsSync(clock) ? Number(readFileSync(clock, 'utf8')) : 0;
-}
-
-function qemuCommand(base: string, { oneCpu }: MachineRecord, paths: MachinePaths): string[] {
-  const kernelArguments = [
-    'root=LABEL=root ro console=ttyS0 quiet',
-    // These settings spare an emulated processor much work.
-    'mitigations=off nokaslr norandmaps init_on_alloc=0 cryptomgr.notests nowatchdog tsc=reliable',
-    // On a busy computer, systemd would give up on journald and udev after 90 s.
-    'systemd.default_timeout_start_sec=600 systemd.default_device_timeout_sec=600 systemd.service_watchdogs=0',
-    'systemd.ssh_auto=0 systemd.getty_auto=0',
-  ];
-  const accelerator = hasHardwareVirtualisation()
-    ? '-accel kvm -cpu host'
-    : '-accel tcg,thread=multi,tb-size=1024 -cpu qemu64';
-  // qemu takes whole seconds, and needs a moment to start.
-  const time = new Date(Date.now() + (secondsAhead(paths) + 1) * 1000).toISOString().slice(0, 19);
-  return [
-    QEMU,
-    ...`${accelerator} -smp ${oneCpu ? 1 : 2} -rtc base=${time}`.split(' '),
-    ...'-machine q35 -m 4096 -nodefaults -display none -serial stdio -device virtio-rng-pci'.split(' '),
-    '-kernel',
-    join(base, 'vmlinuz'),
-    '-initrd',
-    join(base, 'initrd.img'),
-    '-append',
-    kernelArguments.join(' '),
-    // A power cut ends qemu. What the machine has written until then is in this computer's page cache, and stays.
-    '-drive',
-    `file=${paths.diskImage},format=raw,if=virtio,cache=unsafe`,
-  ];
 }
 
 /** Returns the command that runs `argv` as root. It checks no host key: tests change these, and only the lab's machine has this address. */

@@ -15,7 +15,7 @@ export function createServer(): Promise<TestCluster> {
     source: 'bundle',
     newCas: true,
     content: 'cluster',
-    machines: [{ name: 'cp-0', kernel: 'own' }],
+    machines: [{ name: 'cp-0', kernel: 'own', userMode: true }],
     config: async (file, lab) => {
       await lab.machine('cp-0').addUser({ name: 'admin', sudo: 'nopasswd', authorizedKey: lab.publicKey() });
       await mountBackupDisk(lab.machine('cp-0'));
