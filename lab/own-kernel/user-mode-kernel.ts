@@ -75,7 +75,9 @@ export async function ensureUserModeKernel(progress: (line: string) => void): Pr
 }
 
 async function build(source: string, target: string): Promise<void> {
-  const make = (...args: string[]) => runBound(['make', '--silent', 'ARCH=um', ...args], { cwd: source });
+  // The kernel is a program of this computer, so it takes Debian's compiler and C library, whatever /usr/local has.
+  const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' };
+  const make = (...args: string[]) => runBound(['make', '--silent', 'ARCH=um', ...args], { cwd: source, env });
   const patched = await attempt(['patch', '--strip=1', '--batch', `--input=${PATCH}`], { cwd: source });
   if (patched.code !== 0) throw sourceChanged(`user-mode.patch does not fit it:\n${patched.stdout.trim()}`);
 
