@@ -43,7 +43,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/journeys/etcd-maintenance.release.e2e.test.ts': 7,
   'test/journeys/etcd-losses.release.e2e.test.ts': 8,
   'test/journeys/etcd-set.release.e2e.test.ts': 25,
-  'test/journeys/ten-years.release.e2e.test.ts': 90,
+  'test/journeys/ten-years.release.e2e.test.ts': 123,
   'test/journeys/real-kernel.release.e2e.test.ts': 19,
   'lab/cgroup-v2.release.e2e.test.ts': 17,
   'test/journeys/stacked.e2e.test.ts': 35,
