@@ -12,7 +12,7 @@ export interface MachineSpec {
   readonly kernel?: 'own';
   /** Gives a machine with its own kernel one CPU instead of two. On a busy computer, two emulated CPUs wait for each other. */
   readonly oneCpu?: true;
-  /** Runs the machine's own kernel as User-mode Linux instead of in qemu. That is much faster than emulation, but the kernel is not Debian's. */
+  /** Runs the machine's own kernel as User-mode Linux instead of in qemu. That takes less CPU time than emulation, but the kernel is not Debian's. */
   readonly userMode?: true;
   /** Further Debian packages for a machine with its own kernel. */
   readonly packages?: readonly string[];

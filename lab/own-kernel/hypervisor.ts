@@ -2,7 +2,7 @@ import type { MachineRecord } from '../state.ts';
 import { qemu } from './qemu.ts';
 import { userModeLinux } from './user-mode.ts';
 
-/** What a machine boots with. Its network namespace has the link host0, and the device tap0 on one bridge with it. */
+/** A machine boots with this hardware. Its network namespace has the link host0, and the device tap0 on one bridge with it. */
 export interface Hardware {
   /** The file system from which the disk was made. */
   readonly base: string;

@@ -21,7 +21,7 @@ import { downloadLinuxSource } from '../release-packages.ts';
 // Debian's package of User-mode Linux has one CPU and no cpuset controller, and kubeadm refuses both. So the lab builds its own. Several CPUs need Linux
 // 6.19, which Debian 13 has only among its backports.
 
-/** What systemd, containerd, the kubelet, flannel and kube-proxy with iptables need. Everything else is off. */
+/** These options serve systemd, containerd, the kubelet, flannel and kube-proxy with iptables. Everything else is off. */
 const options = `
   64BIT SMP MULTIUSER SYSVIPC POSIX_MQUEUE NO_HZ_IDLE HIGH_RES_TIMERS IKCONFIG IKCONFIG_PROC PRINTK BUG KALLSYMS
   MODULES BINFMT_ELF BINFMT_SCRIPT PSI KEYS SECCOMP SECCOMP_FILTER BPF_SYSCALL
