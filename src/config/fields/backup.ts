@@ -22,10 +22,10 @@ const keep = z
   .optional()
   .meta({ description: 'The backups that stay on each target. Without it all stay.' });
 
-const schedule = backupSchedule.meta({
+const SCHEDULE = {
   description: 'When, in UTC: five fields as cron has them, or an interval such as `6h` that divides an hour or a day.',
   examples: ['0 */6 * * *'],
-});
+};
 
 /** The fields that give the location of a remote backup target. */
 const remote = {
@@ -62,21 +62,22 @@ const Target = z.strictObject({
   }),
 });
 
-function targets<T extends z.ZodType>(target: T) {
-  return z
-    .array(target)
-    .min(1)
-    .max(9)
-    .meta({
-      description: 'Where the backups go. Each target gets every backup.',
-      examples: [[{ kind: 'ssh', url: 'backup@10.0.0.9:/srv/etcd' }]],
-    });
-}
+const MOST_TARGETS = 9;
+const TARGET_EXAMPLES = [[{ kind: 'ssh', url: 'backup@10.0.0.9:/srv/etcd' }]];
 
 /** Scheduled backups that the machines make by themselves. */
 export const Backup = z
-  .strictObject({ schedule, keep, to: targets(Target) })
-  .meta({ description: 'Backups of etcd that the machines make by themselves. Without it there are none.' });
+  .strictObject({
+    schedule: backupSchedule.default('6h').meta(SCHEDULE),
+    keep,
+    to: z.array(Target).max(MOST_TARGETS).default([]).meta({
+      description: 'Where copies go, so that backups survive the loss of all machines. Each target gets every backup.',
+      examples: TARGET_EXAMPLES,
+    }),
+  })
+  .meta({
+    description: 'Backups of etcd that the machines make by themselves. Each machine of etcd keeps the newest few.',
+  });
 
 /** An image name, optionally with a registry, a tag and a digest. */
 const IMAGE =
@@ -112,9 +113,12 @@ export const BackupByPods = z
           'An image with a shell, GNU tar, age and curl, and with sftp for `kind: ssh`. etcd’s own image has none of them.',
         examples: ['registry.example.com/backup-tools:1'],
       }),
-    schedule,
+    schedule: backupSchedule.meta(SCHEDULE),
     keep,
-    to: targets(TargetOfPods),
+    to: z.array(TargetOfPods).min(1).max(MOST_TARGETS).meta({
+      description: 'Where the backups go. Each target gets every backup.',
+      examples: TARGET_EXAMPLES,
+    }),
   })
   .meta({
     description: 'Backups that a CronJob makes. Without it there are none.',
