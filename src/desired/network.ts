@@ -5,11 +5,13 @@ import { digestOf } from '../model/canonical-json.ts';
 import { defaultImages } from '../model/components.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import { flannelObjects } from '../render/flannel.ts';
+import type { KubeRouterConfig } from '../render/kube-router.ts';
 import { chartManifests } from './charts.ts';
 import { withoutHooks } from './hooks.ts';
 import { API_SERVER_PORT, controlPlaneEndpoint } from './kubeadm-cluster.ts';
 import { nodesOf } from './nodes.ts';
 import type { OperatorFiles } from './operator-files.ts';
+import { policiesImage } from './pod-network.ts';
 import type { Desired, Software } from './types.ts';
 
 /**
@@ -73,8 +75,19 @@ function manifestsOf(config: ClusterConfig, software: Software, { manifests }: O
         : { from: 'image', image: network.cni.pluginImage ?? defaultImages['flannel-plugin'] },
     podSubnets: network.podSubnet.split(','),
     apiServer: { host: endpoint.host, port: endpoint.port ?? API_SERVER_PORT },
+    policies: policiesOf(config),
   });
   return objects.map((object) => ({ object, where: 'flannel' }));
+}
+
+function policiesOf(config: ClusterConfig): KubeRouterConfig | undefined {
+  const image = policiesImage(config);
+  if (image === undefined) return undefined;
+  const { controlPlane, network } = config.spec;
+  const nodePorts = controlPlane?.apiServer?.extraArgs?.findLast(
+    ({ name }) => name === 'service-node-port-range',
+  )?.value;
+  return { image, serviceSubnets: network.serviceSubnet.split(','), nodePorts };
 }
 
 /** Returns the manifest with its digest in the annotation `APPLIED`. The digest also covers the objects in `also`, to record that they were applied too. */

@@ -1,10 +1,11 @@
 import type { ClusterConfig } from '../config/schema.ts';
+import { defaultImages } from '../model/components.ts';
 
 /** The properties of a pod network that keelson's steps and checks depend on. */
 export interface PodNetwork {
   /** Whether keelson installs the pod network. If not, keelson neither tests the network nor removes it from a machine. */
   isInstalled: boolean;
-  /** Whether it is keelson's own flannel, whose pods, interfaces and faults keelson knows. It enforces no NetworkPolicy, and needs kube-proxy. */
+  /** Whether it is keelson's own flannel, whose pods, interfaces and faults keelson knows. It needs kube-proxy. */
   isFlannel: boolean;
   /** The name of the network's configuration file in /etc/cni/net.d, if keelson knows it. */
   cniFile?: string;
@@ -45,6 +46,12 @@ const podNetworks: Readonly<Record<ClusterConfig['spec']['network']['cni']['kind
 
 export function podNetworkOf({ spec }: ClusterConfig): PodNetwork {
   return podNetworks[spec.network.cni.kind];
+}
+
+/** Returns the image with which flannel's pods enforce NetworkPolicies; undefined if they do not. */
+export function policiesImage({ spec }: ClusterConfig): string | undefined {
+  const { kind, networkPolicies, networkPoliciesImage = defaultImages['kube-router'] } = spec.network.cni;
+  return kind === 'flannel' && networkPolicies === true ? networkPoliciesImage : undefined;
 }
 
 /**

@@ -27,6 +27,7 @@ export const defaultImages = {
   'flannel-plugin': 'ghcr.io/flannel-io/flannel-cni-plugin:v1.6.2-flannel1',
   haproxy: 'docker.io/library/haproxy:2.8',
   keepalived: 'docker.io/osixia/keepalived:2.0.20',
+  'kube-router': 'docker.io/cloudnativelabs/kube-router:v2.12.1',
   'kube-vip': 'ghcr.io/kube-vip/kube-vip:v1.0.1',
   // 0.9 needs Kubernetes 1.34.
   'metrics-server': 'registry.k8s.io/metrics-server/metrics-server:v0.8.1',

@@ -1,5 +1,6 @@
 import { addressFamily } from '../config/fields/address.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import { type KubeRouterConfig, kubeRouterContainer, kubeRouterRules, kubeRouterVolume } from './kube-router.ts';
 
 export interface FlannelConfig {
   /** The image must contain flanneld at /opt/bin/flanneld, and the programs `sh`, `cp` and `sleep`. */
@@ -10,6 +11,8 @@ export interface FlannelConfig {
   podSubnets: readonly string[];
   /** The address at which every machine reaches the API without kube-proxy. */
   apiServer: { host: string; port: number };
+  /** Set if the pods enforce NetworkPolicies too. */
+  policies?: KubeRouterConfig | undefined;
 }
 
 const NAMESPACE = 'kube-flannel';
@@ -53,6 +56,7 @@ export function flannelObjects(config: FlannelConfig): readonly KubeObject[] {
         { apiGroups: [''], resources: ['pods'], verbs: ['get'] },
         { apiGroups: [''], resources: ['nodes'], verbs: ['get', 'list', 'watch'] },
         { apiGroups: [''], resources: ['nodes/status'], verbs: ['patch'] },
+        ...(config.policies === undefined ? [] : kubeRouterRules),
       ],
     },
     {
@@ -111,7 +115,7 @@ const pluginMount = { name: 'cni-plugin', mountPath: '/opt/cni/bin' };
 const configMount = { name: 'flannel-cfg', mountPath: '/etc/kube-flannel/' };
 
 function daemonSet(config: FlannelConfig): KubeObject {
-  const { cniPlugin } = config;
+  const { cniPlugin, policies } = config;
   const fromImage = cniPlugin.from === 'image';
   return {
     apiVersion: 'apps/v1',
@@ -128,13 +132,17 @@ function daemonSet(config: FlannelConfig): KubeObject {
           tolerations: [{ operator: 'Exists' }],
           serviceAccountName: 'flannel',
           ...(fromImage ? { initContainers: [installPlugin(cniPlugin.image)] } : {}),
-          containers: [flanneld(config)],
+          containers: [
+            flanneld(config),
+            ...(policies ? [kubeRouterContainer(policies, config.podSubnets, apiVariables(config))] : []),
+          ],
           volumes: [
             { name: 'run', hostPath: { path: '/run/flannel' } },
             ...(fromImage ? [{ name: 'cni-plugin', hostPath: { path: '/opt/cni/bin' } }] : []),
             { name: 'cni', hostPath: { path: '/etc/cni/net.d' } },
             { name: 'flannel-cfg', configMap: { name: 'kube-flannel-cfg' } },
             { name: 'xtables-lock', hostPath: { path: '/run/xtables.lock', type: 'FileOrCreate' } },
+            ...(policies ? [kubeRouterVolume] : []),
           ],
         },
       },
@@ -196,10 +204,7 @@ function flanneld(config: FlannelConfig): unknown {
       { name: 'POD_NAMESPACE', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
       { name: address.name, valueFrom: { fieldRef: { fieldPath: address.fieldPath } } },
       { name: 'EVENT_QUEUE_DEPTH', value: '5000' },
-      // flanneld connects to the API endpoint directly, because the `kubernetes` Service works only after kube-proxy has set its rules. A connection attempt
-      // before that would hang for 30 s.
-      { name: 'KUBERNETES_SERVICE_HOST', value: config.apiServer.host },
-      { name: 'KUBERNETES_SERVICE_PORT', value: String(config.apiServer.port) },
+      ...apiVariables(config),
     ],
     volumeMounts: [
       { name: 'run', mountPath: '/run/flannel' },
@@ -208,4 +213,15 @@ function flanneld(config: FlannelConfig): unknown {
       { name: 'xtables-lock', mountPath: '/run/xtables.lock' },
     ],
   };
+}
+
+/**
+ * The pods connect to the API endpoint directly, because the `kubernetes` Service works only after kube-proxy has set its rules. A connection attempt before
+ * that would hang for 30 s.
+ */
+function apiVariables({ apiServer }: FlannelConfig): readonly unknown[] {
+  return [
+    { name: 'KUBERNETES_SERVICE_HOST', value: apiServer.host },
+    { name: 'KUBERNETES_SERVICE_PORT', value: String(apiServer.port) },
+  ];
 }

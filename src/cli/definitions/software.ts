@@ -53,7 +53,7 @@ export const bundleCommand: CommandSpec = {
         {
           flags: '--mirror <HOST=URL>',
           description:
-            'a mirror to download from instead of dl.k8s.io, github.com, registry.k8s.io or ghcr.io; repeatable',
+            'a mirror to download from instead of dl.k8s.io, github.com, registry.k8s.io, ghcr.io or docker.io; repeatable',
           parse: collect,
         },
       ],

@@ -61,6 +61,18 @@ export const Network = z
             'Image that has flannel’s CNI plug-in. Not used with `software.source: bundle`, which brings the plug-in itself.',
           examples: ['registry.example.com/flannel-cni-plugin:v1.10.0-flannel1'],
         }),
+        networkPolicies: z
+          .boolean()
+          .optional()
+          .meta({
+            description:
+              'flannel’s pods enforce NetworkPolicies, with the firewall of kube-router. New clusters have it. If you switch it on later, the plan names the policies that begin to take effect.',
+            examples: [true],
+          }),
+        networkPoliciesImage: imageReference.optional().meta({
+          description: 'Image of kube-router, for `networkPolicies`. By default the one that this keelson names.',
+          examples: ['registry.example.com/kube-router:v2.12.1'],
+        }),
       })
       .prefault({})
       .meta({ description: 'The pod network.' }),

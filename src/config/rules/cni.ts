@@ -63,3 +63,17 @@ export const noPodSubnet: ConfigRule = ({ spec }) => {
   const action = 'name a network, or set cni.kind to chart, manifest or none';
   return [{ code: 'config.cni', path: ['spec', 'network', 'podSubnet'], message, action }];
 };
+
+/** Refuses the fields for flannel's NetworkPolicies beside another pod network, where they would have no effect. */
+export const flannelPolicies: ConfigRule = ({ spec }) => {
+  const cni = spec?.network?.cni;
+  if (cni?.kind === undefined || cni.kind === 'flannel') return [];
+  return (['networkPolicies', 'networkPoliciesImage'] as const)
+    .filter((field) => cni[field] !== undefined)
+    .map((field) => ({
+      code: 'config.cni',
+      path: ['spec', 'network', 'cni', field],
+      message: 'is used only with kind: flannel',
+      action: 'remove it; other pod networks have their own settings for NetworkPolicies',
+    }));
+};

@@ -4,7 +4,7 @@ import { oneAddressFamily } from './address-family.ts';
 import { bindAddress, hostArguments, metricsUrls, nodeSubnetArguments } from './argument-places.ts';
 import { backupPlaces, backupTargets } from './backup.ts';
 import { charts, cniChart } from './charts.ts';
-import { cniManifests, noPodSubnet, withoutKubeProxy } from './cni.ts';
+import { cniManifests, flannelPolicies, noPodSubnet, withoutKubeProxy } from './cni.ts';
 import { componentArguments } from './component-arguments.ts';
 import { auditArguments, listedFiles, ownVolumes } from './component-files.ts';
 import { controlPlaneEndpoint, endpointLeadsSomewhere } from './control-plane-endpoint.ts';
@@ -74,6 +74,7 @@ export const rules: readonly ConfigRule[] = [
   cniManifests,
   cniChart,
   noPodSubnet,
+  flannelPolicies,
   charts,
   withoutKubeProxy,
   backupTargets,

@@ -6,6 +6,7 @@ import { addonManifests } from '../../desired/addons.ts';
 import { CHARTS } from '../../desired/bundle.ts';
 import { chartsOf, releasesOf } from '../../desired/charts.ts';
 import { imagesIn } from '../../desired/images.ts';
+import { policiesImage } from '../../desired/pod-network.ts';
 import { type OpenOptions, readConfig } from '../open/context.ts';
 import { readForPlans } from '../open/operator-files.ts';
 import { unwritten } from './download.ts';
@@ -29,7 +30,7 @@ export async function addonNeeds(options: Pick<OpenOptions, 'file' | 'text'>): P
     .flatMap(({ chart }) => chart?.hooks ?? [])
     .filter(({ object }) => object.metadata.annotations?.['helm.sh/hook']?.startsWith('test') !== true);
   const { kind, image } = config.spec.network.cni;
-  const flannel = kind === 'flannel' && image !== undefined ? [image] : [];
+  const flannel = kind === 'flannel' ? [image, policiesImage(config)].filter((one) => one !== undefined) : [];
   return {
     kubernetesVersion: config.spec.kubernetesVersion,
     images: flannel.concat(

@@ -72,7 +72,7 @@ type Content = Pick<BundleManifest, 'files' | 'images'>;
 /** A bundle is made without cluster.yaml, so it has both the flannel of a cluster.yaml that names none, and the one that `keelson init` writes. */
 const FLANNELS = [defaultImages.flannel, newFlannel.image];
 
-const HOSTS = ['dl.k8s.io', 'github.com', 'registry.k8s.io', 'ghcr.io'];
+const HOSTS = ['dl.k8s.io', 'github.com', 'registry.k8s.io', 'ghcr.io', 'docker.io'];
 
 /**
  * Downloads release files and images into a bundle. With `from`, also makes a bundle for each intermediate minor version. `bundle.json` is written last, so an

@@ -45,7 +45,7 @@ async function announce(version: string): Promise<void> {
 }
 
 function create(more: Partial<BundleRequest> = {}, signal = never) {
-  const hosts = ['dl.k8s.io', 'github.com', 'registry.k8s.io', 'ghcr.io'];
+  const hosts = ['dl.k8s.io', 'github.com', 'registry.k8s.io', 'ghcr.io', 'docker.io'];
   const request: BundleRequest = {
     kubernetesVersion: 'v1.36.3',
     from: 'v1.33.13',
