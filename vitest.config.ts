@@ -9,6 +9,9 @@ const endToEnd = '**/*.e2e.test.ts';
 /** Try thousands of cases, and are for `make test-long`. */
 const long = '**/*.long.test.ts';
 
+/** Run the real commands on simulated machines, and replace modules for it. */
+const commands = 'test/scenarios/defaults/*.long.test.ts';
+
 /** Need a real control plane, but no machines. */
 const controlPlane = 'test/control-plane/**/*.test.ts';
 const ofRelease = 'test/control-plane/**/*.release.test.ts';
@@ -68,12 +71,13 @@ export default defineConfig({
           ...fast,
           name: 'long',
           include: [long],
-          exclude: ['**/node_modules/**'],
+          exclude: ['**/node_modules/**', commands],
           isolate: false,
           testTimeout: 1_200_000,
           hookTimeout: 1_200_000,
         },
       },
+      { test: { ...fast, name: 'commands', include: [commands], testTimeout: 1_200_000 } },
       { test: { ...onControlPlane, name: 'control-plane', include: [controlPlane], exclude: [ofRelease, ofMatrix] } },
       { test: { ...onControlPlane, name: 'control-plane-release', include: [ofRelease] } },
       { test: { ...onControlPlane, name: 'control-plane-matrix', include: [ofMatrix] } },

@@ -5,6 +5,7 @@ import { Addons } from './fields/addons.ts';
 import { Backup } from './fields/backup.ts';
 import { Audit } from './fields/component-files.ts';
 import { ControlPlane } from './fields/control-plane.ts';
+import { Disable } from './fields/disable.ts';
 import { Encryption } from './fields/encryption.ts';
 import { extraArgsOf, HostExtraArgs } from './fields/extra-args.ts';
 import {
@@ -291,6 +292,14 @@ const Runtime = z
         description: 'Must match the container runtime’s cgroup driver. By default the runtime is asked for it.',
         examples: ['systemd'],
       }),
+    syncImagePulls: z
+      .boolean()
+      .optional()
+      .meta({
+        description:
+          'Whether containerd writes a pulled image to disk before it uses it, so that a power cut leaves no empty files. On in a new cluster. A change restarts containerd; a config.toml of your own stays as it is.',
+        examples: [true],
+      }),
   })
   .meta({ description: 'The container runtime on the machines.' });
 
@@ -329,7 +338,7 @@ const Pki = z
       .optional()
       .meta({
         description:
-          'Kind of the key that signs service account tokens. Some outside verifiers accept only RSA, which `keelson init` writes. An existing key changes only with `keelson rotate service-account-key`. When absent, the first key follows `algorithm`, and a rotation keeps its kind.',
+          'Kind of the key that signs service account tokens. Some outside verifiers accept only RSA, which a new cluster gets. An existing key changes only with `keelson rotate service-account-key`. Without this field and that default, the first key follows `algorithm`, and a rotation keeps its kind.',
         examples: ['rsa-2048'],
       }),
     leafValidity: validity.default(defaults.leafValidity).meta({
@@ -346,7 +355,7 @@ const Pki = z
       .optional()
       .meta({
         description:
-          'Whether the machines renew certificates by themselves, even when nobody runs keelson. Without it only `apply` does.',
+          'Whether the machines renew certificates by themselves, even when nobody runs keelson. They do by default; with `false` only `apply` does.',
         examples: [true],
       }),
     signKubelets: z
@@ -543,6 +552,7 @@ const Spec = z
       description: `Why this cluster tries v1.${NEWEST_MINOR + 1}, which this keelson does not know, or why it still runs v1.${OLDEST_ADOPTED} or v1.${OLDEST_MINOR - 1} after its adoption. Without a reason these versions are refused. Each plan warns about it.`,
       examples: ['it has a fix that we need'],
     }),
+    disable: Disable.optional(),
     ssh: Ssh.prefault({}),
     software: Software.prefault({}),
     kubelet: Kubelet.default({}),
@@ -566,7 +576,7 @@ const Spec = z
       .optional()
       .meta({
         description:
-          '`cis` passes the checks of the CIS Kubernetes Benchmark that harm no workload: no profiling, strong TLS ciphers, verified kubelets, and kubelet files that only root reads. Your own `extraArgs` and `spec.kubelet` take precedence.',
+          '`cis` passes the checks of the CIS Kubernetes Benchmark that harm no workload: no profiling, strong TLS ciphers, verified kubelets, and kubelet files that only root reads. Your own `extraArgs` and `spec.kubelet` take precedence. A new cluster has it by default.',
         examples: ['cis'],
       }),
     audit: Audit.optional(),
@@ -608,9 +618,12 @@ export const ClusterFile = z
   })
   .meta({ title: 'keelson cluster.yaml', description: 'A cluster, as keelson makes and keeps it.' });
 
-/** The configuration for all other code. Every default is filled in, so that no other code needs to know the defaults. */
+/** The configuration for all other code, with the schema's defaults filled in. Opening a cluster adds those of defaults.ts. */
 export const ClusterConfig = ClusterFile.transform((file) => ({ ...file, spec: complete(file.spec) }));
-export type ClusterConfig = z.output<typeof ClusterConfig>;
+export type ClusterConfig = z.output<typeof ClusterConfig> & {
+  /** The edition of the defaults that were added, and the configuration without them. */
+  defaults?: { edition: number; written: ClusterConfig };
+};
 
 function complete(spec: z.output<typeof Spec>) {
   const { repository } = spec.software;

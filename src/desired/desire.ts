@@ -1,3 +1,4 @@
+import { recordedEdition } from '../config/defaults.ts';
 import { type ArgumentOwner, entriesOf, flagsSetBy, withEntries } from '../config/extra-args.ts';
 import { memberHosts } from '../config/members.ts';
 import type { ClusterConfig } from '../config/schema.ts';
@@ -71,7 +72,14 @@ export function desire(
       id: hostId(name),
       address,
       role,
-      record: { clusterUid, clusterName: metadata.name, host: name, ...adopted, ...founded },
+      record: {
+        clusterUid,
+        clusterName: metadata.name,
+        host: name,
+        ...adopted,
+        ...recordedEdition(config),
+        ...founded,
+      },
     };
   });
   const hosts = new Map<HostId, DesiredHost>();

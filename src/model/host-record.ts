@@ -8,6 +8,8 @@ export interface HostRecord {
   etcdClusterId?: string;
   /** The time at which keelson adopted the cluster. When keelson recovers a lost vault, it copies this time into the new vault. */
   adoptedAt?: string;
+  /** The edition of the defaults with which the cluster began; absent for the first edition. A recovered vault gets it from here. */
+  defaults?: number;
 }
 
 export function hostRecordText(record: HostRecord): string {
@@ -23,7 +25,7 @@ export function parseHostRecord(text: string): HostRecord | null {
     return null;
   }
   if (value === null || typeof value !== 'object' || value.kind !== 'HostRecord') return null;
-  const { clusterUid, clusterName, host, machineId, etcdClusterId, adoptedAt } = value;
+  const { clusterUid, clusterName, host, machineId, etcdClusterId, adoptedAt, defaults } = value;
   if (![clusterUid, clusterName, host, machineId].every((v) => typeof v === 'string')) return null;
   if (etcdClusterId !== undefined && typeof etcdClusterId !== 'string') return null;
   return {
@@ -31,6 +33,7 @@ export function parseHostRecord(text: string): HostRecord | null {
     clusterName: clusterName as string,
     host: host as string,
     ...(typeof adoptedAt === 'string' ? { adoptedAt } : {}),
+    ...(typeof defaults === 'number' ? { defaults } : {}),
     machineId: machineId as string,
     ...(etcdClusterId === undefined ? {} : { etcdClusterId }),
   };

@@ -70,6 +70,8 @@ export interface ClusterIdentity {
   seed?: Seed;
   /** Whether API servers keep serving briefly at shutdown (`Inventory.drains`). Also stored here, as no inventory exists until the first apply finishes. */
   drains?: true;
+  /** The edition of the defaults with which the cluster began (config/defaults.ts). Absent for the first edition. */
+  defaults?: number;
   /** The history of key rotations and key thefts. Absent until the first one. */
   history?: History;
   /** One entry for each Kubernetes CA that a company has signed. */

@@ -8,9 +8,13 @@ export interface ContainerdConfig {
   mayLowerOomScore: boolean;
   /** Whether cluster.yaml configures registries. */
   hasRegistries?: boolean;
+  syncsPulls?: boolean | undefined;
 }
 
 export const CONTAINERD_DROP_INS = '/etc/containerd/conf.d/*.toml';
+
+/** containerd before 1.7.12 ignores this setting. */
+const SYNC_PULLS = '  image_pull_with_sync_fs = true\n';
 
 /** Returns config.toml for a distribution's containerd. Versions 1 and 2 of containerd both read this format. */
 export function packagedContainerdConfig(config: {
@@ -18,13 +22,14 @@ export function packagedContainerdConfig(config: {
   mayLowerOomScore: boolean;
   /** Whether the file imports drop-ins. Set it if the replaced file imported them, as the default file of containerd 2.2 and later does. */
   readsDropIns?: boolean;
+  syncsPulls?: boolean | undefined;
 }): string {
   const cri = `plugins."io.containerd.grpc.v1.cri"`;
   return `${MARK}
 version = 2
 ${config.readsDropIns === true ? `imports = ["${CONTAINERD_DROP_INS}"]\n` : ''}
 [${cri}]
-${config.mayLowerOomScore ? '' : '  # This machine may not lower any oom_score_adj (no CAP_SYS_RESOURCE).\n  restrict_oom_score_adj = true\n'}
+${config.syncsPulls === true ? SYNC_PULLS : ''}${config.mayLowerOomScore ? '' : '  # This machine may not lower any oom_score_adj (no CAP_SYS_RESOURCE).\n  restrict_oom_score_adj = true\n'}
 [${cri}.cni]
   bin_dir = "/opt/cni/bin"
   conf_dir = "/etc/cni/net.d"
@@ -53,7 +58,7 @@ const REGISTRY_FOLDER = `
 export function containerdConfig(config: ContainerdConfig): string {
   return `${MARK}
 version = 3
-
+${config.syncsPulls === true ? `\n[plugins.'io.containerd.cri.v1.images']\n${SYNC_PULLS}` : ''}
 [plugins.'io.containerd.cri.v1.images'.pinned_images]
   sandbox = '${config.sandboxImage}'
 ${config.hasRegistries === true ? REGISTRY_FOLDER : ''}

@@ -34,12 +34,14 @@ const WITH_HISTORY = 2;
 const ADOPTED = 3;
 /** The format version of a cluster.age that has the chain of a company's CA. */
 const WITH_CHAINS = 4;
+/** The format version of a cluster.age that records the cluster's defaults. An older keelson would switch them off, and so decrypt all Secrets. */
+const WITH_DEFAULTS = 5;
 /** The format version of inventory.json and joining.json while machines change their addresses. */
 const MOVING = 2;
 /** The format version of inventory.json during the trial of an upgrade. An older keelson would take the trial for an upgrade. */
 const IN_TRIAL = 3;
 /** The newest format version of each kind of file that has more than one. */
-const NEWEST: Readonly<Record<string, number>> = { cluster: WITH_CHAINS, inventory: IN_TRIAL, joining: MOVING };
+const NEWEST: Readonly<Record<string, number>> = { cluster: WITH_DEFAULTS, inventory: IN_TRIAL, joining: MOVING };
 
 const time = z.iso.datetime();
 
@@ -98,6 +100,8 @@ const identitySchema = z.strictObject({
     })
     .exactOptional(),
   drains: z.literal(true).exactOptional(),
+  // A later edition needs a later format, because this keelson would switch its defaults off.
+  defaults: z.literal(1).exactOptional(),
   history: historySchema.exactOptional(),
   chains: z.array(z.strictObject({ chain: z.string(), anchor: z.string() })).exactOptional(),
   releasedAt: time.exactOptional(),
@@ -161,7 +165,8 @@ export function encodeIdentity(identity: ClusterIdentity): Secret {
 }
 
 /** Returns the lowest format version that holds this identity. */
-function versionOf({ chains, adopted, releasedAt, history }: ClusterIdentity): number {
+function versionOf({ defaults, chains, adopted, releasedAt, history }: ClusterIdentity): number {
+  if (defaults !== undefined) return WITH_DEFAULTS;
   if (chains !== undefined) return WITH_CHAINS;
   if ((adopted ?? releasedAt) !== undefined) return ADOPTED;
   return history === undefined ? VERSION : WITH_HISTORY;

@@ -12,6 +12,7 @@ export interface VitestRun {
     | 'fast*'
     | 'slow'
     | 'long'
+    | 'commands'
     | 'control-plane'
     | `control-plane-${'release' | 'matrix'}`
     | 'e2e'

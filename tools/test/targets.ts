@@ -74,7 +74,8 @@ const checks: Part = {
 const long: Part = {
   name: 'long tests',
   needs: ['linux'],
-  run: async () => sum([await runStage(build), await runProjects('long tests', { projects: ['slow', 'long'] })]),
+  run: async () =>
+    sum([await runStage(build), await runProjects('long tests', { projects: ['slow', 'long', 'commands'] })]),
 };
 
 function onControlPlane(projects: VitestRun['projects'], name = 'tests on a control plane'): Part {

@@ -1,3 +1,4 @@
+import { NEWEST_EDITION, withDefaults } from '../../src/config/defaults.ts';
 import { configDigest } from '../../src/config/digest.ts';
 import { parseNewConfig } from '../../src/config/parse.ts';
 import { configInvalid } from '../../src/config/yaml/problem.ts';
@@ -8,11 +9,11 @@ import { issuer, shapeOf, subjectOf } from '../../test/scenarios/sim/world.ts';
 
 // Runs a cluster.yaml on simulated machines, for the tour and for the pictures of the docs.
 
-/** Reads a cluster.yaml whose software comes from packages, and that names no other file. */
+/** Reads the cluster.yaml of a new cluster whose software comes from packages, and that names no other file. */
 export function subjectIn(text: string): Subject {
   const parsed = parseNewConfig(text, 'cluster.yaml');
   if (!parsed.ok) throw configInvalid('cluster.yaml', parsed.problems);
-  const { config } = parsed;
+  const config = withDefaults(parsed.config, NEWEST_EDITION);
   const { software } = subjectOf({ ...shapeOf('stacked-1+0', 'packages'), version: config.spec.kubernetesVersion });
   return { config, configDigest: configDigest(config), software, configuredCa: null, files: noFiles };
 }

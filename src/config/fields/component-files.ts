@@ -38,6 +38,7 @@ export const Audit = z
     }),
   })
   .meta({
-    description: 'The API servers record who did what. `keelson audit` reads the record.',
+    description:
+      'The API servers record who did what. `keelson audit` reads the record. A new cluster keeps 500Mi by default.',
     examples: [{ space: '5Gi' }],
   });

@@ -11,4 +11,7 @@ export const Encryption = z
         examples: [['secrets']],
       }),
   })
-  .meta({ description: 'API servers encrypt objects before etcd gets them. The keys are in the vault.' });
+  .meta({
+    description:
+      'API servers encrypt objects before etcd gets them. The keys are in the vault. A new cluster encrypts Secrets by default.',
+  });

@@ -1,3 +1,4 @@
+import { recordedEdition } from '../../config/defaults.ts';
 import { loginsOf, passwordName } from '../../desired/registries.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Secret } from '../../model/secret.ts';
@@ -48,7 +49,11 @@ export async function storeLogins(options: OpenOptions, { host, ask, note }: Log
         action: 'Run the same command again, and give the password as one line. This password was not stored.',
       });
     if (isNew && stored.length === 0)
-      await makeVault({ vault, random: systemRandom, clock: systemClock, note }, config.metadata.name);
+      await makeVault(
+        { vault, random: systemRandom, clock: systemClock, note },
+        config.metadata.name,
+        recordedEdition(config),
+      );
     await vault.storeBackupAccess(passwordName(login.host), password);
     stored.push(login);
   }

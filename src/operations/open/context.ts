@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { withDefaults } from '../../config/defaults.ts';
 import { configDigest } from '../../config/digest.ts';
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { type HostsFile, withHostsInline } from '../../config/hosts-file.ts';
@@ -77,6 +78,8 @@ export interface OpenOptions {
   offline?: boolean;
   /** Whether to accept a version of Kubernetes that keelson does not know. By default only commands that install software refuse such a version. */
   anyVersion?: boolean;
+  /** The edition of the defaults, for a running cluster that has no vault yet. By default the vault says. */
+  edition?: number;
 }
 
 export interface Located {
@@ -159,8 +162,21 @@ export function vaultFolderOf({ vault }: Pick<OpenOptions, 'vault'>, folder: str
   return vault === undefined ? join(folder, '.keelson', cluster) : resolvePath(vault, process.cwd());
 }
 
-/** Reads the configuration and returns where the cluster's own files are, without opening them. */
+/** Reads the configuration, adds the cluster's defaults, and returns where the cluster's own files are. */
 export async function locate(options: OpenOptions): Promise<Located> {
+  return withItsDefaults(await locateAsWritten(options), options);
+}
+
+/** A vault that cannot be read is reported by the command that needs it. */
+async function withItsDefaults(located: Located, { edition }: OpenOptions): Promise<Located> {
+  const [{ openVault }, { editionOf }] = await Promise.all([import('./ports.ts'), import('../../state/defaults.ts')]);
+  const vault = await openVault(located)
+    .read()
+    .catch(() => null);
+  return { ...located, config: withDefaults(located.config, edition ?? editionOf(vault)) };
+}
+
+async function locateAsWritten(options: OpenOptions): Promise<Located> {
   const read = await readConfig(options, options.anyVersion ?? true);
   const vaultFolder = vaultFolderOf(options, read.folder, read.config.metadata.name);
   const identityFile = identityFileOf(options);
@@ -212,7 +228,7 @@ async function refuseAsNew({ config, text, original, vaultFolder }: Located, fil
 export async function openContext(options: OpenOptions): Promise<Context> {
   // Only commands that install software refuse a Kubernetes version that keelson does not know. Status, backups and certificate renewals work with any version.
   const installs = (options.software ?? 'required') === 'required' && options.renew === undefined;
-  const located = await locate({ anyVersion: !installs, ...options });
+  const located = await locateAsWritten({ anyVersion: !installs, ...options });
   const { config, folder, knownHostsFile } = located;
   if (installs && options.lenient !== true) await refuseAsNew(located, options.file);
   const unusable: Unusable[] = [];
@@ -231,11 +247,6 @@ export async function openContext(options: OpenOptions): Promise<Context> {
     options.file,
   );
   const configuredCa = await attempt('etcd-ca', () => readConfiguredCa(located), null);
-  const files = {
-    ...listed,
-    ...(config.spec.backup && { configuration: located.text, named: await namedFiles(config, folder) }),
-    ...(unusable.length > 0 && { unusable: [...unusable, ...(listed.unusable ?? [])] }),
-  };
   const unread = softwareUnread ?? filesUnread;
   const former =
     options.former === undefined ? await leavingOf(located, options) : await formerOf(located, options.former);
@@ -256,11 +267,17 @@ export async function openContext(options: OpenOptions): Promise<Context> {
     // This module is imported after the SSH logins have started. So the time to load the vault and etcd code overlaps with the wait for the machines' first
     // answers.
     const { openPorts } = await import('./ports.ts');
-    const { ports, close } = await openPorts(located, software, reachedOf(config, former), machines);
+    const opened = await withItsDefaults(located, options);
+    const files = {
+      ...listed,
+      ...(opened.config.spec.backup && { configuration: located.text, named: await namedFiles(config, folder) }),
+      ...(unusable.length > 0 && { unusable: [...unusable, ...(listed.unusable ?? [])] }),
+    };
+    const { ports, close } = await openPorts(opened, software, reachedOf(config, former), machines);
     return {
-      ...located,
+      ...opened,
       subject: {
-        config,
+        config: opened.config,
         configDigest: digestOfSubject(config, { files, software, configuredCa }),
         software,
         configuredCa,

@@ -1,3 +1,4 @@
+import { recordedEdition } from '../../config/defaults.ts';
 import { configDigest } from '../../config/digest.ts';
 import { etcdCa } from '../../desired/certificates.ts';
 import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
@@ -87,6 +88,7 @@ export function judgeRecovery(view: View, remains: VaultRemains, asked: Asked): 
   const identity = {
     ...identityOf(uid, etcd, running, remains, asked),
     ...chainsOn(view, own),
+    ...recordedEdition(view.desired.config),
     ...(at !== undefined && { adopted: { at } }),
   };
   const inventory = inventoryOf(view, { own, running, ca: ca.public, uid }, remains, asked);

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { asWritten } from '../../config/defaults.ts';
 import { configDigest } from '../../config/digest.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { appliedInventory } from '../../facts/inventory.ts';
@@ -27,7 +28,7 @@ export async function changesSinceApply(view: View, vault: Vault): Promise<reado
   const applied = await vault.appliedConfig();
   // The stored configuration may be missing or outdated, because earlier versions of keelson write only the inventory to the vault.
   if (applied === null || digestOf(applied) !== digest) return undefined;
-  const changes = fieldChanges(applied, JSON.parse(JSON.stringify(view.desired.config)) as ClusterConfig);
+  const changes = fieldChanges(applied, JSON.parse(JSON.stringify(asWritten(view.desired.config))) as ClusterConfig);
   // The default repository changes with the Kubernetes version, but only packages come from it.
   if (view.desired.config.spec.software.source === 'packages') return changes;
   return changes.filter(({ path }) => !path.join('.').startsWith('spec.software.repository'));

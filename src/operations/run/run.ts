@@ -23,6 +23,7 @@ import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import { beingAdopted } from '../../plan/refusals/ownership/adoption.ts';
 import type { Intent, Plan, PlanResult } from '../../plan/types.ts';
+import { withSuitableDefaults } from '../../state/defaults.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { recordJoining } from '../../steps/vault/joining.ts';
 import { recordSecurityFlags } from '../../steps/vault/last-applied-settings.ts';
@@ -74,8 +75,7 @@ export async function makePlan(
   policy: Policy = standardPolicy,
   seen: View | null = null,
 ): Promise<MadePlan & { planned: View; readView: ReadView }> {
-  const readView = readerOf(subject, ports, policy);
-  const read = await readWhole(readView, seen, ports.clock, signal);
+  const { readView, read } = await readCluster(subject, ports, policy, seen, signal);
   const { softwareUnread, configDigest } = subject;
   const refusals: Policy['refusals'] = (...asked) => [
     ...policy.refusals(...asked),
@@ -263,4 +263,20 @@ function limitsOf(config: ClusterConfig) {
     leftoverMs: goDurationSeconds(config.spec.timeouts.lostCommand) * 1000,
     patience: patienceOf(config).starts,
   };
+}
+
+/** Reads all facts. They are read once more in the rare case that they show other defaults to suit the cluster. */
+async function readCluster(
+  subject: Subject,
+  ports: Ports,
+  policy: Policy,
+  seen: View | null,
+  signal: AbortSignal,
+): Promise<{ readView: ReadView; read: View }> {
+  const first = readerOf(subject, ports, policy);
+  const read = await readWhole(first, seen, ports.clock, signal);
+  const config = withSuitableDefaults(read);
+  if (config === null) return { readView: first, read };
+  const readView = readerOf({ ...subject, config }, ports, policy);
+  return { readView, read: await readWhole(readView, null, ports.clock, signal) };
 }

@@ -3,6 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { type Description, describeCluster } from '../../adoption/describe.ts';
 import { type DraftOptions, kubeadmConfigIn } from '../../adoption/draft.ts';
 import { hasExpiredCertificates } from '../../adoption/refusals.ts';
+import { FIRST_EDITION } from '../../config/defaults.ts';
 import { dnsLabel } from '../../config/fields/grammar.ts';
 import { recordHostKeys } from '../../host/known-hosts.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -110,7 +111,7 @@ async function write(
     await writeNew(join(dirname(files.configuration), path), content, 0o600);
   await writeNew(files.configuration, described.text, 0o644);
   await recordHostKeys(join(files.vault, 'known_hosts'), await reach.hostKeys());
-  const context = await open({ ...options, connect: true, lenient: true });
+  const context = await open({ ...options, connect: true, lenient: true, edition: FIRST_EDITION });
   try {
     const { subject, ports } = context;
     const { identityMade } = await writeVault(context, await adoptedVault(subject, ports, surveyed.survey, signal));

@@ -34,7 +34,7 @@ path = "/var/lib/containerd/opt"
   'disabled_plugins = ["cri"]\n',
 ];
 
-const OUR_OWN = packagedContainerdConfig({ cgroupDriver: 'systemd', mayLowerOomScore: false });
+const OUR_OWN = packagedContainerdConfig({ cgroupDriver: 'systemd', mayLowerOomScore: false, syncsPulls: true });
 
 function said({ path, value }: ContainerdSetting): string {
   return `${path}=${JSON.stringify(value)}`;

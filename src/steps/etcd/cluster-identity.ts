@@ -1,3 +1,4 @@
+import { recordedEdition } from '../../config/defaults.ts';
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { etcdCa } from '../../desired/certificates.ts';
 import { leavesOfAll } from '../../desired/desire.ts';
@@ -70,7 +71,7 @@ export const clusterIdentity = defineStep({
         ? null
         : await ctx.pki.loadCa(pki.ca, leavesOfAll(desired.hosts));
     if (before.is === 'absent') {
-      await makeVault(ctx, desired.cluster.name);
+      await makeVault(ctx, desired.cluster.name, recordedEdition(desired.config));
       await recordJoining(ctx.vault, view);
     }
     const state = await ctx.vault.read();

@@ -22,6 +22,7 @@ import { withOmissions, withoutOmitted } from '../../render/omitted-flags.ts';
 import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
 import { componentProblem } from '../../state/control-plane/component-health.ts';
 import { longShutdownDelayMs } from '../../state/control-plane/shutdown-delay.ts';
+import { isReadByTimers } from '../../state/defaults.ts';
 import { isCutOff } from '../../state/etcd/cut-off-member.ts';
 import { lacksSpace } from '../../state/etcd/etcd-disk-space.ts';
 import { founds, isStaticPod, memberHealth } from '../../state/etcd/member-health.ts';
@@ -250,12 +251,9 @@ export function manifestDifference(view: View, on: HostId, manifest: ManifestFac
   ];
 }
 
-/** The two lines of the manifest that the machine's timers read with sed, in render/jobs/etcd-tools.sh. */
-const READ_BY_TIMERS = [/^ *image: *[^\s"']+\n/m, /^ *- --advertise-client-urls=\S+\n/m];
-
 /**
  * Returns the text that the member's manifest must have. The existing manifest is kept if it already has the wanted settings. It is rewritten anyway if the
- * machine has systemd timers that cannot parse it (see `READ_BY_TIMERS`).
+ * machine has systemd timers that cannot parse it (see `isReadByTimers`).
  */
 function memberText(view: View, on: HostId, wanted: string): string {
   const { backup, etcd, pki } = view.desired.config.spec;
@@ -263,7 +261,7 @@ function memberText(view: View, on: HostId, wanted: string): string {
   if (present !== undefined && startsAsAdopted(view, on, present, wanted)) return present;
   const text = keptManifest(present, wanted);
   const hasTimers = backup !== undefined || etcd.maintenance !== undefined || pki.autoRenew === true;
-  return hasTimers && !READ_BY_TIMERS.every((line) => line.test(text)) ? wanted : text;
+  return hasTimers && !isReadByTimers(text) ? wanted : text;
 }
 
 /**

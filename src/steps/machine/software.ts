@@ -172,6 +172,7 @@ export function runtimeFiles(view: View, on: HostId): FileSpec[] {
           sandboxImage: sandboxImageOf(manifest) ?? '',
           runc: programOf(manifest, 'runc')?.install ?? 'runc',
           mayLowerOomScore: factOf(view, on, 'machine').mayLowerOomScore,
+          syncsPulls: view.desired.config.spec.runtime.syncImagePulls,
           hasRegistries: (view.desired.config.spec.registries ?? []).length > 0,
         }),
       ),

@@ -1,3 +1,4 @@
+import { asWritten } from '../../config/defaults.ts';
 import { configDigest } from '../../config/digest.ts';
 import { appliedInventory } from '../../facts/inventory.ts';
 import { unfinishedAdoption } from '../../state/adoption/adoption.ts';
@@ -17,7 +18,7 @@ export const adoptionFinished = defineStep({
     // `config` is saved as the last applied configuration. Its security flags (for encryption, authentication, authorisation and audit) then count as set by
     // keelson. So a later run may remove these flags from the control plane.
     if (inventory !== undefined)
-      await vault.saveInventory({ ...inventory, configDigest: configDigest(config) }, config);
+      await vault.saveInventory({ ...inventory, configDigest: configDigest(config) }, asWritten(config));
     await vault.finishAdoption();
   },
 });

@@ -1,3 +1,4 @@
+import { asWritten } from '../../config/defaults.ts';
 import { configDigest } from '../../config/digest.ts';
 import { nodeKubeletSettings } from '../../desired/hardening.ts';
 import { kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
@@ -85,7 +86,7 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
     const before = appliedInventory(view)?.trial;
     const since = before !== undefined && before.version === trial ? before.since : wanted.appliedAt;
     const tried = trial === undefined ? {} : { trial: { version: trial, since } };
-    await ctx.vault.saveInventory({ ...wanted, ...settings, ...tried }, view.desired.config);
+    await ctx.vault.saveInventory({ ...wanted, ...settings, ...tried }, asWritten(view.desired.config));
     const joining = joiningBefore(view);
     if (joining.length > 0) await ctx.vault.saveJoining(stillJoining(joining, wanted, gone));
     if (!keep && canonicalJson(stillTold(view)) !== canonicalJson(appliedSince(view)))

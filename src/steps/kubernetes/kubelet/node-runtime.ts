@@ -82,6 +82,8 @@ export function keepsContainerdConfig(view: View, on: HostId): boolean {
   if (isAdoptedMachine(view, on) && readContainerdConfig(text ?? '')?.settings.length === 0) return true;
   if (isKeelsonsToWrite(text)) return false;
   if (isKnownMachine(view, on) || isSomebodysConfig(text)) return true;
+  // No package's own configuration syncs pulls.
+  if (view.desired.config.spec.runtime.syncImagePulls === true) return false;
   const runtime = factOf(view, on, 'runtime');
   if (runtime.is !== 'containerd' || runtime.cgroupDriver !== cgroupDriver(view, on)) return false;
   return runtime.cniPlugins?.includes(paths.cniPlugins) === true && containerdLacks(view, on).length === 0;
@@ -95,7 +97,9 @@ function ourConfig(view: View, on: HostId, driver: 'systemd' | 'cgroupfs'): stri
   const { mayLowerOomScore } = factOf(view, on, 'machine');
   const text = factOf(view, on, 'files').text.get(paths.containerdConfig) ?? '';
   const readsDropIns = readContainerdConfig(text)?.readsDropIns === true;
-  return withAdditions(view, on, packagedContainerdConfig({ cgroupDriver: driver, mayLowerOomScore, readsDropIns }));
+  const syncsPulls = view.desired.config.spec.runtime.syncImagePulls;
+  const base = packagedContainerdConfig({ cgroupDriver: driver, mayLowerOomScore, readsDropIns, syncsPulls });
+  return withAdditions(view, on, base);
 }
 
 /**
