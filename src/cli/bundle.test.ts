@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { serveReleases } from '../../test/releases/server.ts';
 import { publishSmall } from '../../test/releases/small.ts';
-import { newFlannel } from '../model/components.ts';
 import { run } from './testing/run.ts';
 
 let folder: string;
@@ -43,7 +42,7 @@ it('tells each program and image as it comes, then the whole', async () => {
   expect(await create()).toMatchObject({ code: 0, out: expect.stringContaining('is whole already'), err: '' });
 });
 
-it('init writes the newest flannel that the bundle has', async () => {
+it('init names the bundle’s newest flannel if the bundle lacks the default one', async () => {
   const image = async () => {
     const { out: text } = await run([
       'init',
@@ -58,7 +57,7 @@ it('init writes the newest flannel that the bundle has', async () => {
     ]);
     return /image: (.*)/.exec(text)?.[1];
   };
-  expect(await image()).toBe(newFlannel.image);
+  expect(await image()).toBeUndefined();
   await create();
   const file = join(out, 'bundle.json');
   const manifest = JSON.parse(await readFile(file, 'utf8'));

@@ -110,6 +110,13 @@ const table: readonly Default[] = [
     suits: hasFlannel,
     has: ({ network }) => network.cni.image !== undefined,
   },
+  {
+    name: 'network-policies',
+    edition: 1,
+    fields: { network: { cni: { networkPolicies: true } } },
+    suits: hasFlannel,
+    has: ({ network }) => network.cni.networkPolicies === true,
+  },
   // Kubernetes will change its default mode, and a cluster's mode should change only on purpose.
   {
     name: null,

@@ -145,20 +145,6 @@ describe('clusterTemplate', () => {
     }
   });
 
-  it('lets an etcd forget old values that has no API servers for that', () => {
-    const extraArgs = (text: string) => {
-      const parsed = parseConfig(text, 'cluster.yaml');
-      return parsed.ok ? parsed.config.spec.etcd.extraArgs : parsed.problems;
-    };
-    expect(extraArgs(clusterTemplate(answers))).toEqual([{ name: 'auto-compaction-retention', value: '8h' }]);
-    expect(clusterTemplate(cluster)).toMatch(/^ *#extraArgs: /m);
-  });
-
-  it('hardens a Kubernetes cluster, and no etcd alone', () => {
-    expect(clusterTemplate(cluster)).toMatch(/^ {2}hardening: cis$/m);
-    expect(clusterTemplate(answers)).not.toContain('hardening:');
-  });
-
   it('shows what a cluster has', () => {
     const text = clusterTemplate(cluster);
     for (const key of ['endpoint', 'loadBalancer', 'certSANs', 'podSubnet', 'labels', 'taints', 'zone']) {
@@ -166,8 +152,6 @@ describe('clusterTemplate', () => {
       expect(clusterTemplate(answers)).not.toMatch(new RegExp(`^ *# *${key}: *`, 'm'));
     }
     expect(text).toMatch(/drain:[\s\S]*joins:/);
-    const parsed = parseConfig(text, 'cluster.yaml');
-    expect(parsed.ok && parsed.config.spec.kubeProxy).toEqual({ mode: 'iptables' });
   });
 
   it('gives the load balancer what it needs when its comment is taken away, and nothing that machines may not have', () => {

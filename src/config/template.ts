@@ -1,4 +1,3 @@
-import { newFlannel } from '../model/components.ts';
 import { urlHost } from '../model/ip.ts';
 import { addressFamily } from './fields/address.ts';
 import { ipv6Networks } from './fields/network.ts';
@@ -39,7 +38,7 @@ export interface ClusterAnswers {
   source: 'packages' | 'bundle' | 'preinstalled';
   /** The directory of the bundle. Used only with `source: bundle`. */
   bundle?: string;
-  /** flannel's image. By default the current one. */
+  /** flannel's image, if the bundle lacks the one of the defaults. */
   flannelImage?: string | undefined;
   /** By default flannel. Cilium replaces kube-proxy. */
   podNetwork?: PodNetworkName;
@@ -71,11 +70,8 @@ function ownLogin({ alias, user, port }: HostAnswer, shared: ClusterAnswers): Gi
   return Object.keys(login).length === 0 ? undefined : login;
 }
 
-/** Fields that most users set next. The short cluster.yaml template suggests them in comments. */
-const NEXT = {
-  always: ['backup: { schedule: 6h, to: [{ kind: folder, path: /mnt/nas/etcd }] }'],
-  withNodes: ['encryption: { resources: [secrets] }', 'audit: { space: 5Gi }', 'addons: [metrics-server]'],
-};
+/** The one thing that keelson cannot choose for a production cluster. The short template suggests it in a comment. */
+const BACKUP_TARGET = 'backup: { to: [{ kind: folder, path: /mnt/nas/etcd }] }';
 
 /** The comments of the short template, by the line that they explain. */
 const REMARKS = new Map([
@@ -86,10 +82,6 @@ const REMARKS = new Map([
       'One address that also serves people needs init --virtual-ip, or later another kind and an endpoint here.',
     ],
   ],
-  [
-    'source: packages',
-    ['If the distribution has too old a containerd, as Debian has, keelson check says what to add here.'],
-  ],
 ]);
 
 /** Returns a line of cluster.yaml, after the comment that explains it. */
@@ -99,21 +91,30 @@ export function withRemarks(line: string): string[] {
 }
 
 function shortLines(answers: ClusterAnswers): string[] {
-  const next = [...NEXT.always, ...(isEtcdAlone(answers) ? [] : NEXT.withNodes)];
-  const { pki, ...spec } = givenSpec(answers);
+  const spec = withoutUsual(givenSpec(answers));
   return [
     '# Next: keelson hosts trust, keelson check, keelson apply. keelson explain spec lists all fields.',
     ...valueLines({ apiVersion: API_VERSION, kind: 'Cluster', metadata: { name: answers.name } }, ''),
     ...valueLines({ spec }, '').flatMap(withRemarks),
-    `  pki: ${flow(pki)}`,
-    '  # Most clusters need these next. Remove a # to set the field.',
-    ...next.map((line) => `  #${line}`),
+    '  # The machines keep backups of their own. Remove the # to send them elsewhere too.',
+    `  #${BACKUP_TARGET}`,
     answers.hosts.length === 0 ? '  hosts: []' : '  hosts:',
     ...answers.hosts.map((host) => {
       const { name, address, role } = host;
       return `    - ${flow(defined({ name, address, roles: [role], ssh: ownLogin(host, answers) }))}`;
     }),
   ];
+}
+
+/** Leaves out the login and the source of software that a cluster.yaml has without a line. */
+function withoutUsual({ ssh, software, ...spec }: Given): Given {
+  const { user, ...login } = ssh as Given;
+  const own = {
+    ssh: user === 'root' ? login : ssh,
+    software: (software as Given).source === 'packages' ? {} : software,
+  };
+  const given = Object.entries(own).filter(([, section]) => Object.keys(section as Given).length > 0);
+  return { kubernetesVersion: spec.kubernetesVersion, ...Object.fromEntries(given), ...spec };
 }
 
 /** Returns the lines of the full template, which shows every field with its purpose and its default or an example. */
@@ -134,45 +135,26 @@ function fullLines(answers: ClusterAnswers): string[] {
 }
 
 function givenSpec(answers: ClusterAnswers): Given {
-  const { user, sshPort, identityFile, proxyJump, source, hosts } = answers;
+  const { user, sshPort, identityFile, proxyJump, source, hosts, flannelImage } = answers;
   const chart = chartNetwork(answers.podNetwork);
   const hasProxy = chart?.replacesProxy !== true;
+  const cni =
+    chart?.cni(answers.kubernetesVersion) ?? (flannelImage === undefined ? undefined : { image: flannelImage });
   const network = {
     ...(addressFamily(hosts[0]?.address ?? '') === 'IPv6' ? ipv6Networks : {}),
     ...(hasProxy ? {} : { withoutKubeProxy: true }),
-    cni: chart?.cni(answers.kubernetesVersion) ?? flannelFor(source, answers.flannelImage),
+    ...(cni === undefined ? {} : { cni }),
   };
   return {
     kubernetesVersion: answers.kubernetesVersion,
     ssh: defined({ user, port: sshPort, identityFile, proxyJump }),
     software: defined({ source, bundle: source === 'bundle' ? (answers.bundle ?? './bundle') : undefined }),
-    etcd: { topology: answers.topology, ...(isEtcdAlone(answers) ? { extraArgs: [COMPACTION] } : {}) },
-    // kube-proxy's mode is written explicitly, because Kubernetes will change the default, and a cluster's mode should change only on purpose.
-    ...(isEtcdAlone(answers) || !hasProxy ? {} : { kubeProxy: { mode: 'iptables' } }),
-    ...(isEtcdAlone(answers) ? {} : { hardening: 'cis' }),
+    etcd: { topology: answers.topology },
     ...(endpointFor(answers) === undefined ? {} : { controlPlane: controlPlaneOf(answers) }),
     ...(isLocal(answers) ? { controlPlane: { loadBalancer: LOCAL_BALANCER } } : {}),
-    ...(isEtcdAlone(answers) ? {} : { network }),
-    pki: isEtcdAlone(answers) ? { autoRenew: NEW_PKI.autoRenew } : NEW_PKI,
+    ...(isEtcdAlone(answers) || Object.keys(network).length === 0 ? {} : { network }),
   };
 }
-
-/**
- * The settings in `spec.pki` of a new cluster. They are not the schema's defaults, because existing clusters must not change. The service account key is RSA,
- * because some verifiers refuse ES256 tokens, such as Microsoft Entra ID's workload identity.
- */
-export const NEW_PKI = { serviceAccountAlgorithm: 'rsa-2048', autoRenew: true } as const;
-
-/** Returns flannel's images for a new cluster. A bundle has the CNI plug-in as a binary. */
-export function flannelFor(source: unknown, image: string = newFlannel.image): Given {
-  return source === 'bundle' ? { image } : { ...newFlannel, image };
-}
-
-/**
- * The compaction flag for an etcd without Kubernetes. In a Kubernetes cluster the API servers compact etcd. A standalone etcd without this flag keeps all old
- * revisions until its database is full.
- */
-const COMPACTION = { name: 'auto-compaction-retention', value: '8h' };
 
 function isEtcdAlone({ hosts, ...answers }: ClusterAnswers): boolean {
   return hosts.every(({ role }) => role === 'etcd') && endpointFor({ hosts, ...answers }) === undefined;

@@ -1,6 +1,6 @@
 /**
- * The versions of the components that are released independently of Kubernetes. Raising one changes no running cluster: `keelson init` writes flannel's images
- * into cluster.yaml, and the binaries reach a machine only with a new bundle. Each version exists for amd64 and arm64.
+ * The versions of the components that are released independently of Kubernetes. The binaries reach a machine only with a new bundle. flannel's images are
+ * a default of new clusters, so raising them needs a new edition in config/defaults.ts. Each version exists for amd64 and arm64.
  */
 export const componentVersions = {
   containerd: 'v2.4.4',
@@ -15,7 +15,7 @@ export const componentVersions = {
   'flannel-plugin': 'v1.9.1-flannel1',
 } as const;
 
-/** The images that `keelson init` writes for flannel, by their fields in `spec.network.cni`. */
+/** The images of flannel that a new cluster gets, by their fields in `spec.network.cni`. */
 export const newFlannel = {
   image: `ghcr.io/flannel-io/flannel:${componentVersions.flannel}`,
   pluginImage: `ghcr.io/flannel-io/flannel-cni-plugin:${componentVersions['flannel-plugin-image']}`,

@@ -10,6 +10,7 @@ import { type ConfigProblem, configInvalid } from '../config/yaml/problem.ts';
 import { ownEtcd } from '../desired/etcd-versions.ts';
 import { controlPlaneEndpoint, endpointOwner } from '../desired/kubeadm-cluster.ts';
 import { replaceFile } from '../files/replace.ts';
+import { newFlannel } from '../model/components.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Fields } from '../model/fields.ts';
 import { cannotWrite } from '../model/file-error.ts';
@@ -59,11 +60,12 @@ export function clusterFile(
 
 /**
  * Returns the newest image of flannel in the bundle of a new cluster.yaml, because a bundle of another keelson may lack the current one. Returns undefined if
- * the bundle has not been made yet.
+ * the bundle has the current one, or has not been made yet.
  */
 export async function flannelIn(bundle: string | undefined, file: string): Promise<string | undefined> {
   const manifest = bundle === undefined ? null : await bundleIn(resolvePath(bundle, dirname(file)));
   const images = manifest?.images.filter(({ name }) => imageName(name) === 'flannel');
+  if (images?.some(({ name }) => name === newFlannel.image) === true) return undefined;
   return images?.toSorted((a, b) => compareVersions(a.version, b.version)).at(-1)?.name;
 }
 
@@ -86,7 +88,7 @@ export function podNetworkOf(config: ClusterConfig, imported?: Fields): PodNetwo
   if (kind === 'flannel')
     return {
       notes: [
-        'The pod network is flannel. It ignores NetworkPolicies, and replacing it later means an outage; --pod-network chooses cilium or calico.',
+        'The pod network is flannel. Replacing it later means an outage; --pod-network chooses cilium or calico.',
       ],
     };
   const network = Object.values(CHART_NETWORKS).find(({ entry }) => entry.chart === chart);

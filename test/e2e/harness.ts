@@ -7,6 +7,7 @@ import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { createLab, type Lab, type LabOptions, type Machine } from '../../lab/index.ts';
 import { containerdConfig } from '../../lab/kubernetes-units.ts';
 import { logDirectory } from '../../lab/logs.ts';
+import { defaultNames } from '../../src/config/fields/disable.ts';
 import type { Role } from '../../src/config/schema.ts';
 import { clientCredentials, type EtcdGateway, etcdGateway } from './etcd-gateway.ts';
 import { ended, type Ran, type Running, type StartOptions, startAtTerminal, startKeelson } from './keelson-process.ts';
@@ -35,6 +36,8 @@ export interface TestClusterOptions {
   readonly kubernetesVersion?: string;
   /** Leaves the CAs that keelson makes for the cluster new. By default they are 400 days old, and expire as new ones do. */
   readonly newCas?: true;
+  /** Leaves the defaults of a new cluster on. Without this they are disabled, as in a cluster of 0.3.0, and a test switches on what it is about. */
+  readonly defaults?: true;
   /** Changes cluster.yaml before it is written. */
   readonly config?: (file: ClusterYaml, lab: Lab) => void | Promise<void>;
 }
@@ -96,6 +99,7 @@ export async function createTestCluster(options: TestClusterOptions): Promise<Te
       await Promise.all(lab.machines().map((machine) => machine.exec(['systemctl', 'start', 'containerd'])));
     const config = configFor(lab, await softwareOf(options, lab, bundle.dir));
     if (kubernetesVersion !== undefined) config.spec.kubernetesVersion = kubernetesVersion;
+    if (options.defaults !== true) config.spec.disable = [...defaultNames];
     await options.config?.(config, lab);
     return clusterAt(folder, lab, config, options.newCas ? {} : WITH_OLD_CAS);
   } catch (error) {

@@ -176,6 +176,9 @@ const joinedByKeelson = ofCluster(({ nodes }, { view: { desired } }) => {
   return { is: 'yours', found: `${joinWords(others)} joined without keelson`, next: 'check such machines yourself' };
 });
 
+/** Only the plan shows whether these settings are in effect (waiting.ts), and it is whole only if the API answers. */
+const planned = ofCluster(() => null);
+
 /**
  * Some production requirements are first checked against cluster.yaml. This table gives each of them a second check, which confirms that the setting is in
  * effect in the running cluster. All other requirements are checked against the running cluster alone.
@@ -193,6 +196,12 @@ const doubts: Readonly<Record<string, Doubt>> = {
   'control-plane.audit': runsWith('audit-policy-file', 'an audit policy'),
   'control-plane.hardening': runsWith('tls-cipher-suites', 'its flags'),
   'control-plane.monitoring': servesMetrics,
+  'control-plane.token-key': planned,
+  'workers.reserved-memory': planned,
+  'workers.graceful-shutdown': planned,
+  'workers.synced-pulls': planned,
+  'workers.flannel': planned,
+  'workers.network-policies': planned,
   'workers.validated': joinedByKeelson,
   'people.authentication': runsWith('oidc-issuer-url|authentication-[^=]*config[^=]*', 'the login'),
   'people.authorization': bound,

@@ -1,4 +1,5 @@
 import { controlPlaneDemands } from './control-plane.ts';
+import { defaultDemands } from './defaults.ts';
 import { inEffect } from './in-effect.ts';
 import { limitDemands } from './limits.ts';
 import { peopleDemands } from './people.ts';
@@ -8,7 +9,8 @@ import { workerDemands } from './workers.ts';
 
 /** Checks the cluster against each requirement of the Kubernetes documentation page "Production environment", in the order of that page. */
 export function productionDemands(input: ProductionInput): readonly Demand[] {
-  const all = [...controlPlaneDemands, ...workerDemands, ...peopleDemands, ...limitDemands];
+  const listed = [...controlPlaneDemands, ...workerDemands, ...peopleDemands, ...limitDemands];
+  const all = [...Map.groupBy([...listed, ...defaultDemands(input.config)], ({ part }) => part).values()].flat();
   return all.map(({ judge, fault, ...demand }) => {
     const verdict = unlessWaiting(demand.id, inEffect(demand.id, judge(input), input), input.waiting ?? []);
     return { ...demand, ...(verdict.is === 'missing' && fault !== undefined && { fault }), ...verdict };

@@ -64,6 +64,14 @@ function judged(config: ClusterConfig, more: Partial<ProductionInput> = {}) {
 const missing = (config: ClusterConfig, use: LiveUse | null): readonly string[] =>
   judged(config, { use }).flatMap(({ id, is }) => (is === 'missing' ? [id] : []));
 
+/** These configurations have no defaults, as those of older clusters. */
+const NEWER = [
+  'control-plane.token-key',
+  ...['reserved-memory', 'graceful-shutdown', 'synced-pulls', 'flannel', 'network-policies'].map(
+    (id) => `workers.${id}`,
+  ),
+];
+
 describe('the demands of the page “Production environment”', () => {
   it('name what a small cluster lacks, each with the next step', () => {
     expect(missing(small, null)).toEqual([
@@ -77,6 +85,7 @@ describe('the demands of the page “Production environment”', () => {
       'control-plane.audit',
       'control-plane.hardening',
       'control-plane.monitoring',
+      ...NEWER,
       'people.authentication',
       'people.authorization',
     ]);
@@ -86,7 +95,7 @@ describe('the demands of the page “Production environment”', () => {
 
   it('are not missed by a cluster.yaml that follows them, but none is met without a fact', () => {
     expect(judged(large).filter(({ is }) => is === 'met')).toEqual([]);
-    expect(missing(large, null)).toEqual(['control-plane.secrets', 'control-plane.audit']);
+    expect(missing(large, null)).toEqual(['control-plane.secrets', 'control-plane.audit', ...NEWER]);
   });
 
   it('know spec.audit, and an admission configuration among the control plane’s files', () => {

@@ -16,6 +16,12 @@ const adds =
   (step) =>
     step.kind === 'control-plane-component' && flags.some((flag) => addsLine(step, `--${flag}=`));
 
+/** Finds a step that adds a line with this text to any file or object. */
+const writes =
+  (text: string): Concerns =>
+  (step) =>
+    addsLine(step, text);
+
 const hardens: Concerns = (step) =>
   step.kind === 'kubelet-files-closed' ||
   (step.kind === 'node-kubelet-config' && addsLine(step, 'tlsCipherSuites')) ||
@@ -32,6 +38,12 @@ const stepsOf: Readonly<Record<string, Concerns>> = {
   'control-plane.audit': adds('audit-policy-file'),
   'control-plane.hardening': hardens,
   'control-plane.monitoring': ofKind('metrics-ports'),
+  'control-plane.compaction': writes('--auto-compaction-retention='),
+  'workers.reserved-memory': writes('Reserved:'),
+  'workers.graceful-shutdown': writes('shutdownGracePeriod'),
+  'workers.synced-pulls': writes('image_pull_with_sync_fs'),
+  'workers.flannel': ofKind('pod-network'),
+  'workers.network-policies': ofKind('pod-network'),
   'people.authentication': adds('oidc-issuer-url', 'authentication-config'),
   'people.authorization': ofKind('rights-given'),
   'people.admission': adds('admission-control-config-file'),

@@ -13,6 +13,7 @@ export const defaultNames = [
   'synced-pulls',
   'rsa-token-key',
   'current-flannel',
+  'network-policies',
 ] as const;
 export type DefaultName = (typeof defaultNames)[number];
 

@@ -53,7 +53,7 @@ export const Network = z
         }),
         image: imageReference.optional().meta({
           description:
-            'Image of flannel. `keelson init` writes the current version, and only you change it. Its VXLAN is UDP port 8472.',
+            'Image of flannel. A cluster keeps the version with which it began, until you name another one. Its VXLAN is UDP port 8472.',
           examples: ['registry.example.com/flannel:v0.29.0'],
         }),
         pluginImage: imageReference.optional().meta({

@@ -11,7 +11,7 @@ import { chartNetwork } from '../pod-networks.ts';
 import { componentMistakes } from '../rules/component-settings.ts';
 import { plannedRules } from '../rules/planned.ts';
 import { API_VERSION, type ClusterConfig, ClusterFile, defaults } from '../schema.ts';
-import { flannelFor, LOCAL_BALANCER, NEW_PKI } from '../template.ts';
+import { LOCAL_BALANCER } from '../template.ts';
 import { flow } from '../yaml/flow.ts';
 import { formatPath, quote } from '../yaml/path.ts';
 import type { ConfigProblem } from '../yaml/problem.ts';
@@ -37,19 +37,15 @@ export function complete(draft: Draft, name: string, flannelImage?: string): voi
       `etcd has ${members} members, which tolerate no more failures than ${members - 1}. Add one, and remove spec.etcd.allowEvenMembers.`,
     );
   }
-  // kube-proxy's mode is written explicitly, as in every new cluster.yaml.
-  if (at('spec.network.withoutKubeProxy') === undefined) add('spec.kubeProxy.mode', 'iptables');
   // The cache can intercept queries only beside kube-proxy. Otherwise the kubelets must send pods to it.
   const hasCache = draft.proposals.some(({ path, value }) => path[1] === 'addons' && value === 'node-local-dns');
   const isBypassed = at('spec.network.withoutKubeProxy') === true;
   if (hasCache && isBypassed && !/^[^,]*:/.test(wordOf(at('spec.network.serviceSubnet'))))
     add('spec.kubelet.clusterDNS', [LOCAL_DNS]);
-  for (const [field, value] of Object.entries(NEW_PKI)) add(`spec.pki.${field}`, value);
   const chart = chartNetwork(draft.network)?.cni(wordOf(at('spec.kubernetesVersion')));
   if (chart !== undefined) add('spec.network.cni', chart);
-  if ((at('spec.network.cni') ?? at('spec.network.cni.kind')) === undefined)
-    for (const [field, value] of Object.entries(flannelFor(at('spec.software.source'), flannelImage)))
-      add(`spec.network.cni.${field}`, value);
+  if ((at('spec.network.cni') ?? at('spec.network.cni.kind')) === undefined && flannelImage !== undefined)
+    add('spec.network.cni.image', flannelImage);
   for (const [n, { role }] of draft.hosts.entries()) {
     const value = `${role === 'control-plane' ? 'cp' : role}-${count(role, draft.hosts.slice(0, n))}`;
     if (at(`spec.hosts.${n}.name`) === undefined)

@@ -69,7 +69,7 @@ interface Surroundings {
 
 type Content = Pick<BundleManifest, 'files' | 'images'>;
 
-/** A bundle is made without cluster.yaml, so it has both the flannel of a cluster.yaml that names none, and the one that `keelson init` writes. */
+/** A bundle is made without cluster.yaml, so it has the flannel of each edition of the defaults. */
 const FLANNELS = [defaultImages.flannel, newFlannel.image];
 
 const HOSTS = ['dl.k8s.io', 'github.com', 'registry.k8s.io', 'ghcr.io', 'docker.io'];

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { NEWEST_EDITION, withDefaults } from '../../../src/config/defaults.ts';
 import { configDigest } from '../../../src/config/digest.ts';
 import { parseConfig } from '../../../src/config/parse.ts';
 import { newFlannel } from '../../../src/model/components.ts';
@@ -30,7 +31,7 @@ it.each([
       'cluster.yaml',
     );
     const parsed = parseConfig(written.replace(/^ {2}#(?=\w)/gm, '  '), 'cluster.yaml');
-    const config = parsed.ok ? parsed.config : expect.fail('it is no configuration');
+    const config = parsed.ok ? withDefaults(parsed.config, NEWEST_EDITION) : expect.fail('it is no configuration');
     const file = { shape, subject: { ...plain, config, configDigest: configDigest(config) } };
     const sim = new SimCluster({ config, software: plain.software, seed: 1, issuer });
 

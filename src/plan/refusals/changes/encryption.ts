@@ -42,7 +42,7 @@ export const encryptionChanges: PlanRefusal = (view) => {
   const { desired } = view;
   if (hasOwnKeys(desired) && encryptionFile(desired.encryption) !== null) {
     const message = `objects are encrypted with the vault’s keys, but the API server argument ${ENCRYPTION_FLAG} names a file of your own, which does not have these keys`;
-    const action = `To switch to your own keys, first remove spec.encryption and the argument ${ENCRYPTION_FLAG} from cluster.yaml, and run keelson apply, which decrypts all objects. Then put the argument back, and run keelson apply again.`;
+    const action = `To switch to your own keys, first remove spec.encryption and the argument ${ENCRYPTION_FLAG} from cluster.yaml, add encryption to spec.disable, and run keelson apply, which decrypts all objects. Then put the argument back, and run keelson apply again.`;
     return [finding('change.encryption', 'error', message, { action })];
   }
   const servers = filesOfServers(view);
