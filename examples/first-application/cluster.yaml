@@ -5,9 +5,6 @@ metadata:
   name: shop
 spec:
   kubernetesVersion: v1.37.3
-  ssh: { user: root }
-  software: { source: packages }
-  hardening: cis
   etcd:
     topology: stacked
   network:

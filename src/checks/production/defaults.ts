@@ -14,18 +14,6 @@ interface Words extends Required<Omit<DemandCheck, 'judge'>> {
 /** The defaults that no other requirement covers. An older or adopted cluster lacks them, and so does one that disables them. */
 const words: readonly (readonly [DefaultName, Words])[] = [
   [
-    'compaction',
-    {
-      id: 'control-plane.compaction',
-      part: 'control plane',
-      demand: 'etcd compacted',
-      fault: 'etcd is never compacted',
-      met: 'by its flag auto-compaction-retention',
-      missing: 'etcd keeps all revisions until its database is full',
-      remark: 'restarts the members in turn',
-    },
-  ],
-  [
     'rsa-token-key',
     {
       id: 'control-plane.token-key',

@@ -38,7 +38,6 @@ const stepsOf: Readonly<Record<string, Concerns>> = {
   'control-plane.audit': adds('audit-policy-file'),
   'control-plane.hardening': hardens,
   'control-plane.monitoring': ofKind('metrics-ports'),
-  'control-plane.compaction': writes('--auto-compaction-retention='),
   'workers.reserved-memory': writes('Reserved:'),
   'workers.graceful-shutdown': writes('shutdownGracePeriod'),
   'workers.synced-pulls': writes('image_pull_with_sync_fs'),

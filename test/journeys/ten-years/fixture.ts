@@ -20,7 +20,7 @@ export function createServer(): Promise<TestCluster> {
       await lab.machine('cp-0').addUser({ name: 'admin', sudo: 'nopasswd', authorizedKey: lab.publicKey() });
       await mountBackupDisk(lab.machine('cp-0'));
       file.spec = (await fileOfInit(lab)).spec;
-      // metrics-server, which init suggests, needs a worker.
+      // metrics-server needs a worker.
       file.spec.hosts[0].roles.push('worker');
     },
   });
@@ -36,6 +36,9 @@ async function fileOfInit(lab: Lab): Promise<ClusterYaml> {
     ssh: { identityFile: lab.identityFile },
     software: { repository: { url: `${url}/${kubernetesPath('v{minor}')}/deb/` } },
     registries: [{ name: '*', mirrors: [url] }],
+    addons: ['metrics-server'],
+    // User-mode Linux has no ipset.
+    disable: ['network-policies'],
     timeouts: TIMEOUTS,
     controlPlane: LONG_LEASES,
     // kubeadm's upgrade gives its test pod 15 s, which no setting extends.

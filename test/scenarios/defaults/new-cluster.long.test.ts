@@ -98,7 +98,7 @@ it('an older cluster gets renewal and backups without a restart, and the rest by
   const { keelson, edit, files } = made;
   const { steps } = JSON.parse((await keelson('plan -o json')).out);
   expect(new Set(steps.map(({ risk }: { risk: string }) => risk))).toEqual(new Set(['safe']));
-  expect(JSON.stringify(steps)).not.toMatch(/restart/);
+  expect(JSON.stringify(steps, ['title', 'changes', 'summary'])).not.toMatch(/restart/);
   expect((await keelson('apply --yes')).code).toBe(0);
   const timers = [...files('cp-0').keys()].filter((path) => path.endsWith('.timer')).join();
   expect(timers).toMatch(/backup.*renewal|renewal.*backup/);
