@@ -7,6 +7,7 @@ import { removePaths } from '../../ports/commands/files/files.ts';
 import { encryptionText } from '../../ports/encryption.ts';
 import { factOf } from '../../state/fact.ts';
 import { encryptionFilesIn, hasEncryptionFile } from '../../state/keys/encrypting-servers.ts';
+import { noteIn } from '../../state/keys/encryption.ts';
 import { attributeChanges, verdictFor } from '../lib/compare.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
@@ -21,7 +22,10 @@ export const encryptionFilePlaced = defineStep({
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => {
     const [path, files] = [encryptionFile(view.desired.encryption), factOf(view, on, 'files')];
-    if (path === null) return { is: 'satisfied' };
+    // A backup may need keys although encryption is off by now. Only the restored etcd tells which, so the plan must have this step.
+    const awaitsBackup = view.desired.cluster.seed !== null && noteIn(view) === null;
+    if (path === null)
+      return verdictFor(awaitsBackup ? [{ summary: 'write the keys that the backup needs, if any' }] : []);
     if (hasEncryptionFile(view, files)) return verdictFor(attributeChanges(files, path, KEY_MODE));
     return verdictFor([{ summary: `write an EncryptionConfiguration to ${paths.pkiDirectory} (${KEY_MODE})` }]);
   },

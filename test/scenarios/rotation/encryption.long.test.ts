@@ -274,6 +274,41 @@ describe('spec.encryption', () => {
   });
 });
 
+describe('a restore on new machines', () => {
+  it.each([
+    ['stacked-3', 'kept'],
+    ['external-1+2+1', 'kept'],
+  ])('reads a backup from before encryption was switched off: %s, vault %s', async (text, vault) => {
+    const off = shapeOf(text, 'preinstalled');
+    const on = encrypting(off, 'secrets');
+    const sim = await withSecrets(on);
+    const backups = await backedUp(sim, on);
+    expect(await keep(sim, off)).toBe('done');
+    if (vault === 'recovered') {
+      sim.vault = emptyVault();
+      await recover(sim, off);
+    }
+    replaceAll(sim);
+    await restored(sim, off, backups);
+    await expectSettled(sim, off);
+  });
+});
+
+describe('a backup from before the first API server', () => {
+  it.each(['the same', 'new'])('becomes a whole cluster on %s machines', async (machines) => {
+    const sim = newCluster(alone, 1);
+    await keep(sim, alone, { onCall: () => sim.etcd.serving().length > 0 && sim.killOperators() });
+    await sim.rest();
+    expect(present(sim)).toBeUndefined();
+    const backups = await backedUp(sim, alone);
+    expect(await keep(sim, alone)).toBe('done');
+    if (machines === 'new') replaceAll(sim);
+    await restored(sim, alone, backups);
+    present(sim)?.create({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'own-0' } });
+    await expectSettled(sim, alone, 1);
+  });
+});
+
 describe('keelson rotate encryption-key', () => {
   it.each([0, 1, 2])('goes on by the same command when it is cut off after %i passes', async (count) => {
     const begun = await withSecrets(stacked);
