@@ -45,6 +45,7 @@ const KEPT = {
     'dnsPolicy',
     'dnsConfig',
     'volumes',
+    'initContainers',
   ],
   container: ['resources', 'args', 'env', 'envFrom', 'volumeMounts'],
 } as const;
@@ -63,6 +64,8 @@ export function dnsUpgradePatch(deployment: KubeObject, service: KubeObject | nu
   const { spec } = deployment as DeploymentShape;
   const pod = spec?.template?.spec;
   const container = pod?.containers?.find(({ name }) => name === 'coredns');
+  // Without a container of kubeadm's name, one of the others is the DNS server, and a second server would fight for its port.
+  const others = container === undefined ? [] : (pod?.containers ?? []).filter((one) => one !== container);
   const scaled = deployment.metadata.annotations?.[DNS_SCALED];
   // The Service settings saved in the annotation take precedence, because an interrupted run may already have replaced the Service.
   const kept =
@@ -74,6 +77,7 @@ export function dnsUpgradePatch(deployment: KubeObject, service: KubeObject | nu
     ...added('/spec/template/metadata', spec?.template?.metadata, KEPT.metadata),
     ...added('/spec/template/spec', pod, KEPT.pod),
     ...added('/spec/template/spec/containers/0', container, KEPT.container),
+    ...others.map((value, n) => ({ op: 'add', path: `/spec/template/spec/containers/${n + 1}`, value })),
   ];
   return operations.length === 0 ? null : `${JSON.stringify(operations)}\n`;
 }

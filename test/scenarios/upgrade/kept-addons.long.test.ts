@@ -298,6 +298,18 @@ describe('CoreDNS', () => {
     expect(textOf(storeOf(sim).find(DNS))).not.toContain('PreferClose');
   });
 
+  it('keeps the containers that its owner has added', async () => {
+    const sim = await running();
+    const [exporter, shipper] = ['exporter', 'shipper'].map((name) => ({ name, image: `example.com/${name}:1` }));
+    const initContainers = [{ name: 'zones', image: 'example.com/zones:1' }];
+    const pod = { initContainers, containers: [exporter, { name: 'coredns' }, shipper] };
+    storeOf(sim).mergePatch(DNS, { spec: { template: { spec: pod } } });
+    expect(await applyFile(sim, clusterFile(NEW))).toBe('done');
+    expect(storeOf(sim).find(DNS)?.spec).toMatchObject({
+      template: { spec: { initContainers, containers: [{ name: 'coredns' }, exporter, shipper] } },
+    });
+  });
+
   /** Plays the Deployment's controller. The status is `rolling` as soon as kubeadm has run. */
   const controller = (sim: SimCluster, rolling: object) => () => {
     if (textOf(present(sim)?.find(KUBEADM_CONFIG)).includes(NEW)) present(sim)?.mergePatch(DNS, { status: rolling });
