@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest';
 import { configDigest } from '../../../src/config/digest.ts';
+import { AUDIT_VOLUME } from '../../../src/config/fields/component-files.ts';
 import { componentFile } from '../../../src/desired/component-files.ts';
 import { paths } from '../../../src/desired/paths.ts';
+import { hostId } from '../../../src/model/ids.ts';
 import type { Subject } from '../../../src/operations/run/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { apply, describeApplied, planOf } from '../sim/apply.ts';
@@ -122,4 +124,20 @@ it('files that come together with another version are there when its programs ar
   expect(await applied(sim, to, subject)).toBe('done');
   expect(held(sim)).toEqual(ALL);
   expect(await applied(sim, to, subject)).toBe('nothing-to-do');
+});
+
+it('sets aside the audit log that an earlier cluster has left, and never its own', async () => {
+  const shape = shapeOf('stacked-1', 'preinstalled');
+  const sim = newCluster(shape, 1);
+  const machine = sim.machines.get(hostId('cp-0'));
+  const folder = AUDIT_VOLUME.mountPath;
+  const logs = () => machine?.children(folder).map((path) => path.slice(folder.length + 1));
+  for (const name of ['audit.log', 'audit-2026-03-01T10-00-02.000.log', 'collector.pos'])
+    machine?.putFile(`${folder}/${name}`, 'earlier\n', '600', 0);
+  expect(await applied(sim, shape, withFiles(shape, FILES))).toBe('done');
+  const aside = ['audit-2026-03-01T10-00-02.000.log.set-aside', 'audit.log.set-aside', 'collector.pos'];
+  expect(logs()).toEqual(aside);
+  machine?.putFile(`${folder}/audit.log`, 'own\n', '600', 0);
+  expect(await applied(sim, shape, withFiles(shape, CHANGED))).toBe('done');
+  expect(logs()).toEqual([...aside, 'audit.log'].toSorted());
 });

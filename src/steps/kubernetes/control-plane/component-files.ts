@@ -1,4 +1,4 @@
-import { AUDIT_VOLUME, FILES_VOLUME } from '../../../config/fields/component-files.ts';
+import { FILES_VOLUME } from '../../../config/fields/component-files.ts';
 import { type FileSet, fileSetsOf } from '../../../desired/component-files.ts';
 import { componentManifests, nextManifest, staticPodComponents } from '../../../desired/components.ts';
 import { paths } from '../../../desired/paths.ts';
@@ -13,6 +13,7 @@ import { attributeChanges, folderChanges, verdictFor } from '../../lib/compare.t
 import { placeFiles } from '../../lib/place-files.ts';
 import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
+import { prepareAuditLog } from './audit-log.ts';
 import { tryManifest } from './try-manifest.ts';
 
 /**
@@ -33,8 +34,7 @@ export const componentFiles = defineStep({
   judge: (_params, view, on) =>
     verdictFor(fileSetsOn(view, on).flatMap((set) => changesOf(factOf(view, on, 'files'), set))),
   apply: async (_params, ctx, view, on) => {
-    if (view.desired.config.spec.audit !== undefined)
-      await runOrThrow(ctx, makeDirectory(AUDIT_VOLUME.mountPath, '700'));
+    if (view.desired.config.spec.audit !== undefined) await prepareAuditLog(ctx, view, on);
     for (const set of fileSetsOn(view, on)) {
       if (changesOf(factOf(view, on, 'files'), set).length === 0) continue;
       await runOrThrow(ctx, makeDirectory(set.folder, '700'));
