@@ -194,6 +194,33 @@ describe('hard eviction thresholds', () => {
   ])('get none with %s', async (kubelet) => expect(await warnings(cluster(`kubelet: { ${kubelet} }`))).toEqual([]));
 });
 
+describe('an authorization configuration', () => {
+  function validated(...types: readonly string[]) {
+    const authorizers = types.map((type) => `  - { type: ${type}, name: ${type.toLowerCase()} }\n`).join('');
+    put(
+      'rules.yaml',
+      `apiVersion: apiserver.config.k8s.io/v1\nkind: AuthorizationConfiguration\nauthorizers:\n${authorizers}`,
+    );
+    const flag = '{ name: authorization-config, value: /etc/kubernetes/files/own }';
+    const file = cluster(`controlPlane:\n  files: { own: ./rules.yaml }\n  apiServer: { extraArgs: [${flag}] }`);
+    return validateCluster({ file });
+  }
+
+  it('may add a webhook', () => expect(validated('Node', 'Webhook', 'RBAC')).resolves.toBeDefined());
+
+  it.each([
+    [['Webhook'], 'add Node and RBAC'],
+    [['Node', 'Webhook'], 'add RBAC'],
+    [['Node', 'RBAC', 'AlwaysAllow'], 'remove AlwaysAllow'],
+  ])('is refused with %j', async (types, says) =>
+    expect(validated(...types)).rejects.toMatchObject({
+      code: 'config.unsafe-argument',
+      message: expect.stringMatching(/^\.\/rules\.yaml:3: /),
+      action: `In the list authorizers, ${says}.`,
+    }),
+  );
+});
+
 describe('an own audit policy', () => {
   const HEAD = 'apiVersion: audit.k8s.io/v1\nkind: Policy\n';
   function problems(policy: string): Promise<string[]> {

@@ -1,10 +1,15 @@
 import { readFile, stat } from 'node:fs/promises';
 import { LineCounter, parseAllDocuments } from 'yaml';
+import { placedEntries } from '../../config/extra-args.ts';
 import { auditPolicyProblems } from '../../config/fields/audit-policy.ts';
+import { wrongValue } from '../../config/rules/component-arguments.ts';
+import { filesNamedIn } from '../../config/rules/component-files.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
+import { readGoYaml } from '../../config/yaml/go-yaml.ts';
 import { componentFile, POLICY_FILE } from '../../desired/component-files.ts';
 import type { ComponentFile } from '../../desired/operator-files.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import { isMap } from '../../model/fields.ts';
 import { cannotRead } from '../../model/file-error.ts';
 import { resolvePath } from './paths.ts';
 
@@ -17,10 +22,14 @@ export async function readComponentFiles(
   lenient = false,
 ): Promise<readonly ComponentFile[]> {
   const listed = spec.controlPlane?.files ?? {};
+  const authorizing = placedEntries({ spec }, 'apiServer').flatMap(({ name, value }) =>
+    name === 'authorization-config' ? filesNamedIn(value ?? '') : [],
+  );
   const found: ComponentFile[] = [];
   for (const [name, path] of Object.entries(listed)) {
     const text = await readOne(path, folder, `spec.controlPlane.files.${name}`);
     if (/\.(?:ya?ml|json)$/.test(name)) mustBeYaml(text, path);
+    if (!lenient && authorizing.includes(name)) mustAuthorize(text, path);
     found.push(componentFile(name, text, Object.keys(listed)));
   }
   const policy = spec.audit?.policy;
@@ -46,6 +55,21 @@ async function readOne(path: string, folder: string, field: string): Promise<str
   const text = bytes.toString('utf8');
   if (Buffer.from(text).equals(bytes)) return text;
   throw new KeelsonError('config.encoding', `${path} is not UTF-8 text`, { where: file });
+}
+
+/** Holds an AuthorizationConfiguration to the rule for the flag that it replaces. An API server accepts a file that locks everybody out, or lets everybody in. */
+function mustAuthorize(text: string, path: string): void {
+  mustBeYaml(text, path);
+  const [file] = readGoYaml(text);
+  const listed = isMap(file?.value) ? file.value.authorizers : undefined;
+  const types = (Array.isArray(listed) ? listed : []).map((one: unknown) => (isMap(one) ? one.type : ''));
+  const wrong = wrongValue('apiServer', 'authorization-mode', types.join());
+  if (wrong === undefined) return;
+  const where = `${path}:${file?.lineOf(['authorizers']) ?? 1}`;
+  throw new KeelsonError('config.unsafe-argument', `${where}: these authorizers ${wrong.message}`, {
+    where,
+    action: `In the list authorizers, ${wrong.action}.`,
+  });
 }
 
 function mustBePolicy(text: string, path: string): void {
