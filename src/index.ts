@@ -24,6 +24,7 @@
 export type { ClusterConfig } from './config/schema.ts';
 export type { Ports, RunSignals } from './engine/types.ts';
 export { type ErrorCode, errorCodes } from './model/codes.ts';
+export type { Consent } from './model/consent.ts';
 export { type ErrorDetails, type ErrorJson, KeelsonError } from './model/errors.ts';
 export type { EventStep, RunEvent } from './model/events.ts';
 export type { Finding, Severity } from './model/finding.ts';
@@ -153,6 +154,7 @@ export { type RunReport, reportOf, type StepReport } from './operations/reports/
 export { restore } from './operations/restore/restore.ts';
 export type { RestoreTargetRequest, WhichRestore } from './operations/restore/restore-request.ts';
 export { previewRotation, type RotatedName, type RotateRequest, rotate } from './operations/rotate.ts';
+export type { Named, Questions } from './operations/run/consents.ts';
 export {
   type MadePlan,
   makePlan,

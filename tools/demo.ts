@@ -47,7 +47,7 @@ async function up(demo: Demo, software: string, args: readonly string[]): Promis
   for (const { name, address } of lab.machines()) indented(`${name}  ${address}`);
 
   head(`From bare machines to ${demo.becomes}`);
-  for (const args of [['hosts', 'trust', '--yes'], ['apply', '--yes'], ['status']]) {
+  for (const args of [['hosts', 'trust', '--accept-new-keys'], ['apply', '--yes'], ['status']]) {
     const code = await keelson(root, args, variablesOf(demo));
     if (code !== 0) {
       say(

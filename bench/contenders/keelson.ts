@@ -43,7 +43,8 @@ export function keelsonContender({ name, version, program }: Keelson, kubernetes
 
 /** Trusts the host keys, as a person does who has seen them. */
 export function trustHosts(site: Pick<Site, 'folder' | 'home'>, program = PROGRAM): void {
-  const trust = keelsonCommand(site, ['hosts', 'trust', '--yes'], program);
+  // The previous release has no other flag than --yes for this.
+  const trust = keelsonCommand(site, ['hosts', 'trust', program === PROGRAM ? '--accept-new-keys' : '--yes'], program);
   const [file, ...args] = trust.argv;
   const said = spawnSync(file, args, { cwd: trust.cwd, env: trust.env, encoding: 'utf8' });
   if (said.status !== 0) throw new Error(`keelson hosts trust: ${said.stderr}`);

@@ -38,7 +38,7 @@ export const farSuite: Suite = {
     for (const machine of site.machines)
       await machine.exec(['sh', '-ec', 'mkdir -p /srv/backups; mount -t tmpfs none /srv/backups']);
     const limits = { name: 'apply', signal: bench.signal, timeoutMs: 900_000 };
-    for (const words of ['hosts trust --yes', 'apply --yes'])
+    for (const words of ['hosts trust --accept-new-keys', 'apply --yes'])
       mustSucceed(await measure(keelsonCommand(site, words.split(' ')), limits), `keelson ${words}`);
     const baseline = await installBaseline(site);
     await settle(site.lab.name);

@@ -680,17 +680,24 @@ describe('machines that leave the cluster', () => {
     }));
     fake.plan = good({ ...full, leaving });
   };
-  it('are covered by --yes when there is one', async () => {
+  it('are not covered by --yes, and the refusal has the command to repeat', async () => {
     leaves('worker-8' as HostId);
-    expect((await keelson(['apply', '--yes'])).code).toBe(0);
+    const { code, err } = await keelson(['apply', '--yes', '--skip-backup']);
+    expect([code, err]).toEqual([
+      5,
+      expect.stringContaining('run keelson apply --yes --skip-backup --remove worker-8'),
+    ]);
+    expect((await keelson(['apply', '--yes', '--remove', 'wroker-8'])).code).toBe(5);
+    ranNothing();
+    expect((await keelson(['apply', '--yes', '--remove', 'worker-8', '--remove', 'gone'])).code).toBe(0);
     expect(fake.approved).toHaveLength(1);
   });
   it('have to be named each when there are more', async () => {
     leaves(...names);
     const { code, err } = await keelson(['apply', '--yes', '--remove', 'worker-9']);
     expect(code).toBe(5);
-    expect(err).toMatch(/--remove does not name worker-8/);
-    expect(err).toContain('--remove worker-8 --remove worker-9');
+    expect(err).toMatch(/--yes does not cover this: worker-8 leaves/);
+    expect(err).toContain('--remove worker-9 --remove worker-8');
     ranNothing();
     expect((await keelson(['apply', '--yes', '--remove', 'worker-9', '--remove', 'worker-8'])).code).toBe(0);
   });

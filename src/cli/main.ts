@@ -28,7 +28,7 @@ export async function main(
     const options = typed.options as GlobalOptions & Record<string, unknown>;
     const session = makeSession(
       io,
-      { ...options, verbose: options.verbose === true, yes: options.yes === true },
+      { ...options, verbose: options.verbose === true, yes: options.yes === true, argv },
       interruption,
       prompter,
     );

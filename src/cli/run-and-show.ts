@@ -1,3 +1,4 @@
+import type { Finding } from '../model/finding.ts';
 import { document } from '../operations/reports/document.ts';
 import type { PlanReport } from '../operations/reports/plan-report.ts';
 import type { RunReport } from '../operations/reports/run-report.ts';
@@ -17,15 +18,17 @@ export function shownBy(
 ): Required<Tells> & Required<Pick<Progress, 'aside'>> {
   let progress: Progress | null = null;
   let planned: readonly PlannedStep[] = [];
+  const warnings: Finding[] = [];
   return {
     aside: (work) => progress?.aside?.(work) ?? work(),
     note: (text) => (progress === null ? session.tell(text) : progress.note(text)),
     plan: (report) => {
       planned = report.result.ok ? report.result.plan.steps : [];
+      warnings.push(...report.result.warnings);
       showPlan(session, report, diff);
     },
     event: (event) => progress?.event(event),
-    report: (report, next) => showSummary(session, report, next),
+    report: (report, next) => showSummary(session, report, warnings, next),
     reportsLast: session.options.output !== 'human',
     reading: (work) => session.during(waitsFor, work),
     running: async (work) => {
@@ -51,8 +54,16 @@ function showPlan({ io, err, columns, options, tell }: Session, report: PlanRepo
   tell(`${planLines(report, view).join('\n')}\n`);
 }
 
-async function showSummary(session: Session, report: RunReport, next?: string): Promise<void> {
+/** JSON and YAML show no plan, so the run's document has the warnings of its plans. */
+async function showSummary(
+  session: Session,
+  report: RunReport,
+  warnings: readonly Finding[],
+  next?: string,
+): Promise<void> {
   const well = report.outcome === 'done' || report.outcome === 'nothing-to-do';
   const commands = well && next !== undefined ? [nextCommand(session.options, next)] : [];
-  await session.print(document('Run', report), () => summaryLines(report, { style: session.out, next: commands }));
+  await session.print(document('Run', { ...report, ...(warnings.length > 0 && { warnings }) }), () =>
+    summaryLines(report, { style: session.out, next: commands }),
+  );
 }

@@ -24,6 +24,8 @@ export interface GlobalOptions {
   verbose: boolean;
   color: boolean;
   yes: boolean;
+  /** The arguments as the user has typed them. */
+  argv?: readonly string[];
   timeout?: { ms: number; text: string };
   /**
    * The value of `--until`: a local time, such as `05:00`. After that time, keelson does not begin work on another node. Only the commands that disrupt nodes

@@ -91,6 +91,7 @@ const vaultCalls: Calls<Vault> = {
   reseal: 'writes',
   recordChange: 'writes',
   recordDrill: 'writes',
+  recordRehearsal: 'writes',
   recordRelease: 'writes',
   retire: 'writes',
 };

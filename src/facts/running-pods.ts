@@ -1,28 +1,21 @@
 import pLimit from 'p-limit';
 import type { KubeObject } from '../model/kube-object.ts';
-import type { NodeSelectorTerm, PodSpec, Requester, Toleration } from '../model/kube-shapes.ts';
+import type { PodSpec, Requester } from '../model/kube-shapes.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
-import { at, textAt } from '../render/fields.ts';
+import { textAt } from '../render/fields.ts';
 import { AT_A_TIME } from './kube-applied.ts';
 import { podFact } from './kube-pods.ts';
+import { claimsOf, type Demands, demandsOf, termsOfVolume } from './pod-demands.ts';
 import type { KubePodFact, View } from './types.ts';
 import { mustGet, mustList } from './upgrade/node-pods.ts';
-
-type Texts = Readonly<Record<string, string>>;
 
 /** The resources whose allocatable amount depends on the kubelet's settings. */
 export const RESOURCES = ['cpu', 'memory', 'ephemeral-storage', 'pods'] as const;
 export type Resource = (typeof RESOURCES)[number];
 
 /** A pod, with what it requires of its node. */
-export interface RunningPod extends KubePodFact {
-  nodeSelector: Texts;
-  /** The terms of its required node affinity, of which one must match. */
-  terms: readonly NodeSelectorTerm[] | undefined;
-  /** The terms of each bound volume that has a node affinity. */
-  volumeTerms?: readonly (readonly NodeSelectorTerm[])[];
-  tolerations: readonly Toleration[];
+export interface RunningPod extends KubePodFact, Demands {
   requests: ReadonlyMap<Resource, number>;
   sysctls: readonly string[];
 }
@@ -60,26 +53,19 @@ export async function readRunningPods(kube: KubeApi, call: KubeCall, node: strin
   });
 }
 
-function claimsOf({ spec }: KubeObject): readonly string[] {
-  const { volumes = [] } = (spec ?? {}) as PodSpec;
-  return volumes.flatMap((volume) => textAt(volume, ['persistentVolumeClaim', 'claimName']) ?? []);
-}
-
 async function termsOfClaim(kube: KubeApi, call: KubeCall, namespace: string, name: string) {
   const claim = await mustGet(kube, call, { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name });
   const bound = textAt(claim, ['spec', 'volumeName']);
   if (bound === undefined) return undefined;
   const volume = await mustGet(kube, call, { apiVersion: 'v1', kind: 'PersistentVolume', name: bound });
-  return at(volume, ['spec', 'nodeAffinity', 'required', 'nodeSelectorTerms']) as RunningPod['terms'];
+  return termsOfVolume(volume);
 }
 
 export function runningPod(object: KubeObject): RunningPod {
   const spec = (object.spec ?? {}) as PodSpec;
   return {
     ...podFact(object),
-    nodeSelector: spec.nodeSelector ?? {},
-    terms: spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms,
-    tolerations: spec.tolerations ?? [],
+    ...demandsOf(object),
     requests: new Map(RESOURCES.map((name) => [name, name === 'pods' ? 1 : requestOf(spec, name)])),
     sysctls: spec.securityContext?.sysctls?.map(({ name }) => name) ?? [],
   };

@@ -1,5 +1,6 @@
 import { type Advice, adviceOf } from './advice.ts';
 import { type ErrorCode, errorCodes } from './codes.ts';
+import type { Consent } from './consent.ts';
 import type { HostId } from './ids.ts';
 import { withoutSecrets } from './redact.ts';
 
@@ -17,6 +18,8 @@ export interface Finding extends Advice {
   cause?: { code: ErrorCode; host?: HostId };
   /** Set by `status` and `inspect` on such a cause: what follows from it, as a clause for people. */
   effects?: string;
+  /** Set on a warning of a plan that `--yes` does not cover: the user must accept it by this name. */
+  consent?: Pick<Consent, 'risk' | 'name'>;
 }
 
 /** Makes a finding. If no `action` is given, the finding gets the default advice from `errorCodes`. */

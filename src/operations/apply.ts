@@ -1,10 +1,8 @@
 import type { RunSignals } from '../engine/types.ts';
 import { KeelsonError } from '../model/errors.ts';
-import type { HostId } from '../model/ids.ts';
 import { checkApproved, withoutWaiting } from '../plan/approved.ts';
 import type { Plan } from '../plan/types.ts';
 import { releaseDeadLock } from './lock.ts';
-import { refuseUnnamed, refuseUnnamedNetwork, removedNetwork, unnamedRemovals } from './machines/confirm-removal.ts';
 import { isChosen, type MachineChoice } from './machines/machine-choice.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import type { RunReport } from './reports/run-report.ts';
@@ -17,31 +15,21 @@ import {
   runCommand,
   UNINTERRUPTED,
 } from './run/command.ts';
+import { agreement, type Named, type Questions } from './run/consents.ts';
 import { planOf } from './run/run.ts';
 import type { Tells } from './run/run-and-report.ts';
 import type { LastControlPlane, MaxGap, Planned, Target, Wanted } from './target.ts';
 
 /** Callbacks for the confirmations that `apply` needs. The answers may come from a person, a flag or a program. */
-export interface Asks {
-  /** Whether to run this plan. */
-  confirm: (plan: Plan) => Promise<boolean>;
-  /**
-   * Asks whether one machine may be removed permanently. It is called for each leaving machine that {@link ApplyRequest.remove} does not list. These answers
-   * then replace the call of `confirm`. Without this callback, `remove` must list the leaving machines, unless there is only one.
-   */
-  name?: (host: HostId) => Promise<boolean>;
-  /** Asks whether the pod network of this name may be replaced, in place of `confirm`. Without this callback, {@link ApplyRequest.remove} must name it. */
-  network?: (name: string) => Promise<boolean>;
+export interface Asks extends Questions {
   /** Asks, during an upgrade, whether the last control plane may get the newer minor version. Without this callback, the upgrade continues without asking. */
   lastControlPlane?: LastControlPlane;
 }
 
 /** `only` and `except` limit which nodes are upgraded. They do not limit other kinds of change, which are applied to all machines. */
-export interface ApplyRequest extends Asks, Tells, MachineChoice {
+export interface ApplyRequest extends Asks, Named, Tells, MachineChoice {
   /** A plan that was approved earlier. Only its steps run. */
   approved?: Plan;
-  /** The machines that may leave the cluster, the pod network that may be replaced, and the objects with data that a chart may delete, as `KIND/NAMESPACE/NAME` or `KIND/NAME`. */
-  remove?: readonly string[];
   restartFounding?: boolean;
   /** Whether to leave out the backup that apply makes before an upgrade of Kubernetes or etcd. */
   skipBackup?: boolean;
@@ -73,7 +61,7 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
         else if (skipped !== undefined) note?.(`Nothing is renewed: ${skipped.message}. ${skipped.action}`);
         await releaseDeadLock(locked, (await target.operator('apply')).isDead, signals.cancel);
       },
-      agree: (report) => agree(target, report, request),
+      agree: agreement(['apply'], request, target.hostsFile),
       more,
       ran: ({ report, beforeNext }) => {
         isAnnounced = beforeNext !== undefined && more(planOf(report.result));
@@ -137,24 +125,4 @@ function asRequested(planned: Planned, { approved, maxGap, lastControlPlane }: A
   // The run repeats this check under the lock. Checking here as well avoids asking the user about a plan that cannot run.
   checkApproved(plan, approved);
   return { ...planned, run, report: { ...report, result: { ...report.result, plan } } };
-}
-
-/** Shows the plan, and asks whether to run it. The user has to name the machines that leave, and a pod network that goes. */
-async function agree(
-  target: Target,
-  report: PlanReport,
-  { confirm, name, network, remove = [], plan: show }: ApplyRequest,
-): Promise<boolean> {
-  const plan = planOf(report.result);
-  const old = removedNetwork(plan);
-  if (old !== null) {
-    show?.(report);
-    return remove.includes(old) ? confirm(plan) : (network ?? refuseUnnamedNetwork)(old);
-  }
-  const unnamed = unnamedRemovals(plan, report, remove, target.hostsFile);
-  if (name === undefined) refuseUnnamed(plan, unnamed, remove, target.hostsFile);
-  show?.(report);
-  if (name === undefined || unnamed.length === 0) return confirm(plan);
-  for (const host of unnamed) if (!(await name(host))) return false;
-  return true;
 }

@@ -5,6 +5,7 @@ import { isChosen, type MachineChoice } from './machines/machine-choice.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import type { RunReport } from './reports/run-report.ts';
 import { type Command, type Previewing, previewCommand, runCommand } from './run/command.ts';
+import { agreement, type Named } from './run/consents.ts';
 import type { Tells } from './run/run-and-report.ts';
 import type { Target, Wanted } from './target.ts';
 
@@ -15,7 +16,11 @@ export interface WhichMachines extends MachineChoice {
   all?: boolean;
 }
 
-export interface RebootRequest extends WhichMachines, Pick<Asks, 'confirm'>, Tells {
+export interface RebootRequest
+  extends WhichMachines,
+    Pick<Asks, 'confirm' | 'consent'>,
+    Pick<Named, 'allowDowntime' | 'invocation'>,
+    Tells {
   signals?: RunSignals;
 }
 
@@ -35,6 +40,7 @@ export function reboot(target: Target, request: RebootRequest): Promise<RunRepor
     },
     needsAll: true,
     next: 'status',
+    agree: agreement(['reboot', ...(request.all === true ? ['--all'] : hosts)], request),
     idle: () => {
       if (request.all === true || hosts.length > 0) return;
       request.note?.(

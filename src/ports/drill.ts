@@ -13,3 +13,9 @@ export interface DrillRecord {
   /** The sentence that names the unreadable parts; absent if the drill has passed. */
   failure?: string;
 }
+
+/** The vault's record of the last rehearsal by `keelson prepare`. */
+export interface RehearsalRecord extends Pick<DrillRecord, 'at' | 'failure'> {
+  /** The version of Kubernetes that has read the copy. */
+  version: string;
+}

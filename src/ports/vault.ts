@@ -1,7 +1,7 @@
 import type { Digest, HostId } from '../model/ids.ts';
 import type { Secret } from '../model/secret.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
-import type { DrillRecord } from './drill.ts';
+import type { DrillRecord, RehearsalRecord } from './drill.ts';
 import type { Encryption, EncryptionState } from './encryption.ts';
 import type { History, Theft } from './history.ts';
 import type { CertificatePair, SigningPair } from './issuer.ts';
@@ -270,6 +270,7 @@ export type VaultState =
       encryption?: Encryption;
       /** The last drill of a backup; absent if there was none, or its record cannot be read. */
       drill?: DrillRecord;
+      rehearsal?: RehearsalRecord;
       /** The change that `reseal` would make. null when the files are already encrypted for exactly the wanted recipients. */
       reseal: Reseal | null;
     });
@@ -390,6 +391,7 @@ export interface Vault {
   readonly recordChange: () => Promise<void>;
   /** Replaces the record of the last drill. */
   readonly recordDrill: (drill: DrillRecord) => Promise<void>;
+  readonly recordRehearsal: (rehearsal: RehearsalRecord) => Promise<void>;
   /** Records that keelson no longer manages the cluster. */
   readonly recordRelease: (at: string) => Promise<void>;
   /**

@@ -4,7 +4,7 @@ import { KeelsonError } from '../model/errors.ts';
 import { reveal } from '../model/reveal.ts';
 import type { Secret } from '../model/secret.ts';
 import { type ParsedCertificate, parseCertificate, tryParseCertificate } from '../model/x509.ts';
-import type { DrillRecord } from '../ports/drill.ts';
+import type { DrillRecord, RehearsalRecord } from '../ports/drill.ts';
 import type { EncryptionRecord } from '../ports/encryption.ts';
 import { reconcile } from '../ports/history-check.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
@@ -35,6 +35,7 @@ import {
   decodeJoining,
   decodeKeyRotation,
   decodeRecipients,
+  decodeRehearsal,
   decodeRotation,
 } from './records.ts';
 import { unseal } from './seal.ts';
@@ -69,6 +70,7 @@ export function vaultPaths(folder: string) {
     applied: join(folder, 'applied.age'),
     told: join(folder, 'told.json'),
     drill: join(folder, 'drill.json'),
+    rehearsal: join(folder, 'rehearsal.json'),
     changedBy: join(folder, CHANGED_BY_FILE),
     knownHosts: join(folder, 'known_hosts'),
     readme: join(folder, 'README.txt'),
@@ -105,6 +107,7 @@ export interface OpenVault extends InClear {
   keyRotation: KeyRotationRecord | null;
   encryption: EncryptionRecord | null;
   drill: DrillRecord | null;
+  rehearsal: RehearsalRecord | null;
 }
 
 export interface SealedVault extends InClear {
@@ -234,6 +237,7 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
     rotation,
     keyRotation,
     encryption: await openEncryption(fs, paths.encryption, age, identity),
+    rehearsal: decodeRehearsal((await readOptional(fs, paths.rehearsal).catch(() => null)) ?? '', identity.clusterUid),
     drill: decodeDrill((await readOptional(fs, paths.drill).catch(() => null)) ?? '', identity.clusterUid),
     ...clear,
     ...authority,

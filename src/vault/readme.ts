@@ -35,6 +35,7 @@ joining.json        In clear, without secrets, only while an apply is to be fini
                     Lost: a machine that is taken out of cluster.yaml meanwhile keeps its files and keys.
 told.json           In clear, without secrets, only while an apply is to be finished: what nodes were told since.
                     Lost: settings that were taken out of cluster.yaml meanwhile stay on the nodes.
+rehearsal.json      In clear, without secrets: a failed rehearsal of "keelson prepare". Lost: apply no longer knows of the failure.
 drill.json          In clear, without secrets: the result of the last "keelson backup drill". Lost: the next drill writes it again.
 runs/               Journals of all runs, in clear, without secrets. Lost: the history, nothing else.
 plans/              Saved plans, in clear, without secrets. Lost: a plan must be made again.

@@ -6,7 +6,7 @@ import type { Digest, HostId } from '../model/ids.ts';
 import { isKeelsonVersion } from '../model/keelson-version.ts';
 import { reveal } from '../model/reveal.ts';
 import { Secret } from '../model/secret.ts';
-import type { DrillRecord } from '../ports/drill.ts';
+import type { DrillRecord, RehearsalRecord } from '../ports/drill.ts';
 import { ENCRYPTION_MARK, type EncryptionRecord, encryptionText } from '../ports/encryption.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import type { KeyRotationRecord } from '../ports/key-rotation.ts';
@@ -230,6 +230,23 @@ export function encodeDrill(drill: DrillRecord, clusterUid: string): string {
 export function decodeDrill(text: string, clusterUid: string): DrillRecord | null {
   const record = text === '' ? undefined : drillSchema.safeParse(parseJson(text), { jitless: true }).data;
   return record?.clusterUid === clusterUid ? record.drill : null;
+}
+
+const rehearsalSchema = z.object({
+  keelson: z.literal('rehearsal'),
+  version: z.literal(VERSION),
+  clusterUid: z.string(),
+  rehearsal: z.object({ at: time, version: z.string().regex(/^v\d+\.\d+\.\d+/), failure: z.string().exactOptional() }),
+});
+
+export function encodeRehearsal(rehearsal: RehearsalRecord, clusterUid: string): string {
+  return encode('rehearsal', { clusterUid, rehearsal });
+}
+
+/** Returns null in the same cases as {@link decodeDrill}. */
+export function decodeRehearsal(text: string, clusterUid: string): RehearsalRecord | null {
+  const record = text === '' ? undefined : rehearsalSchema.safeParse(parseJson(text), { jitless: true }).data;
+  return record?.clusterUid === clusterUid ? record.rehearsal : null;
 }
 
 const accessSchema = z.strictObject({ access: z.record(z.string(), z.string()) });

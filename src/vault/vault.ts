@@ -61,6 +61,7 @@ import {
   encodeJoining,
   encodeKeyRotation,
   encodeRecipients,
+  encodeRehearsal,
   encodeRotation,
 } from './records.ts';
 import { beginRotation, endRotation, moveRotation, recordRotation, writeHistory } from './rotation.ts';
@@ -267,6 +268,8 @@ export function createVault(options: VaultOptions): Vault {
     },
     recordDrill: (drill) =>
       change(({ identity }) => writeAtomic(fs, paths.drill, encodeDrill(drill, identity.clusterUid))),
+    recordRehearsal: (rehearsal) =>
+      change(({ identity }) => writeAtomic(fs, paths.rehearsal, encodeRehearsal(rehearsal, identity.clusterUid))),
     recordRelease: (releasedAt) =>
       change(({ age, identity }) => writeIdentity(context, age, { releasedAt, ...identity })),
     retire: () => retire(context),
@@ -307,6 +310,7 @@ function stateOf(vault: VaultContent, configured: readonly string[]): VaultState
     hasCaKey: vault.caKey !== null,
     clusterKeys,
     reseal: change,
+    ...(vault.rehearsal === null ? {} : { rehearsal: vault.rehearsal }),
     ...(vault.drill === null ? {} : { drill: vault.drill }),
     ...(vault.rotation === null ? {} : { rotation: rotationIn(vault.rotation) }),
     ...(vault.keyRotation === null ? {} : { keyRotation: keyRotationIn(vault.keyRotation) }),
@@ -470,6 +474,7 @@ async function retire(context: Context): Promise<string> {
     const clusterKeys = Object.values(paths.clusterKeys).flatMap((files) => [files.public, files.key]);
     for (const path of [
       paths.drill,
+      paths.rehearsal,
       paths.changedBy,
       paths.applied,
       paths.told,

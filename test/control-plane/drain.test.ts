@@ -286,6 +286,7 @@ describe.concurrent('the checks before a drain', () => {
       expect.stringMatching(/^error drain\.budget: checked\/twice-.* several PodDisruptionBudgets: a and b$/),
       expect.stringMatching(/^error drain\.budget: PodDisruptionBudget checked\/single allows no eviction/),
       expect.stringMatching(/^warning drain\.local-data: 1 pod .*checked\/cache-/),
+      expect.stringMatching(/^warning drain\.no-node: no node is left for the pods of checked\/cache, checked\/fine, /),
     ]);
   });
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { stamped } from '../../src/desired/network.ts';
+import { OPERATOR } from '../../src/model/ids.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import { FREE_TEXT } from '../../src/steps/lib/types.ts';
 import { addonsApplied } from '../../src/steps/objects/addons-applied.ts';
@@ -84,19 +85,29 @@ describe('a namespace for editors', () => {
     expect(await hostPod('shop')).toBe('ok');
   });
 
-  it('keeps its level if it exists', async () => {
+  it('gets baseline with its first editors if it exists, and keeps that level', async () => {
     await plane.create(namespace('theirs'));
     await spaces({ name: 'earlier' }).apply();
     const step = spaces({ name: 'earlier', editors }, { name: 'theirs', editors });
     expect(await step.plan()).toEqual([
-      'change the existing namespace theirs: keelson.dev/rights none -> cluster',
-      ...['earlier', 'theirs'].flatMap((name) => [
-        `editors in ${name}: add ci`,
-        `warning for Namespace ${name}: no Pod Security label restricts its pods, so its editors can become root on a node`,
-      ]),
+      'change the existing namespace earlier: Pod Security none -> baseline',
+      'change the existing namespace theirs: keelson.dev/rights none -> cluster, Pod Security none -> baseline',
+      'editors in earlier: add ci',
+      'editors in theirs: add ci',
     ]);
     await step.apply();
-    expect([await hostPod('earlier'), await hostPod('theirs')]).toEqual(['ok', 'ok']);
+    expect([await hostPod('earlier'), await hostPod('theirs')]).toEqual(['refused', 'refused']);
+  });
+
+  it('gets no editors without podSecurity if its pods need more than baseline', async () => {
+    await plane.create(namespace('agents'));
+    const spec = { ...podWith('tool:1'), hostNetwork: true };
+    await plane.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'agent', namespace: 'agents' }, spec });
+    const view = await spaces({ name: 'agents', editors }).view();
+    expect(rightsGiven.bind({}, OPERATOR).judge(view)).toMatchObject({
+      is: 'blocked',
+      finding: { code: 'access.editor-root', message: expect.stringContaining('agent: host namespaces') },
+    });
   });
 });
 

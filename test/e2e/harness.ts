@@ -9,6 +9,7 @@ import { containerdConfig } from '../../lab/kubernetes-units.ts';
 import { logDirectory } from '../../lab/logs.ts';
 import { defaultNames } from '../../src/config/fields/disable.ts';
 import type { Role } from '../../src/config/schema.ts';
+import { agreeingToAll } from './agreeing.ts';
 import { clientCredentials, type EtcdGateway, etcdGateway } from './etcd-gateway.ts';
 import { ended, type Ran, type Running, type StartOptions, startAtTerminal, startKeelson } from './keelson-process.ts';
 import { WITH_OLD_CAS } from './old-cas.ts';
@@ -42,7 +43,10 @@ export interface TestClusterOptions {
   readonly config?: (file: ClusterYaml, lab: Lab) => void | Promise<void>;
 }
 
-type RunOptions = Omit<StartOptions, 'cwd'>;
+type RunOptions = Omit<StartOptions, 'cwd'> & {
+  /** Leaves `--yes` alone. By default the harness adds the flags for what `--yes` does not cover. */
+  readonly onlyYes?: true;
+};
 
 /** Lab machines, a cluster.yaml for them, and keelson as a person at a computer runs it. */
 export interface TestCluster extends AsyncDisposable {
@@ -173,8 +177,15 @@ function clusterAt(folder: string, lab: Lab, config: ClusterYaml, variables: Run
   const open: EtcdGateway[] = [];
   const environment = { HOME: home, ...variables };
 
+  const agreeing = agreeingToAll(configFile);
+
   const start = (args: readonly string[], run: RunOptions = {}): Running => {
-    const running = startKeelson(args, { ...run, cwd: folder, env: { ...environment, ...run.env } });
+    const isOwn = run.program === undefined && run.onlyYes !== true;
+    const running = startKeelson(isOwn ? agreeing(args) : args, {
+      ...run,
+      cwd: folder,
+      env: { ...environment, ...run.env },
+    });
     return { ...running, done: running.done.then((ran) => logged(lab, ran)) };
   };
   const keelson = (args: readonly string[], run: RunOptions = {}): Promise<Ran> => start(args, run).done;

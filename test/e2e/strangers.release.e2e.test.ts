@@ -30,10 +30,10 @@ describe('machines that are not what they seem', () => {
     for (const name of names) expect(await untouched(cluster, name)).toBe(true);
   });
 
-  it('off a terminal hosts trust asks for --yes; it shows what it records', async () => {
-    const asked = await cluster.keelson(['hosts', 'trust']);
+  it('off a terminal hosts trust asks for the fingerprints; it shows what it records', async () => {
+    const asked = await cluster.keelson(['hosts', 'trust', '--yes'], { onlyYes: true });
     expect(asked.exitCode).toBe(1);
-    expect(asked.stderr).toContain('--yes');
+    expect(asked.stderr).toContain('--fingerprint');
     const trusted = await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
     for (const name of names)
       expect(trusted.stdout + trusted.stderr).toContain(cluster.machine(name).hostKeyFingerprint());

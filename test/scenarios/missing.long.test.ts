@@ -95,7 +95,7 @@ const missing: Record<Input | 'a worker' | 'a control plane', Change & { stops?:
   'a control plane': { controlPlanes: 3, machines: (sim) => sim.powerOff(down), stops: ['reboot'] },
 };
 
-const yes = { confirm: async () => true, name: async () => true };
+const yes = { confirm: async () => true, consent: async () => true };
 const [cp, down] = [hostId('cp-0'), hostId('cp-2')];
 /** The applied clusters and their backups, by the number of control planes. */
 const bases = new Map<number, { sim: SimCluster; backup: IntentOf<'restore'> }>();

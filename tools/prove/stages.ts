@@ -13,6 +13,8 @@ export const CHECK = ['check', '-o', 'json'];
 /** Returns the stages of a proof, in their order. */
 export function stagesOf({ metadata, spec }: ClusterFile): readonly Stage[] {
   const confirmed = ['--yes', '--confirm', metadata.name];
+  // The cluster exists only for the proof, so the pods of an add-on may be down while their only node is drained.
+  const downtime = spec.hosts.flatMap(({ name }) => ['--allow-downtime', name]);
   const settled = [['plan', '--detailed-exitcode'], ['status']];
   const backup = (file: string) => [
     ['backup', 'create', '--out', file, '--force'],
@@ -20,13 +22,13 @@ export function stagesOf({ metadata, spec }: ClusterFile): readonly Stage[] {
     ...(spec.backup === undefined ? [] : [['backup', 'create', '--to-targets']]),
   ];
   return [
-    { name: 'hosts trust', version: 0, commands: [['hosts', 'trust', '--yes']] },
+    { name: 'hosts trust', version: 0, commands: [['hosts', 'trust', '--accept-new-keys']] },
     { name: 'check', version: 0, commands: [CHECK] },
     { name: 'creation', version: 0, commands: [['apply', '--yes'], ...settled] },
-    { name: 'inspect', version: 0, commands: [['inspect', ...loginOf(spec), '--yes']] },
+    { name: 'inspect', version: 0, commands: [['inspect', ...loginOf(spec), '--yes', '--accept-new-keys']] },
     { name: 'backup', version: 0, commands: backup('first.backup') },
     { name: 'prepare', version: 1, commands: [['prepare', '--yes']] },
-    { name: 'upgrade', version: 1, commands: [['apply', '--yes'], ...settled] },
+    { name: 'upgrade', version: 1, commands: [['apply', '--yes', ...downtime], ...settled] },
     // A restore needs a backup of the same minor version of etcd, which the upgrade may have changed.
     { name: 'second backup', version: 1, commands: backup('second.backup') },
     { name: 'restore', version: 1, commands: [['restore', 'second.backup', ...confirmed], ['test'], ...settled] },

@@ -3,6 +3,7 @@ import type { Unread } from '../../facts/upgrade/unread.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { mustLeave, stays } from '../../state/nodes/leaving-pods.ts';
 import { evictions } from './evictions.ts';
+import { withoutNode } from './no-node.ts';
 import type { Drains } from './types.ts';
 import { webhooks } from './webhooks.ts';
 
@@ -15,5 +16,5 @@ export function drainFindings(drains: Drains, workloads: Workloads | Unread): re
     return host === undefined || !mustLeave(pod) || stays(drains.view, drains.purpose, pod) ? [] : [{ ...pod, host }];
   });
   const input = { ...drains, workloads, leaving };
-  return [...evictions(input), ...webhooks(input)];
+  return [...evictions(input), ...webhooks(input), ...withoutNode(input)];
 }

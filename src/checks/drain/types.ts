@@ -1,6 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { PlacedPod, Workloads } from '../../facts/upgrade/types.ts';
 import type { HostId } from '../../model/ids.ts';
+import type { NodeOffer } from '../../state/nodes/admission.ts';
 import type { DrainPurpose } from '../../state/nodes/leaving-pods.ts';
 
 /** The node drains that one command will perform: for a removal, an upgrade or a reboot. */
@@ -11,6 +12,8 @@ export interface Drains {
   nodes: ReadonlyMap<string, HostId>;
   /** Whether an earlier run has begun this upgrade, reboot or removal. If so, that run's drains may be the reason why pods are missing. */
   hasBegun: boolean;
+  /** The nodes as they will be when the drains begin, if the plan changes nodes first. */
+  future?: readonly NodeOffer[];
 }
 
 export interface DrainInput extends Drains {

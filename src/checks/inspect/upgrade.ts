@@ -88,10 +88,13 @@ function ofManaged(
   const found = [
     ...(isKnown ? [settings, runtime] : []).flatMap((check) => check(input)),
     ...diskSpace.judge({ view, preflight: facts.machines }),
+    // Findings that ask for a flag of `apply` are left out.
     // A single-node cluster skips the drain checks. Its node is never drained, because the pods have nowhere to go.
     ...(facts.workloads === 'not-asked' || nodes.size < 2
       ? []
-      : drainFindings({ view, purpose: 'upgrade', nodes, hasBegun: false }, facts.workloads)),
+      : drainFindings({ view, purpose: 'upgrade', nodes, hasBegun: false }, facts.workloads).filter(
+          ({ consent }) => consent === undefined,
+        )),
     ...deprecated(input),
   ];
   return found.map((one) => ({

@@ -1,7 +1,8 @@
 import { FILES_VOLUME } from '../../config/fields/component-files.ts';
 import { OWN_LOGIN } from '../../config/rules/access.ts';
+import { ADMISSION } from '../../state/control-plane/admission-file.ts';
 import { administrators } from './administrators.ts';
-import { ADMISSION, podSecurity } from './pod-security.ts';
+import { podSecurity } from './pod-security.ts';
 import type { DemandCheck } from './types.ts';
 
 const ADD_ACCESS =

@@ -1,17 +1,16 @@
 import { networkManifests } from '../../desired/network.ts';
 import { ordinaryGrants, SYSTEM_NAMESPACE } from '../../state/control-plane/administrators.ts';
+import { hasAdmissionFile } from '../../state/control-plane/admission-file.ts';
 import { joinWords } from '../text.ts';
 import { NO_API } from './live.ts';
 import type { ProductionInput, Verdict } from './types.ts';
-
-export const ADMISSION = 'admission-control-config-file';
 
 const confines = (level: string | undefined): boolean => level === 'baseline' || level === 'restricted';
 
 /** Lists the namespaces that admit privileged pods and hostPath volumes. Anybody who may edit such a namespace can gain access to a node. */
 export function podSecurity({ view: { desired }, use, grants }: ProductionInput): Verdict {
   if (use === null || grants === null) return NO_API;
-  const { namespaces = [], controlPlane } = desired.config.spec;
+  const { namespaces = [] } = desired.config.spec;
   // ServiceAccounts with cluster-wide permissions are skipped here, because a separate check, `people.administrators`, reports them.
   const editors = ordinaryGrants(desired, grants).filter(
     ({ power, subject, namespace }) =>
@@ -29,9 +28,10 @@ export function podSecurity({ view: { desired }, use, grants }: ProductionInput)
     ...networkManifests(desired).map(({ object }) => object.metadata.namespace),
   ]);
   const names = open.map(([name]) => name);
-  const hasDefault =
-    controlPlane?.apiServer.extraArgs.some(({ name, omit }) => name === ADMISSION && omit !== true) === true;
-  if (hasDefault && names.every((name) => !use.podSecurity.has(name) && !needsPrivileges.has(name)))
+  if (
+    hasAdmissionFile(desired.config) &&
+    names.every((name) => !use.podSecurity.has(name) && !needsPrivileges.has(name))
+  )
     return {
       is: 'yours',
       found: `your admission configuration decides, because these namespaces have editors and no level: ${where}`,

@@ -1,13 +1,17 @@
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { moment } from '../../model/text.ts';
-import type { DrillRecord } from '../../ports/drill.ts';
+import type { DrillRecord, RehearsalRecord } from '../../ports/drill.ts';
 import { sanitizedLine } from '../text.ts';
 import type { StatusInput } from './types.ts';
 
 /** Returns the vault's record of the last drill: null if there is none, and undefined if the vault cannot be read. */
 export function lastDrill({ facts: { vault } }: View): DrillRecord | null | undefined {
   return vault.is === 'known' && vault.value.is === 'open' ? (vault.value.drill ?? null) : undefined;
+}
+
+export function lastRehearsal({ facts: { vault } }: View): RehearsalRecord | undefined {
+  return vault.is === 'known' && vault.value.is === 'open' ? vault.value.rehearsal : undefined;
 }
 
 export function failureText({ at, backup, failure }: DrillRecord): string {

@@ -10,6 +10,7 @@ import { etcdLogs, etcdVersion } from './etcd-version.ts';
 import { health } from './health.ts';
 import { images, restoreImages } from './images.ts';
 import { kubeletPatches } from './kubelet-patches.ts';
+import { rehearsal } from './rehearsal.ts';
 import { runtime } from './runtime.ts';
 import { settings } from './settings.ts';
 import type { UpgradeCheck, UpgradeInput } from './types.ts';
@@ -30,6 +31,7 @@ const allChecks: readonly UpgradeCheck[] = [
   restoreImages,
   certificates,
   drains,
+  rehearsal,
   deprecated,
   advice,
 ];

@@ -22,12 +22,12 @@ export const certificates: Handler = async (session) =>
     { software: 'if-readable' },
   );
 
-export const certificatesRenew: Handler = async (session, [machines]) =>
+export const certificatesRenew: Handler = async (session, [machines], options) =>
   withCluster(
     session,
     async (context) => {
       const { machinesTarget } = await import('../../operations/machines-target.ts');
-      return applyTo(session, machinesTarget(context), {});
+      return applyTo(session, machinesTarget(context), options);
     },
     { leaving: true, lenient: true, renew: machines as readonly string[] },
   );

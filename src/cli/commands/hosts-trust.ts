@@ -2,6 +2,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostKeyScan, ScannedHost, TrustRequest } from '../../operations/machines/trust.ts';
 import type { OpenOptions } from '../../operations/open/context.ts';
 import { document } from '../../operations/reports/document.ts';
+import { fingerprintsIn, isExpected, refuseUnknownKeys } from '../consents.ts';
 import type { Handler } from '../define.ts';
 import { nextCommand } from '../next-command.ts';
 import { openOptions } from '../open.ts';
@@ -17,15 +18,21 @@ const ROUNDS = 4;
 
 export const hostsTrust: Handler = async (session, [hosts], options) => {
   const open = await openOptions(session);
-  const request: TrustRequest = {
+  const request: Request = {
     hosts: hosts as readonly string[],
-    fingerprints: parseFingerprints(options.fingerprint),
+    fingerprints: fingerprintsIn(options),
+    acceptsAll: options.acceptNewKeys === true,
     replace: (options.replace ?? []) as readonly string[],
   };
   const replaceAll = options.replaceAll === true;
   const trusted = await trustHosts(session, open, request, replaceAll);
   return finish(session, trusted, replaceAll ? 'restore latest' : nextOf(request, trusted.replaced));
 };
+
+interface Request extends TrustRequest {
+  /** Whether unknown keys are recorded without a question. */
+  acceptsAll?: boolean;
+}
 
 interface Trusted {
   scan: HostKeyScan;
@@ -38,16 +45,18 @@ interface Trusted {
 export async function trustHosts(
   session: Session,
   open: OpenOptions,
-  request: TrustRequest,
+  request: Request,
   replaceAll: boolean,
 ): Promise<Trusted> {
   if (!replaceAll) return scanAndRecord(session, open, request);
   const { withMachinesForgotten } = await import('../../operations/machines/replacement.ts');
   await mayReplace(session, ['in the cluster'], 'Is every machine that was');
-  return withMachinesForgotten(open, () => scanAndRecord(session, open, request));
+  // `--replace-all` names all machines.
+  const acceptsAll = request.acceptsAll === true || session.options.yes;
+  return withMachinesForgotten(open, () => scanAndRecord(session, open, { ...request, acceptsAll }));
 }
 
-async function scanAndRecord(session: Session, open: OpenOptions, request: TrustRequest): Promise<Trusted> {
+async function scanAndRecord(session: Session, open: OpenOptions, request: Request): Promise<Trusted> {
   const { recordScanned, refuseChangedKeys, scanCluster, unrecorded } = await import(
     '../../operations/machines/trust.ts'
   );
@@ -63,7 +72,7 @@ async function scanAndRecord(session: Session, open: OpenOptions, request: Trust
     const fresh = unrecorded(scan, replace);
     const taking = gone.filter((name) => !replaced.has(name) && isSeen(scan, name));
     await mayReplace(session, taking);
-    if (fresh.length > 0) await mayRecord(session, fresh);
+    await mayRecord(session, fresh, request);
     // The replacement is recorded in the vault first, and the new host key second. Otherwise, after an interruption, keelson could mistake the new machine for
     // the old one.
     await recordReplacements(open, taking);
@@ -88,12 +97,20 @@ function behindJumpHost({ scanned }: HostKeyScan): boolean {
   return scanned.some(({ result }) => result.is === 'failed' && result.error.code === 'host.key-unknown');
 }
 
-/** Asks the user whether to record new host keys. Does not ask if every key matches its expected fingerprint. */
-async function mayRecord(session: Session, fresh: readonly ScannedHost[]): Promise<void> {
-  const open = fresh.filter(({ result }) => result.is === 'seen' && result.matches !== true);
-  if (open.length === 0 || session.options.yes) return;
-  const prompter = session.ask('--yes, or --fingerprint HOST=FINGERPRINT for each machine');
-  const question = `Have you compared the fingerprints? Record ${pluralize(open.length, 'key')} as ${open.map((f) => f.host ?? f.place).join(', ')}?`;
+/** Asks the user whether to record new host keys. A key that matches its expected fingerprint needs no answer, and `--yes` answers for the named machines. */
+async function mayRecord(session: Session, fresh: readonly ScannedHost[], request: Request): Promise<void> {
+  const named = session.options.yes ? [...request.hosts.map((one) => one.split('=')[0]), ...request.replace] : [];
+  const open = fresh.flatMap(({ host, place, result }) => {
+    const name = host ?? place;
+    if (result.is !== 'seen' || result.matches === true) return [];
+    const shown = result.keys.map(({ fingerprint }) => fingerprint);
+    if (isExpected(request.fingerprints, name, shown) || request.acceptsAll === true || named.includes(name)) return [];
+    return shown.slice(0, 1).map((fingerprint) => ({ host: name, fingerprint }));
+  });
+  if (open.length === 0) return;
+  refuseUnknownKeys(session, open);
+  const prompter = session.ask('--accept-new-keys');
+  const question = `Have you compared the fingerprints? Record ${pluralize(open.length, 'key')} as ${open.map((f) => f.host).join(', ')}?`;
   if (!(await prompter.confirm(question)))
     throw new KeelsonError('usage', 'you did not confirm the host keys, so nothing was recorded', {
       action: 'Compare the fingerprints with those that the machines’ consoles show. Then run the same command again.',
@@ -151,23 +168,4 @@ async function finish(session: Session, { scan, recorded, replaced }: Trusted, n
   const [first] = failed;
   if (first !== undefined) throw first;
   return 0;
-}
-
-function parseFingerprints(given: unknown): Map<string, string> {
-  const list = (given ?? []) as readonly string[];
-  return new Map(
-    list.map((text) => {
-      const [, host, fingerprint] = /^([^=]+)=(SHA256:[A-Za-z0-9+/]{43})=?$/.exec(text) ?? [];
-      if (host === undefined || fingerprint === undefined) {
-        throw new KeelsonError(
-          'usage',
-          `--fingerprint ${JSON.stringify(text)} does not have the form HOST=SHA256:...`,
-          {
-            action: 'To see the fingerprint, run ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub on the machine.',
-          },
-        );
-      }
-      return [host, fingerprint];
-    }),
-  );
 }

@@ -1,3 +1,4 @@
+import { consentsOf } from '../consents.ts';
 import type { Handler } from '../define.ts';
 import { choiceIn } from '../machine-choice.ts';
 import { withTarget } from '../open.ts';
@@ -19,6 +20,7 @@ export const reboot: Handler = async (session, [named], options) =>
       const report = await operations.reboot(target, {
         ...tells,
         ...which,
+        ...consentsOf(session, options),
         confirm: ({ steps }) => {
           const machines = new Set(steps.filter(({ risk }) => risk !== 'safe').map(({ on }) => on)).size;
           return session.confirm(

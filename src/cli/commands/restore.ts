@@ -2,13 +2,13 @@ import { existsSync } from 'node:fs';
 import { KeelsonError } from '../../model/errors.ts';
 import { checkRestore, type WhichRestore } from '../../operations/restore/restore-request.ts';
 import type { TargetOptions } from '../../operations/target.ts';
+import { consentsOf } from '../consents.ts';
 import type { Handler } from '../define.ts';
 import { nextCommand } from '../next-command.ts';
 import { openOptions } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
 import { harmlessReport, joinAllWords, pluralize } from '../views/human/text.ts';
-import { namesTyped } from './apply.ts';
 import { progressOf, vaultLine } from './backup.ts';
 import { tellDoubt } from './backup-targets.ts';
 import { trustHosts } from './hosts-trust.ts';
@@ -45,7 +45,7 @@ export const restore: Handler = async (session, [named], options) => {
     ...which,
     ...fetched,
     ...shownBy(session, target),
-    ...namesTyped(session),
+    ...consentsOf(session, options),
     confirm: async (_plan, consequence) => {
       if (confirmed === null) await askName(session, cluster, consequence);
       return true;

@@ -1,5 +1,5 @@
 import type { CommandSpec } from '../define.ts';
-import { choice, collect, durationOption, html, until } from './options.ts';
+import { allowDowntime, choice, collect, durationOption, html, until } from './options.ts';
 
 export const planCommand: CommandSpec = {
   name: 'plan',
@@ -47,8 +47,13 @@ export const applyCommand: CommandSpec = {
     {
       flags: '--remove <NAME>',
       description:
-        'confirm the removal of a machine that cluster.yaml no longer lists; repeatable. --yes is enough to remove one machine; name each if several leave, or if spec.hosts names a file. With flannel, manifest or a release’s name: confirm that this pod network is replaced. With KIND/NAMESPACE/NAME or KIND/NAME: delete an object with data that a chart no longer has',
+        'confirm the removal of a machine that cluster.yaml no longer lists; --yes does not cover that; repeatable. With flannel, manifest or a release’s name: confirm that this pod network is replaced. With KIND/NAMESPACE/NAME or KIND/NAME: delete an object with data that a chart no longer has',
       parse: collect,
+    },
+    allowDowntime,
+    {
+      flags: '--ignore-rehearsal <VERSION>',
+      description: 'upgrade although keelson prepare’s rehearsal of this version has failed',
     },
     {
       flags: '--max-gap <DURATION>',
@@ -63,7 +68,7 @@ export const applyCommand: CommandSpec = {
   ],
   examples: [
     { says: 'See the plan, say yes', line: 'keelson apply' },
-    { says: 'Without questions', line: 'keelson apply --yes' },
+    { says: 'Ordinary steps without a question', line: 'keelson apply --yes' },
     { says: 'Upgrade the control planes now, and the workers later', line: 'keelson apply --only control-plane' },
     { says: 'One pool, in a maintenance window', line: 'keelson apply --only pool=batch --until 05:00' },
     { says: 'A plan that was agreed on', line: 'keelson apply change.plan --yes' },

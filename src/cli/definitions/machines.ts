@@ -1,5 +1,5 @@
 import type { CommandSpec } from '../define.ts';
-import { choice, collect, until } from './options.ts';
+import { allowDowntime, choice, collect, newKeys, until } from './options.ts';
 
 export const hostsCommand: CommandSpec = {
   name: 'hosts',
@@ -10,7 +10,7 @@ export const hostsCommand: CommandSpec = {
       name: 'trust',
       summary: 'Show each machine’s host key and record it on confirmation',
       details:
-        'Compare the fingerprints with what the machines’ consoles show before you say yes. No other command that reads cluster.yaml accepts an unknown key. A key that differs from the recorded one is refused with exit code 5, except for machines that --replace names.',
+        'Compare the fingerprints with what the machines’ consoles show before you say yes. --yes covers only the machines that you name. No other command that reads cluster.yaml accepts an unknown key. A key that differs from the recorded one is refused with exit code 5, except for machines that --replace names.',
       arguments: [
         {
           name: '[HOST...]',
@@ -19,12 +19,7 @@ export const hostsCommand: CommandSpec = {
         },
       ],
       options: [
-        {
-          flags: '--fingerprint <HOST=FINGERPRINT>',
-          description:
-            'expected fingerprint, SHA256:...; the key is recorded without a question if it matches; repeatable',
-          parse: collect,
-        },
+        ...newKeys,
         {
           flags: '--replace <NAME>',
           description:
@@ -48,7 +43,7 @@ export const hostsCommand: CommandSpec = {
           says: 'In a script, with fingerprints known from elsewhere',
           line: 'keelson hosts trust --fingerprint etcd-0=SHA256:n4bQgYhMfWWaL+qgxVrQFaO/TxsrC4Is0V1sFbDwCgg',
         },
-        { says: 'Trust whatever answers now', line: 'keelson hosts trust --yes' },
+        { says: 'Trust whatever answers now', line: 'keelson hosts trust --accept-new-keys' },
       ],
       load: async () => (await import('../commands/hosts-trust.ts')).hostsTrust,
     },
@@ -78,6 +73,7 @@ export const rebootCommand: CommandSpec = {
   options: [
     { flags: '--all', description: 'every machine of the cluster' },
     ...choice('reboot'),
+    allowDowntime,
     until,
     { flags: '--dry-run', description: 'show which machines would reboot, and in which order; change nothing' },
   ],
@@ -85,6 +81,10 @@ export const rebootCommand: CommandSpec = {
     { says: 'After updates of the system', line: 'keelson reboot' },
     { says: 'Which machines would that be', line: 'keelson reboot --dry-run' },
     { says: 'One machine, without a question', line: 'keelson reboot worker-0 --yes' },
+    {
+      says: 'The only worker, whose pods are down meanwhile',
+      line: 'keelson reboot worker-0 --yes --allow-downtime worker-0',
+    },
     { says: 'Every machine of the cluster', line: 'keelson reboot --all' },
     { says: 'Every worker of one pool, until 5 o’clock', line: 'keelson reboot --all --only pool=gpu --until 05:00' },
   ],
@@ -95,7 +95,7 @@ export const resetCommand: CommandSpec = {
   name: 'reset',
   summary: 'Delete the cluster, or clear a machine that has left it',
   details:
-    'Resets all machines of the cluster, or only the named ones, which must no longer be members. Naming a current member is refused (exit code 5), and so is a machine of another cluster. Confirmed by typing the cluster’s name, or by --confirm NAME.',
+    'Saves a backup beside cluster.yaml first. Resets all machines of the cluster, or only the named ones, which must no longer be members. Naming a current member is refused (exit code 5), and so is a machine of another cluster. Confirmed by typing the cluster’s name, or by --confirm NAME.',
   arguments: [
     {
       name: '[HOST...]',
@@ -112,6 +112,7 @@ export const resetCommand: CommandSpec = {
       values: 'hosts',
       parse: collect,
     },
+    { flags: '--skip-backup', description: 'do not save a backup first' },
     { flags: '--diff', description: 'show the differences of files in the plan' },
   ],
   examples: [

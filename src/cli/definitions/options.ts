@@ -56,6 +56,23 @@ export const until: OptionSpec = {
   parse: timeOfDayOption,
 };
 
+export const allowDowntime: OptionSpec = {
+  flags: '--allow-downtime <NODE>',
+  description: 'drain this node although no other node takes its pods; --yes does not cover that; repeatable',
+  values: 'hosts',
+  parse: collect,
+};
+
+/** The flags that accept unknown SSH host keys, which `--yes` does not. */
+export const newKeys: readonly OptionSpec[] = [
+  {
+    flags: '--fingerprint <HOST=FINGERPRINT>',
+    description: 'expected fingerprint, SHA256:...; the key is accepted without a question if it matches; repeatable',
+    parse: collect,
+  },
+  { flags: '--accept-new-keys', description: 'accept whichever host key a machine shows, if none is known for it yet' },
+];
+
 export const except: OptionSpec = {
   flags: '--except <HOST>',
   description: 'a machine that may be left out when it cannot be reached; repeatable',
@@ -73,4 +90,5 @@ export const html: OptionSpec = {
 export const login: readonly OptionSpec[] = [
   { flags: '--ssh-key <FILE>', description: 'private key for the login (default: as for ssh)', values: 'files' },
   { flags: '--jump <HOSTS>', description: 'jump hosts, as ssh -J takes them (default: as for ssh)' },
+  ...newKeys,
 ];

@@ -125,7 +125,7 @@ export const Namespace = z.strictObject({
     .optional()
     .meta({
       description:
-        'Kubernetes’ Pod Security level: pods that need more are refused. Without it, a namespace that keelson creates for `editors` or `admins` gets `baseline`, and an existing one keeps its level. The pod network’s own namespaces keep theirs.',
+        'Kubernetes’ Pod Security level: pods that need more are refused. Without it, a namespace that has no level gets `baseline` with new `editors` or `admins`. If its pods need more, these wait until you set this field. The pod network’s own namespaces keep theirs.',
       examples: ['restricted'],
     }),
 });

@@ -2,6 +2,7 @@ import type { HostId } from '../../model/ids.ts';
 import type { LabelSelector } from '../../model/label-selector.ts';
 import type { KubeDeprecatedUse } from '../../ports/kube-api.ts';
 import type { NodeCertificatesFact } from '../node-certificates.ts';
+import type { Demands } from '../pod-demands.ts';
 import type { PreflightFacts } from '../preflight/types.ts';
 import type { KubePodFact } from '../types.ts';
 import type { Unread } from './unread.ts';
@@ -55,6 +56,8 @@ export interface PlacedPod extends KubePodFact {
   mayBePinned?: true;
   /** Set if the pod does a job and then completes: its `restartPolicy` is not `Always`. */
   completes?: true;
+  /** Read only for the checks before a drain. */
+  demands?: Demands;
 }
 
 /** A PodDisruptionBudget. */

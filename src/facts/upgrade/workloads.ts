@@ -3,7 +3,9 @@ import type { PodShape, PodSpec } from '../../model/kube-shapes.ts';
 import type { LabelSelector } from '../../model/label-selector.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listFacts } from '../../ports/kube-list.ts';
+import { textAt } from '../../render/fields.ts';
 import { podFact } from '../kube-pods.ts';
+import { claimsOf, demandsOf, termsOfVolume } from '../pod-demands.ts';
 import type { PlacedPod, PodBudget, Workloads } from './types.ts';
 import { type Unread, unread } from './unread.ts';
 import { readWebhooks } from './webhooks.ts';
@@ -13,7 +15,9 @@ export async function readWorkloads(kube: KubeApi, call: KubeCall): Promise<Work
   const list = <T>(apiVersion: string, kind: string, factsOf: (object: KubeObject) => readonly T[]) =>
     listFacts(kube, call, { apiVersion, kind }, {}, factsOf);
   const [pods, budgets, namespaces, webhooks] = await Promise.all([
-    list('v1', 'Pod', placedPod),
+    list('v1', 'Pod', (object) =>
+      placedPod(object).map((pod) => ({ pod, demands: demandsOf(object), claims: claimsOf(object) })),
+    ),
     list('policy/v1', 'PodDisruptionBudget', (object) => [podBudget(object)]),
     list('v1', 'Namespace', ({ metadata }) => [[metadata.name, metadata.labels ?? {}] as const]),
     readWebhooks(kube, call),
@@ -22,7 +26,23 @@ export async function readWorkloads(kube: KubeApi, call: KubeCall): Promise<Work
   if (budgets.is !== 'ok') return unread(call, 'the PodDisruptionBudgets', budgets);
   if (namespaces.is !== 'ok') return unread(call, 'the namespaces', namespaces);
   if ('unread' in webhooks) return webhooks;
-  return { pods: pods.objects, budgets: budgets.objects, webhooks, namespaces: new Map(namespaces.objects) };
+  const hasClaims = pods.objects.some(({ claims }) => claims.length > 0);
+  const volumes = hasClaims ? await list('v1', 'PersistentVolume', boundTerms) : ({ is: 'ok', objects: [] } as const);
+  if (volumes.is !== 'ok') return unread(call, 'the PersistentVolumes', volumes);
+  const terms = new Map(volumes.objects);
+  const placed = pods.objects.map(({ pod, demands, claims }) => {
+    const volumeTerms = claims
+      .map((claim) => terms.get(`${pod.namespace}/${claim}`))
+      .filter((one) => one !== undefined);
+    return { ...pod, demands: { ...demands, volumeTerms } };
+  });
+  return { pods: placed, budgets: budgets.objects, webhooks, namespaces: new Map(namespaces.objects) };
+}
+
+/** Returns the node affinity of a PersistentVolume, with the name of its claim. */
+function boundTerms(volume: KubeObject) {
+  const claim = ['namespace', 'name'].map((field) => textAt(volume, ['spec', 'claimRef', field])).join('/');
+  return textAt(volume, ['status', 'phase']) === 'Released' ? [] : [[claim, termsOfVolume(volume)] as const];
 }
 
 /** Returns the pod's facts as a list with one entry. The list is empty if the pod has ended, or is not scheduled yet. */

@@ -53,8 +53,13 @@ export const changeCodes = {
   // --- machines that leave the cluster
   'leave.unnamed': {
     exit: 5,
-    when: 'The plan removes machines from the cluster, and you have not confirmed each of them with --remove. With --yes or a saved plan, this is required if the plan removes several machines, or if you use --remove at all. A pod network that the plan replaces must always be named.',
+    when: 'The plan removes a machine or replaces the pod network, and --remove does not name it. Neither --yes nor a saved plan covers that.',
     action: 'Read the plan, and add --remove NAME for each machine, or for the old pod network.',
+  },
+  'drain.no-node': {
+    exit: 5,
+    when: 'A drain would leave pods without a node: the labels, taints and volumes of no other node suit them. --yes does not cover that.',
+    action: 'Add a node that suits these pods. Or accept the downtime with --allow-downtime NODE.',
   },
   'leave.last-control-plane': {
     exit: 5,
@@ -202,6 +207,18 @@ export const changeCodes = {
     when: 'Clients still use an API version that was removed in the new Kubernetes version. The API servers have counted such requests since their last start.',
     action:
       'Update the clients to a newer version of this API. To find read-only clients, search the audit log of the API servers for the annotation k8s.io/removed-release.',
+  },
+  'upgrade.rehearsal-failed': {
+    exit: 5,
+    when: 'In the last keelson prepare, the new version could not read a copy of the cluster’s data. --yes does not cover the upgrade.',
+    action:
+      'Repair what the rehearsal names, and run keelson prepare until it passes. Or upgrade anyway with --ignore-rehearsal VERSION.',
+  },
+  'access.editor-root': {
+    exit: 5,
+    when: 'A new editor or admin of a namespace could become root on a node, and keelson cannot set the Pod Security level baseline by itself. No new permissions are granted until cluster.yaml decides.',
+    action:
+      'Write podSecurity into the entry in spec.namespaces: baseline keeps its editors off the nodes, and privileged accepts that they can become root.',
   },
   'upgrade.unrehearsed': {
     exit: 0,

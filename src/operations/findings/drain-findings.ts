@@ -9,6 +9,7 @@ import { unreachableWorkers } from '../../plan/left-out-workers.ts';
 import type { Intent, PlannedStep } from '../../plan/types.ts';
 import { desiredNode, liveNodeNamed } from '../../state/cluster-view.ts';
 import { isInMaintenance, LEAVING } from '../../state/nodes/cordoned.ts';
+import { futureNodes } from '../../steps/drain/displaced-pods.ts';
 import { nodeDrain } from '../../steps/kubernetes/node/node-drain.ts';
 import { nodeToDrain } from '../../steps/reboot/prepare-reboot.ts';
 import type { MadePlan } from '../run/run.ts';
@@ -32,7 +33,14 @@ export async function findBeforeDrains(
   const removes = result.plan.steps.some(({ kind }) => kind === nodeDrain.kind);
   const purpose = result.plan.intent.kind === 'reboot' ? 'reboot' : removes ? 'removal' : 'kubelet';
   const hasBegun = view.desired.nodes.some(({ host }) => isInMaintenance(view, host));
-  const found = drainFindings({ view, purpose, nodes, hasBegun }, await gatherWorkloads(view, kube, signal));
+  const drains = {
+    view,
+    purpose,
+    nodes,
+    hasBegun,
+    ...(purpose !== 'reboot' && { future: futureNodes(view) }),
+  } as const;
+  const found = drainFindings(drains, await gatherWorkloads(view, kube, signal));
   return purpose === 'reboot' ? [...lostWhileDrained(view, result.plan.intent), ...found] : found;
 }
 

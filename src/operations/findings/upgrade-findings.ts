@@ -22,7 +22,7 @@ import { lostWhileDrained } from './drain-findings.ts';
 
 type Asked = Pick<Ports, 'machines' | 'kube' | 'clock'>;
 
-const OF_DRAINS: ReadonlySet<ErrorCode> = new Set(['drain.alone', 'drain.budget', 'upgrade.webhook']);
+const OF_DRAINS: ReadonlySet<ErrorCode> = new Set(['drain.alone', 'drain.budget', 'drain.no-node', 'upgrade.webhook']);
 
 /** The plan that `apply` runs, and the findings of the checks before an upgrade. A finding that is an error makes `apply` refuse the plan. */
 export interface CheckedPlan {

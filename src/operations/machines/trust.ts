@@ -37,12 +37,7 @@ export async function scanCluster(
   const located = await locate(options);
   const all = hostTargets(located, await unlisted(located, request.hosts));
   const named = [...request.hosts.map(nameIn), ...request.replace];
-  const unknown = [...named, ...request.fingerprints.keys()].filter((name) => !all.some((t) => t.id === name));
-  if (unknown.length > 0) {
-    throw new KeelsonError('usage', `cluster.yaml lists no machine named ${unknown.join(' or ')}`, {
-      action: `The machines are ${all.map((t) => t.id).join(', ')}.`,
-    });
-  }
+  refuseUnlisted(named, all);
   const hosts = all
     .filter((t) => named.length === 0 || named.includes(t.id))
     .map((t) => {
@@ -52,12 +47,22 @@ export async function scanCluster(
   const { knownHostsFile, config } = located;
   const { concurrency } = config.spec;
   const scanned = await scanHostKeys({ hosts, knownHostsFile, concurrency }, signal);
+  // A jump host has no name, so its fingerprint is given for its address.
+  if (scanned.every(({ host }) => host !== null)) refuseUnlisted([...request.fingerprints.keys()], all);
   const recorded = await readKnownHosts(knownHostsFile);
   const swapped = scanned.flatMap(({ host, result }) => {
     if (host === null || result.is !== 'seen' || result.recorded !== 'changed') return [];
     return swappedAddress(host, result.keys.map((key) => key.fingerprint).join(' '), { hosts: all, recorded }) ?? [];
   });
   return { cluster: config.metadata.name, knownHostsFile, scanned, ...(swapped.length === 0 ? {} : { swapped }) };
+}
+
+function refuseUnlisted(names: readonly string[], all: readonly { id: string }[]): void {
+  const unknown = names.filter((name) => !all.some(({ id }) => id === name));
+  if (unknown.length === 0) return;
+  throw new KeelsonError('usage', `cluster.yaml lists no machine named ${unknown.join(' or ')}`, {
+    action: `The machines are ${all.map(({ id }) => id).join(', ')}.`,
+  });
 }
 
 /**

@@ -20,11 +20,11 @@ export interface WhichRestore {
   destroyed?: readonly string[];
 }
 
-/** `name` and `remove` confirm the removal of machines in the `apply` that follows the restore. */
+/** `consent`, `name`, `remove` and `allowDowntime` accept the risks of the `apply` that follows the restore. */
 export interface RestoreTargetRequest
   extends WhichRestore,
     Tells,
-    Pick<ApplyRequest, 'name' | 'remove'>,
+    Pick<ApplyRequest, 'consent' | 'name' | 'remove' | 'allowDowntime'>,
     Pick<BackupRequest, 'onProgress'> {
   /** Asks whether to run this plan. `consequence` is a sentence that says what is at stake. */
   confirm: (plan: Plan, consequence: string) => Promise<boolean>;

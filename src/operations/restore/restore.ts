@@ -161,7 +161,15 @@ async function applyRest(
     await using target = await reopen();
     // The backup may have a pod network that has been replaced since. The restore's plan has announced that (`restore.network`).
     const agreed = { confirm: async () => true, network: async () => true };
-    return await apply(sparingWorkers(target), { ...job, skipBackup: false, ...agreed });
+    // `--destroyed` has named these machines. Those that cluster.yaml still lists do not leave.
+    const listed = target.layout?.().machines.map(({ name }) => name) ?? [];
+    const remove = [...(job.remove ?? []), ...job.destroyed.filter((name) => !listed.includes(name))];
+    const invocation = [
+      ...job.commandLine('apply').split(' ').slice(1),
+      '--yes',
+      ...remove.flatMap((name) => ['--remove', name]),
+    ];
+    return await apply(sparingWorkers(target), { ...job, skipBackup: false, ...agreed, remove, invocation });
   } catch (error) {
     if (!(error instanceof KeelsonError)) throw error;
     throw afterRestore(error, state, job);

@@ -1,8 +1,10 @@
+import { lastRehearsal } from '../../checks/status/drill.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Intent } from '../../plan/types.ts';
 import { versionToRehearse } from '../../plan/workflows/prepare.ts';
 import type { OperationDeps } from '../deps.ts';
+import { failureIn } from '../drill/report.ts';
 import { isAfterTheft } from '../findings/before-run.ts';
 import { mustBeHeldOnce } from '../findings/virtual-ip-unique.ts';
 import type { Context } from '../open/context.ts';
@@ -25,7 +27,13 @@ export function testsAfterRun(
   return {
     rehearse: async (note, signal) => {
       const version = intent.kind === 'prepare' ? versionToRehearse(view) : null;
-      return version === null ? null : deps.rehearse(context, view, version, { note, signal });
+      const rehearsal = version === null ? null : await deps.rehearse(context, view, version, { note, signal });
+      // A rehearsal that could not take place leaves an earlier failure in force.
+      if (rehearsal?.drill === undefined) return rehearsal;
+      const { at, passed, unread } = rehearsal.drill;
+      const record = { at, version: rehearsal.version, ...(!passed && { failure: failureIn(unread) }) };
+      if (!passed || lastRehearsal(view) !== undefined) await context.ports.vault.recordRehearsal(record);
+      return rehearsal;
     },
     verify: async (signal) => {
       if (isApply) await mustBeHeldOnce(view, context.ports, signal);

@@ -1,3 +1,4 @@
+import type { Demands } from '../../facts/pod-demands.ts';
 import { RESOURCES, type Resource, type RunningPod } from '../../facts/running-pods.ts';
 import type { KubeNodeFact } from '../../facts/types.ts';
 import type { Fields } from '../../model/fields.ts';
@@ -9,20 +10,12 @@ import { hardThreshold } from './eviction-thresholds.ts';
 // Kubernetes' pkg/kubelet/lifecycle/predicate.go.
 
 /** Whether the pod's `nodeSelector` and required node affinity allow this node. */
-export function matchesNode(
-  { nodeSelector, terms }: RunningPod,
-  name: string,
-  labels: KubeNodeFact['labels'],
-): boolean {
+export function matchesNode({ nodeSelector, terms }: Demands, name: string, labels: KubeNodeFact['labels']): boolean {
   return hasTerm(terms, name, labels) && selects({ matchLabels: nodeSelector }, labels);
 }
 
 /** Whether the node affinity of the pod's volumes allows this node. Only the scheduler asks that. */
-export function reachesVolumes(
-  { volumeTerms = [] }: RunningPod,
-  name: string,
-  labels: KubeNodeFact['labels'],
-): boolean {
+function reachesVolumes({ volumeTerms = [] }: Demands, name: string, labels: KubeNodeFact['labels']): boolean {
   return volumeTerms.every((terms) => hasTerm(terms, name, labels));
 }
 
@@ -37,13 +30,37 @@ function hasTerm(terms: RunningPod['terms'], name: string, labels: KubeNodeFact[
 }
 
 /** Whether the pod tolerates the taint without a time limit. The first toleration that matches decides. No taint affects a static pod. */
-export function tolerates({ tolerations, mirror }: RunningPod, taint: KubeNodeFact['taints'][number]): boolean {
+export function tolerates(
+  { tolerations, mirror }: Demands & { mirror: boolean },
+  taint: KubeNodeFact['taints'][number],
+): boolean {
   const found = tolerations.find(({ key = '', operator = 'Equal', value = '', effect = '' }) => {
     const test = { key: 'value', operator: operator === 'Equal' ? 'In' : operator, values: [value] };
     const isMeant = ['', taint.key].includes(key) && ['', taint.effect].includes(effect);
     return isMeant && selects({ matchExpressions: [test] }, { value: taint.value });
   });
   return mirror || (found !== undefined && found.tolerationSeconds === undefined);
+}
+
+export interface NodeOffer extends Pick<KubeNodeFact, 'labels' | 'taints'> {
+  name: string;
+}
+
+/** Whether the node's labels and taints allow the pod and its volumes. `present` are the labels of the pod's node. Only the scheduler knows whether the pod also fits. */
+export function mayRunOn(
+  pod: Demands & { mirror: boolean },
+  { name, labels, taints }: NodeOffer,
+  present: KubeNodeFact['labels'],
+): boolean {
+  // A new node's kubelet will add labels such as `kubernetes.io/os`.
+  const usual = Object.entries(present).filter(([key]) => key.startsWith('kubernetes.io/'));
+  const all = { ...Object.fromEntries(usual), 'kubernetes.io/hostname': name, ...labels };
+  // The taints of a node's conditions, and that of a cordon, are temporary.
+  const isOpen = taints.every(
+    (taint) =>
+      taint.effect === 'PreferNoSchedule' || taint.key.startsWith('node.kubernetes.io/') || tolerates(pod, taint),
+  );
+  return isOpen && matchesNode(pod, name, all) && reachesVolumes(pod, name, all);
 }
 
 const pairs = (text: string) => Object.fromEntries(text.split(',').map((pair) => pair.split(/[=<]/)));

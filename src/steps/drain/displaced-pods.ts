@@ -7,7 +7,7 @@ import type { HostId } from '../../model/ids.ts';
 import { rememberedByIdentity } from '../../model/memoize.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { desiredNode, liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
-import { exceeded, losesSysctl, matchesNode, reachesVolumes, tolerates } from '../../state/nodes/admission.ts';
+import { exceeded, losesSysctl, matchesNode, mayRunOn, tolerates } from '../../state/nodes/admission.ts';
 import { hasNoController, listed, mustLeave, podName } from '../../state/nodes/leaving-pods.ts';
 import { taintText } from '../kubernetes/node/cordon.ts';
 import { wantedLabels, wantedTaints } from '../kubernetes/node/node-settings.ts';
@@ -177,24 +177,12 @@ export async function displacedNow(
   return displaced;
 }
 
-/** Whether the labels and taints of any node will allow the pod and its volumes. Only the scheduler knows whether it also fits there. */
 function hasPlace(view: View, on: HostId, pod: RunningPod): boolean {
-  // A new node's kubelet will add labels such as `kubernetes.io/os`.
-  const usual = Object.entries(liveNode(view, on)?.labels ?? {}).filter(([key]) => key.startsWith('kubernetes.io/'));
-  return futureNodes(view).some(
-    ({ name, labels, taints }) =>
-      [matchesNode, reachesVolumes].every((allows) =>
-        allows(pod, name, { ...Object.fromEntries(usual), 'kubernetes.io/hostname': name, ...labels }),
-      ) &&
-      // The taints of a node's conditions, and that of a cordon, are temporary.
-      taints.every(
-        (taint) =>
-          taint.effect === 'PreferNoSchedule' || taint.key.startsWith('node.kubernetes.io/') || tolerates(pod, taint),
-      ),
-  );
+  return futureNodes(view).some((node) => mayRunOn(pod, node, liveNode(view, on)?.labels ?? {}));
 }
 
-const futureNodes = rememberedByIdentity((view: View) => {
+/** Returns the nodes with the labels and taints that they will have after the run. */
+export const futureNodes = rememberedByIdentity((view: View) => {
   const all = new Map<string, Pick<KubeNodeFact, 'labels' | 'taints'>>(liveCluster(view)?.nodes);
   for (const { host } of view.desired.leaving) all.delete(host);
   for (const node of view.desired.nodes) {

@@ -1,6 +1,7 @@
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import { APPLIED } from '../../desired/network.ts';
 import { besideDefaults } from '../../desired/rights.ts';
+import { withBaseline } from '../../facts/kube-changes.ts';
 import { keyOf } from '../../facts/kube-refs.ts';
 import type { KubeRightFact, View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
@@ -14,7 +15,7 @@ import { verdictFor } from '../lib/compare.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { mustApply, mustRemove } from './manifest-changes.ts';
 import { changeFactOf, warningsOf } from './manifest-plan.ts';
-import { createWithBaseline, getsBaseline, privilegedPodsWarning } from './pod-security.ts';
+import { getsBaseline, privilegedPodsWarning, rootRefusal, setBaseline } from './pod-security.ts';
 
 /**
  * Grants permissions to the people that cluster.yaml lists, and revokes the permissions of people that it no longer lists. The step deletes only objects that
@@ -29,6 +30,8 @@ export const rightsGiven = defineStep({
   title: () => 'apply role bindings and resource quotas',
   reads: () => ['kube'],
   judge: (_params, view) => {
+    const [finding] = wantedRights(view).flatMap(({ object }) => rootRefusal(view, object) ?? []);
+    if (finding !== undefined) return { is: 'blocked', finding, waits: 'alone' };
     const known = liveCluster(view)?.rights;
     const kept = new Set(wantedRights(view).map(({ object }) => keyOf(object)));
     return verdictFor([
@@ -52,8 +55,7 @@ export const rightsGiven = defineStep({
       call,
       surplus(view).map(({ object }) => object),
     );
-    for (const { object } of missing(view))
-      if (getsBaseline(view, object)) await createWithBaseline(ctx, call, object.metadata.name);
+    for (const { object } of missing(view)) if (getsBaseline(view, object)) await setBaseline(ctx, call, view, object);
     await mustApply(ctx, call, missing(view));
   },
 });
@@ -77,7 +79,8 @@ function wantedRights(view: View): readonly KubeManifest[] {
 function missing(view: View): readonly KubeManifest[] {
   const known = liveCluster(view)?.rights;
   return wantedRights(view).filter(
-    ({ object }) => known?.get(keyOf(object))?.digest !== object.metadata.annotations?.[APPLIED],
+    ({ object }) =>
+      known?.get(keyOf(object))?.digest !== object.metadata.annotations?.[APPLIED] || getsBaseline(view, object),
   );
 }
 
@@ -103,7 +106,7 @@ function changeOf(view: View, before: KubeObject | undefined, after: KubeObject 
   const where = metadata.namespace === undefined ? 'everywhere' : `in ${metadata.namespace}`;
   if (kind === 'Namespace') {
     if (before !== undefined)
-      return `change the existing namespace ${metadata.name}: ${labelsText(view, before, object) || 'only annotations'}`;
+      return `change the existing namespace ${metadata.name}: ${labelsText(view, before, getsBaseline(view, object) ? withBaseline(object) : object) || 'only annotations'}`;
     const level = getsBaseline(view, object) ? 'baseline' : metadata.labels?.[POD_SECURITY];
     return `create namespace ${metadata.name}${level === undefined ? '' : ` with Pod Security ${level}`}`;
   }

@@ -11,6 +11,7 @@ import type { KubeStore } from './kube-store.ts';
 import { dnsEndpoints } from './kubeadm-inert.ts';
 import { KUBELET_CONFIG } from './kubelet.ts';
 import { LOGGED } from './network-pods.ts';
+import { podSecurityWarnings } from './pod-security.ts';
 import { evictPod, removePod } from './pods.ts';
 import type { InProcess } from './ports.ts';
 
@@ -105,7 +106,10 @@ export function simKubeApi(own: InProcess, borrowed?: { ca: string }): KubeApi {
     apply: (call, object, options) =>
       verb(`apply ${object.kind} ${object.metadata.name}`, call, (store) => store.apply(object, options)),
     preview: (call, object) =>
-      verb(`preview ${object.kind}`, call, (store) => store.copy().apply(object, { force: true })),
+      verb(`preview ${object.kind}`, call, (store) => {
+        const [applied, warnings] = [store.copy().apply(object, { force: true }), podSecurityWarnings(store, object)];
+        return applied.is === 'ok' && warnings.length > 0 ? { ...applied, warnings } : applied;
+      }),
     mergePatch: (call, ref, patch) =>
       verb(`patch ${ref.kind} ${ref.name}`, call, (store) => {
         // A client that has changed kube-proxy reads the progress of its rollout at once.

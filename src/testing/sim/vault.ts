@@ -3,7 +3,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { KEELSON_VERSION } from '../../model/keelson-version.ts';
 import { Secret } from '../../model/secret.ts';
 import { parseCertificate } from '../../model/x509.ts';
-import type { DrillRecord } from '../../ports/drill.ts';
+import type { DrillRecord, RehearsalRecord } from '../../ports/drill.ts';
 import { changedRecord, type EncryptionRecord, encryptionIn } from '../../ports/encryption.ts';
 import { type AnyRecord, type KeyName, withRenewal, withRotation, withTheft } from '../../ports/history.ts';
 import { type Reconciled, reconcile } from '../../ports/history-check.ts';
@@ -58,6 +58,7 @@ export interface VaultStore {
   applied?: unknown;
   changedBy?: string;
   drill?: DrillRecord;
+  rehearsal?: RehearsalRecord;
   backupAccess?: ReadonlyMap<string, Secret>;
   encryption?: EncryptionRecord;
   /** Set when the recipients in cluster.yaml differ from those for which the vault is encrypted. */
@@ -301,6 +302,7 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     recordChange: async () => {
       if (current().identity !== null) current().changedBy = KEELSON_VERSION;
     },
+    recordRehearsal: (rehearsal) => store('record rehearsal', () => ({ rehearsal })),
     recordDrill: (drill) => store('record drill', () => ({ drill })),
     recordRelease: (releasedAt) => store('record release', () => ({ identity: { releasedAt, ...identity() } })),
     retire: () =>
@@ -361,6 +363,7 @@ function stateOf(files: VaultStore): VaultState {
     ...(store.inventory === null ? {} : { inventory: store.inventory }),
     ...(store.joining.length === 0 ? {} : { joining: store.joining }),
     ...(store.changedBy === undefined ? {} : { changedBy: store.changedBy }),
+    ...(store.rehearsal === undefined ? {} : { rehearsal: store.rehearsal }),
     ...(store.drill === undefined ? {} : { drill: store.drill }),
     ...(store.told === null ? {} : { told: store.told }),
   };

@@ -61,7 +61,7 @@ async function replaceAll(cluster: TestCluster, load: ApiLoad): Promise<void> {
   listBalancers(cluster, ['lb-0', 'lb-3']);
   // The vault forgot the host key of lb-0 when that machine left.
   await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
-  expect((await cluster.keelsonEnds(5, ['apply', '--yes'])).stderr).toContain('leave.unnamed');
+  expect((await cluster.keelsonEnds(5, ['apply', '--yes'], { onlyYes: true })).stderr).toContain('leave.unnamed');
   await applyUnderLoad(cluster, load, 'all are replaced', ['--remove', 'lb-1', '--remove', 'lb-2']);
   expect(await holders(cluster)).toEqual(['lb-0']);
   await expectCleared(cluster.machine('lb-1'));

@@ -1,5 +1,6 @@
 import type { Ports } from '../../../src/engine/types.ts';
 import type { ErrorCode } from '../../../src/model/codes.ts';
+import { refuseWithout } from '../../../src/model/consent.ts';
 import { asKeelsonError, type KeelsonError } from '../../../src/model/errors.ts';
 import type { StepId } from '../../../src/model/ids.ts';
 import { rememberedByIdentity } from '../../../src/model/memoize.ts';
@@ -53,6 +54,11 @@ export function apply(process: SimProcess, shape: Shape, options: ApplyOptions =
   const request: ApplyRequest = {
     confirm: async () => true,
     name: async () => true,
+    // A pod network must be named even here, so that no test replaces it by accident.
+    consent: async (one) => {
+      refuseWithout(one.risk === 'network' ? [one] : [], ['apply', '--yes']);
+      return true;
+    },
     plan: ({ result }) => {
       shown = approved ?? planIn(result);
     },

@@ -94,7 +94,7 @@ async function readFrom(
   };
 }
 
-const agreed = { confirm: async () => true, name: async () => true };
+const agreed = { confirm: async () => true, consent: async () => true };
 
 /** Runs `keelson restore --skip-backup` of the intent's backup, without the apply that follows. */
 export function restoreWith(

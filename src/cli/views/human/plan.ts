@@ -115,8 +115,9 @@ function machineLines(plan: Plan, report: PlanReport, options: PlanViewOptions):
 const ADVISING = new Set(['cluster-identity', 'backup-key', 'set-backup', 'addons-applied']);
 
 /** Whether a brief plan lists the step. */
-function isNotable({ kind, risk, effect }: PlannedStep): boolean {
-  return risk !== 'safe' || effect !== undefined || ADVISING.has(kind);
+function isNotable({ kind, risk, effect, changes }: PlannedStep): boolean {
+  const warns = changes.some(({ summary }) => summary.startsWith('warning'));
+  return risk !== 'safe' || effect !== undefined || warns || ADVISING.has(kind);
 }
 
 /** The number of changed fields that a plan shows without --diff. */
