@@ -17,7 +17,7 @@ ${[
   ...commandGroups.map(({ task, commands }) =>
     list(
       task,
-      all.filter((c) => commands.some(({ name }) => name === pathOf(c).split(' ')[0])),
+      all.filter((c) => commands.some(({ name }) => name === pathOf(c).split(' ')[1])),
     ),
   ),
   '## Flags of every command',

@@ -40,7 +40,6 @@ export const documentKinds = [
   'VaultRecovery',
   'VaultSealed',
   'Version',
-  'yaml',
 ] as const;
 export type DocumentKind = (typeof documentKinds)[number];
 
