@@ -68,12 +68,15 @@ describe('in the user’s files', () => {
     const file = join(folder, 'cluster.yaml');
     writeFileSync(
       file,
-      'metadata: {name: lab}\nspec: {hosts: [{name: etcd-0, address: 10.0.0.1}, {name: "$(reboot)"}, 7]}\n',
+      'metadata: {name: lab}\nspec: {hosts: [{name: etcd-0, address: 10.0.0.1}, {name: a.example}, {name: "$(reboot)"}, 7]}\n',
     );
     mkdirSync(join(folder, '.keelson/lab/runs'), { recursive: true });
     for (const id of ['20261121t101500z-3f9a1c', '20261122t101500z-3f9a1c'])
       writeFileSync(join(folder, '.keelson/lab/runs', `${id}.jsonl`), '');
-    expect(await fileValues.hosts(file)).toEqual([{ value: 'etcd-0', description: '10.0.0.1' }]);
+    expect(await fileValues.hosts(file)).toEqual([
+      { value: 'etcd-0', description: '10.0.0.1' },
+      { value: 'a.example', description: '' },
+    ]);
     expect((await fileValues.runs(file, undefined)).map((r) => r.value)).toEqual([
       'last',
       '20261122t101500z-3f9a1c',

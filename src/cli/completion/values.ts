@@ -55,6 +55,6 @@ async function hostsOfFile(file: string): Promise<unknown> {
 
 function candidate(host: unknown): Candidate[] {
   const { name, address } = (host ?? {}) as { name?: unknown; address?: unknown };
-  if (typeof name !== 'string' || !/^[a-z0-9-]+$/.test(name)) return [];
+  if (typeof name !== 'string' || !/^[a-z0-9.-]+$/.test(name)) return [];
   return [{ value: name, description: typeof address === 'string' ? address : '' }];
 }

@@ -302,11 +302,11 @@ export const etcdVersion = text(
     );
 });
 
-// `$(` is refused, because the kubelet replaces $(NAME) in a static pod's arguments with the value of that environment variable.
+// In a pod's arguments, the kubelet replaces $(NAME) with the value of that environment variable, and $$ with $.
 export const flagValue = text(
-  /^(?!.*\$\()[\x20-\x7e]*$/,
+  /^(?!.*\$[($])[\x20-\x7e]*$/,
   'is not a plain value',
-  'use printable ASCII characters on one line, without $(',
+  'use printable ASCII characters on one line, without $( and $$',
   1024,
 );
 
