@@ -1,4 +1,4 @@
-import { quote } from '../model/shell-word.ts';
+import { pathWord, word } from '../model/shell-word.ts';
 
 export const DEFAULT_FILE = './cluster.yaml';
 
@@ -14,10 +14,10 @@ interface ClusterFlags extends Partial<Record<(typeof FLAGS)[number], string>> {
 /** Returns a keelson command line to suggest to the user. It includes the flags that select the current cluster. */
 export function nextCommand({ file, isUsualFile, ...options }: ClusterFlags, command: string): string {
   const flags = [
-    ...(isUsualFile === true || file === DEFAULT_FILE || file === '-' ? [] : ['-f', word(file)]),
+    ...(isUsualFile === true || file === DEFAULT_FILE || file === '-' ? [] : ['-f', pathWord(file)]),
     ...FLAGS.flatMap((name) => {
       const value = options[name];
-      return value === undefined ? [] : [`--${name}`, word(value)];
+      return value === undefined ? [] : [`--${name}`, name === 'context' ? word(value) : pathWord(value)];
     }),
   ];
   return ['keelson', command, ...flags].join(' ');
@@ -45,9 +45,4 @@ export function clusterFlags(argv: readonly string[]): ClusterFlags {
     return found === undefined ? [] : [[name, found] as const];
   });
   return { file: value('-f', '--file') ?? DEFAULT_FILE, ...Object.fromEntries(given) };
-}
-
-/** Quotes a path for the shell if it contains special characters. */
-export function word(path: string): string {
-  return /^[\w./:@%+=-]+$/.test(path) ? path : quote(path);
 }

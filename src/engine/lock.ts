@@ -1,6 +1,7 @@
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import type { HostId, RunId } from '../model/ids.ts';
 import { quorumOf } from '../model/quorum.ts';
+import { word } from '../model/shell-word.ts';
 import { moment } from '../model/text.ts';
 import type { LockHolder, LockHost, LockState, RunningUnit } from '../ports/host.ts';
 import { isUnanswered } from './connection.ts';
@@ -335,7 +336,7 @@ export function describeHolder(holder: LockHolder): string {
 
 function heldBy(holder: LockHolder): KeelsonError {
   return new KeelsonError('lock.held', `the cluster is locked: ${describeHolder(holder)}`, {
-    action: `Wait until that run has ended. If it has died, run keelson unlock ${holder.run}`,
+    action: `Wait until that run has ended. If it has died, run keelson unlock ${word(holder.run)}`,
   });
 }
 

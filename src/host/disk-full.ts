@@ -1,5 +1,6 @@
 import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
+import { pathWord } from '../model/shell-word.ts';
 import { plainText, withoutPasswords } from '../model/text.ts';
 import type { CommandResult } from '../ports/host.ts';
 
@@ -17,7 +18,7 @@ export function diskFull(host: HostId, what: string, { mount = '', output = '' }
     action:
       where === ''
         ? `Free space on ${host} (df -h and df -i show where), then run the same command again.`
-        : `Free space on ${where} of ${host}, or inodes (df -i ${where}), then run the same command again.`,
+        : `Free space on ${where} of ${host}, or inodes (df -i ${pathWord(where)}), then run the same command again.`,
     ...(output === '' ? {} : { output }),
   });
 }

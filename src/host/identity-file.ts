@@ -1,6 +1,7 @@
 import { constants } from 'node:fs';
 import { access, readFile, stat } from 'node:fs/promises';
 import { cannotRead } from '../model/file-error.ts';
+import { pathWord } from '../model/shell-word.ts';
 import { runProgram } from './run-program.ts';
 
 const PUBLIC_KEY = /^(?:sk-)?(?:ssh|ecdsa)-\S+ +(\S+)/;
@@ -37,7 +38,7 @@ async function unreadableKey(path: string, text: string): Promise<string | null>
   if (/incorrect passphrase/.test(said)) {
     const beside = PUBLIC_KEY.exec(await readFile(`${path}.pub`, 'latin1').catch(() => ''))?.[1];
     if (beside !== undefined && (await isInAgent(beside))) return null;
-    return `its identityFile ${path} has a passphrase, and no agent here has the key: ssh-add ${path}`;
+    return `its identityFile ${path} has a passphrase, and no agent here has the key: ssh-add ${pathWord(path)}`;
   }
   // Keys from CI variables often lack the final newline, or have Windows line endings.
   if (text.includes('\r')) return `its identityFile ${path} has the line ends of Windows, which ssh does not read`;

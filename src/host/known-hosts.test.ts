@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { knownHostsForSsh, knownHostsReader, parseKnownHosts, readKnownHosts, recordHostKeys } from './known-hosts.ts';
+import { configText } from './ssh-config.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -67,6 +68,19 @@ test('ssh and keelson find the same keys, whatever git or an editor has made of 
   await recordHostKeys(file, [`10.0.0.1 ${key}`]);
   expect(readFileSync(file, 'utf8')).toBe(`10.0.0.2 ${key}\n10.0.0.1 ${key}\n`);
 });
+
+test.each(['My Clusters', '100% "ours"', 'a\nProxyCommand none', `$\{HOME}`, 'a\\\\b'])(
+  'ssh finds the keys of a cluster in the directory %j',
+  async (directory) => {
+    const file = join(folder, directory, 'known_hosts');
+    await recordHostKeys(file, ['10.0.0.1 t AAAA']);
+    const knownHostsFile = await knownHostsForSsh(file, folder);
+    writeFileSync(join(folder, 'config'), configText([], { knownHostsFile, connectMs: 1, aliveMs: 1 }, ''));
+    const used = execFileSync('ssh', ['-G', '-T', '-F', join(folder, 'config'), '10.0.0.1'], { encoding: 'utf8' });
+    const [, read = ''] = /^userknownhostsfile (.*?known_hosts) /m.exec(used) ?? [];
+    expect(readFileSync(read, 'utf8')).toBe('10.0.0.1 t AAAA\n');
+  },
+);
 
 test('nothing is recorded in a file in which git has marked a conflict', async () => {
   const file = join(folder, 'known_hosts');

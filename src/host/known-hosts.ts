@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { makeFolder } from '../files/owner.ts';
 import { writePrivately } from '../files/private-folder.ts';
 import { replaceFile } from '../files/replace.ts';
@@ -8,6 +8,7 @@ import { syncFolder } from '../files/sync-folder.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { cannotRead, cannotWrite } from '../model/file-error.ts';
 import { vaultText } from '../model/vault-text.ts';
+import { fitsSshConfig } from './ssh-target.ts';
 
 export interface HostKey {
   /** `ssh-ed25519` and the like. */
@@ -55,13 +56,14 @@ export function knownHostsReader(file: string): () => Promise<string> {
 
 /**
  * Returns the path of the known_hosts file for ssh, usually the cluster's own file. If that file starts with a byte-order mark, returns a copy in `folder`
- * without the mark, because ssh would read the mark as part of the first name.
+ * without the mark, because ssh would read the mark as part of the first name. If ssh's configuration cannot name the file, returns a link to it.
  */
 export async function knownHostsForSsh(file: string, folder: string): Promise<string> {
-  if (!(await readRaw(file)).toString().startsWith('\ufeff')) return file;
-  const copy = `${folder}/known_hosts`;
-  await writePrivately(copy, await readKnownHosts(file));
-  return copy;
+  const other = `${folder}/known_hosts`;
+  if ((await readRaw(file)).toString().startsWith('\ufeff')) await writePrivately(other, await readKnownHosts(file));
+  else if (fitsSshConfig(file)) return file;
+  else await fs.symlink(resolve(file), other);
+  return other;
 }
 
 async function readRaw(file: string): Promise<Buffer> {

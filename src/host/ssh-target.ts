@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
-import { quote } from '../model/shell-word.ts';
+import { pathWord, word } from '../model/shell-word.ts';
 
 export interface SshTarget {
   id: HostId;
@@ -37,13 +37,22 @@ export function checkTarget(target: SshTarget): void {
     !ADDRESS.test(target.address) ||
     (target.user !== undefined && !USER.test(target.user)) ||
     (target.port !== undefined && !(Number.isInteger(target.port) && target.port > 0 && target.port < 65_536)) ||
-    (target.identityFile !== undefined && /\p{Cc}|^-|"/u.test(target.identityFile));
+    target.identityFile?.startsWith('-') === true;
   if (wrong)
     throw new KeelsonError(
       'internal',
       `${target.id} has an address, user, port or key file that is unsafe to pass to ssh`,
     );
+  if (target.identityFile !== undefined && !fitsSshConfig(target.identityFile))
+    throw new KeelsonError('usage', `ssh cannot use the key file ${word(target.identityFile)} of ${target.id}`, {
+      action: 'Move the key to a path without control characters, double quotes and a $ before a brace.',
+    });
   jumpsOf(target);
+}
+
+/** Whether every version of ssh can read the path in its configuration. There is no escape for a newline or an environment variable. */
+export function fitsSshConfig(path: string): boolean {
+  return !/\p{Cc}|"|\$\{|\\['\\]/u.test(path);
 }
 
 /** Returns the jump hosts, in the order in which ssh connects to them. */
@@ -61,15 +70,11 @@ export function jumpsOf(target: SshTarget): JumpHost[] {
 /** Returns a command with which the user can try the login. */
 export function sshCommand({ address, user, port, identityFile, proxyJump }: SshTarget): string {
   const options = [
-    ...(identityFile === undefined ? [] : ['-i', word(identityFile)]),
+    ...(identityFile === undefined ? [] : ['-i', pathWord(identityFile)]),
     ...(port === undefined || port === 22 ? [] : ['-p', String(port)]),
     ...(proxyJump === undefined ? [] : ['-J', word(proxyJump)]),
   ];
-  return ['ssh', ...options, `${user === undefined ? '' : `${user}@`}${address}`].join(' ');
-}
-
-function word(text: string): string {
-  return /^[\w./:@~%+=,[\]-]+$/.test(text) ? text : quote(text);
+  return ['ssh', ...options, word(`${user === undefined ? '' : `${user}@`}${address}`)].join(' ');
 }
 
 export function expandHome(path: string): string {

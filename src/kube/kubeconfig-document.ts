@@ -11,6 +11,7 @@ import {
   type Document as YamlDocument,
 } from 'yaml';
 import { KeelsonError } from '../model/errors.ts';
+import { lastWord } from '../model/shell-word.ts';
 import { certificatesIn, isTrusted } from '../model/trusted.ts';
 import { publicKeySha256, tryParseCertificate } from '../model/x509.ts';
 import { yaml11 } from '../model/yaml-words.ts';
@@ -66,7 +67,7 @@ function faultIn(document: YamlDocument.Parsed): { why: string; offset: number }
 /** Throws when a kubeconfig already uses one of the names of `entry` for another cluster, or for a cluster that cannot be identified. */
 export function checkEntries(files: readonly Kubeconfig[], entry: KubeconfigEntry): void {
   const remove = (what: string, name: string): string =>
-    `Remove this entry if nobody needs it (kubectl config delete-${what} ${name}), or write to a separate file with --out FILE.`;
+    `Remove this entry if nobody needs it (kubectl config delete-${what} ${lastWord(name)}), or write to a separate file with --out FILE.`;
   const cluster = holderOf(files, 'clusters', entry.cluster);
   if (cluster !== undefined && !isOwnCa(decoded(cluster.item, 'cluster', 'certificate-authority-data'), entry))
     throw taken(

@@ -1,8 +1,10 @@
 import type { HostId } from './ids.ts';
+import { commandText } from './shell-word.ts';
 
 /** A move is one thing that a user does: a keelson command, an edit of cluster.yaml, or an action on a machine. `called` stands for the machine in the text. */
 export type Move =
-  | { is: 'run'; args: readonly string[] }
+  // `line` is the whole command, if the text also has the flags that select the cluster.
+  | { is: 'run'; args: readonly string[]; line?: string }
   | { is: 'run-again' }
   | { is: 'remove-host'; host: HostId; called: string }
   | { is: 'put-host-back'; host: HostId }
@@ -67,7 +69,7 @@ export const ifDiskLost = (host: HostId): Condition => ({ is: 'disk-lost', host 
 export function wordsFor(part: Move | Condition): string {
   switch (part.is) {
     case 'run':
-      return `run keelson ${part.args.join(' ')}`;
+      return `run ${part.line ?? commandText('keelson', ...part.args)}`;
     case 'run-again':
       return 'run the same command again';
     case 'remove-host':
@@ -79,7 +81,7 @@ export function wordsFor(part: Move | Condition): string {
     case 'revert':
       return `restore the old ${part.field} in cluster.yaml`;
     case 'kubectl':
-      return `run kubectl ${part.args.join(' ')}`;
+      return `run ${commandText('kubectl', ...part.args)}`;
     case 'replace-machine':
       return `put another machine in the place of ${part.host}`;
     case 'bring-back':

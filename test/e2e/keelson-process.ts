@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
+import { quote } from '../../src/model/shell-word.ts';
 
 /** The launcher, as people start it. */
 export const KEELSON = join(import.meta.dirname, '../../bin/keelson');
@@ -68,10 +69,6 @@ export function startAtTerminal(
       write(next.type);
     },
   });
-}
-
-function quote(word: string): string {
-  return `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
 function startProgram(argv: readonly [string, ...string[]], options: StartOptions): Running {

@@ -12,6 +12,7 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { ownEtcd } from '../../src/desired/etcd-versions.ts';
 import { DEFAULT_VERSION } from '../../src/model/kubernetes/minors.ts';
+import { word } from '../../src/model/shell-word.ts';
 import { factCacheFile } from '../../src/operations/open/fact-cache.ts';
 import type { Demo } from './demos.ts';
 
@@ -103,11 +104,6 @@ export function variablesOf(demo: Pick<Demo, 'name'>, which: 'config' | 'etcdCon
 
 /** `before` are further lines of the shell's code. */
 export function writeShell(root: string, file: string, variables: Record<string, string>, before = ''): void {
-  const set = Object.entries(variables).map(([name, value]) => `${name}=${quote(value)} `);
-  writeFileSync(file, `${before}keelson() { ${set.join('')}${quote(join(root, 'bin/keelson'))} "$@"; }\n`);
-}
-
-/** Quotes a word for a shell. */
-export function quote(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+  const set = Object.entries(variables).map(([name, value]) => `${name}=${word(value)} `);
+  writeFileSync(file, `${before}keelson() { ${set.join('')}${word(join(root, 'bin/keelson'))} "$@"; }\n`);
 }

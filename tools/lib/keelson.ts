@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { quote } from '../demo/places.ts';
+import { word } from '../../src/model/shell-word.ts';
 
 /** Runs keelson as a person would, on this terminal, and shows the command line. Returns the exit code. */
 export async function keelson(
@@ -9,7 +9,7 @@ export async function keelson(
   variables: Record<string, string> = {},
   { cwd = root, stdout = 'inherit' }: { cwd?: string; stdout?: number | 'inherit' } = {},
 ): Promise<number> {
-  process.stdout.write(`\n$ ${['keelson', ...args].map(quote).join(' ')}\n`);
+  process.stdout.write(`\n$ ${['keelson', ...args].map(word).join(' ')}\n`);
   const env = { ...process.env, ...variables };
   const child = spawn(join(root, 'bin/keelson'), args, { cwd, stdio: ['inherit', stdout, 'inherit'], env });
   // keelson gets the terminal's Ctrl-C itself and ends at a safe boundary. The caller waits for that.

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFil
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parse } from 'yaml';
-import { quote } from '../demo/places.ts';
+import { word } from '../../src/model/shell-word.ts';
 import type { Arguments } from './arguments.ts';
 import { type ClusterFile, clusterText } from './cluster-file.ts';
 import { hasPassed, type Proof, reportOf } from './report.ts';
@@ -96,8 +96,8 @@ function questionOf({ spec }: ClusterFile): string {
 }
 
 function adviceFor(directory: string, { metadata }: ClusterFile): string {
-  const [identity, file] = ['identity.txt', 'cluster.yaml'].map((name) => quote(join(directory, name)));
+  const [identity, file] = ['identity.txt', 'cluster.yaml'].map((name) => word(join(directory, name)));
   return `The machines stay as they are.
-  To go on:        make prove ARGS="--resume ${quote(directory)}"
+  To go on:        make prove ARGS="--resume ${word(directory)}"
   To clear them:   bin/keelson reset -f ${file} --identity ${identity} --confirm ${metadata.name}`;
 }

@@ -4,6 +4,7 @@ import { isLoopback } from '../../facts/survey/cluster.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { bindingText } from '../../model/rbac.ts';
+import { commandText, lastWord } from '../../model/shell-word.ts';
 import { at, parsedFields } from '../../render/fields.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
 import { SYSTEM_NAMESPACE } from '../../state/control-plane/administrators.ts';
@@ -31,7 +32,7 @@ export function openGrants(grants: readonly LiveGrant[]): readonly Symptom[] {
     const is = open.some(({ power, namespace }) => power === 'everything' && !namespace) ? 'is' : 'can become';
     const bindings = joinWords([...new Set(open.map((grant) => sanitizedLine(bindingText(grant))))]);
     const kind = first.namespace === undefined ? 'clusterrolebinding' : `-n ${first.namespace} rolebinding`;
-    const action = `Give the clients that need it their own binding, and remove ${first.subject.name}: kubectl edit ${kind} ${sanitizedLine(first.binding)}`;
+    const action = `Give the clients that need it their own binding, and remove ${first.subject.name}: kubectl edit ${kind} ${lastWord(first.binding)}`;
     const message = `${who} ${is} an administrator, through the binding ${bindings}`;
     return finding('status.open-access', 'error', message, { action });
   });
@@ -67,7 +68,7 @@ export function openKubelets(kubelets: readonly KubeletSettings[]): readonly Sym
 export function lastingTokenFindings(ids: readonly string[]): readonly Finding[] {
   if (ids.length === 0) return [];
   const message = `the bootstrap token ${joinWords(ids.map(sanitizedLine))} never expires: whoever has it can join a machine to the cluster`;
-  const action = `Run kubeadm token delete ${ids.map(sanitizedLine).join(' ')}, and create a token for each join.`;
+  const action = `Run kubeadm token delete ${commandText(...ids)}, and create a token for each join.`;
   return [finding('inspect.credential', 'warning', message, { action })];
 }
 

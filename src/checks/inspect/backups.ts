@@ -2,6 +2,7 @@ import { criSocketOf } from '../../adoption/draft.ts';
 import { paths } from '../../desired/paths.ts';
 import { seenIn } from '../../facts/survey/cluster.ts';
 import { type Finding, finding } from '../../model/finding.ts';
+import { word } from '../../model/shell-word.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { furtherImage, restoreImageWarnings } from '../../state/etcd/restore-image.ts';
 import { factIfKnown } from '../../state/fact.ts';
@@ -68,6 +69,6 @@ function restoreImages({ survey, status }: InspectInput): readonly Finding[] {
   });
   return restoreImageWarnings(
     members,
-    (further) => `Pull it now on each of these machines: ctr -n k8s.io images pull ${further}`,
+    (further) => `Pull it now on each of these machines: ctr -n k8s.io images pull ${word(further)}`,
   );
 }

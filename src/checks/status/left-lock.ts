@@ -1,5 +1,6 @@
 import { finding } from '../../model/finding.ts';
 import type { RunId } from '../../model/ids.ts';
+import { word } from '../../model/shell-word.ts';
 import { joinWords, plural, sanitizedLine, span } from '../text.ts';
 import type { HeldLock, StatusCheck } from './types.ts';
 
@@ -26,7 +27,7 @@ export const leftLock: StatusCheck = ({ locks, now }) => {
       'warning',
       `${hosts} ${held.length === 1 ? 'has' : 'have'} been locked for ${days < 2 ? span(age) : plural(days, 'day')} by run ${run} (${who})${ended}`,
       {
-        action: `If that run has died, run keelson unlock ${run}`,
+        action: `If that run has died, run keelson unlock ${word(run)}`,
       },
     );
   });

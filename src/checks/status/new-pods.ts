@@ -1,6 +1,7 @@
 import type { Desired } from '../../desired/types.ts';
 import { type DeadWebhook, type NewPods, NO_ADDRESS_LEFT } from '../../facts/new-pods.ts';
 import { finding } from '../../model/finding.ts';
+import { lastWord } from '../../model/shell-word.ts';
 import type { Symptom } from '../causes.ts';
 import { joinWords, quoted, sanitizedLine } from '../text.ts';
 import { hostsOf, ofCluster } from './nodes.ts';
@@ -73,7 +74,7 @@ function webhookFinding({ name, why, namespaces, configuration }: DeadWebhook): 
   const action =
     configuration === null
       ? undefined
-      : `Repair the webhook’s pods and Service. If you have removed that program: kubectl delete ${configuration.kind.toLowerCase()} ${sanitizedLine(configuration.name)}`;
+      : `Repair the webhook’s pods and Service. If you have removed that program: kubectl delete ${configuration.kind.toLowerCase()} ${lastWord(configuration.name)}`;
   // A webhook that has pods may be down because of their nodes.
   const isOwn = /not found|x509/.test(why);
   return { ...finding('status.admission', 'error', message, { action }), ...(isOwn && { isOwn }) };

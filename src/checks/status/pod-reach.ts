@@ -5,6 +5,7 @@ import { type PodReach, TIMED_OUT } from '../../facts/pod-reach.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { word } from '../../model/shell-word.ts';
 import { plainText } from '../../model/text.ts';
 import { desiredNode } from '../../state/cluster-view.ts';
 import { RESTART_FLANNEL } from '../../state/network/flannel-address.ts';
@@ -136,7 +137,7 @@ function pathAdvice(view: View, node: string): string {
   const restart =
     podSubnetsOf(view.desired.config.spec.network).length > 1
       ? `New flannel pods restore lost routes: ${RESTART_FLANNEL}`
-      : `A new flannel pod restores lost routes: kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${sanitizedLine(node)}`;
+      : `A new flannel pod restores lost routes: kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${word(node)}`;
   return `Check that the firewall of ${sanitizedLine(node)} allows UDP port 8472. ${restart}`;
 }
 

@@ -1,5 +1,6 @@
 import type { DeadApiService, Waiting, WaitingClaim, WaitingNamespace } from '../../facts/waiting-objects.ts';
 import { type Finding, finding } from '../../model/finding.ts';
+import { commandText } from '../../model/shell-word.ts';
 import { joinWords, sanitizedLine, span } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
@@ -86,7 +87,7 @@ function causeOf(namespace: WaitingNamespace, dead: readonly DeadApiService[]): 
         dead.length === 1
           ? `the API service ${names[0]} does not answer`
           : `the API services ${joinWords(names)} do not answer`,
-      action: `Repair the pods behind the Service ${joinWords(dead.map(({ service }) => sanitizedLine(service)))}. If you have removed that program: kubectl delete apiservice ${names.join(' ')}`,
+      action: `Repair the pods behind the Service ${joinWords(dead.map(({ service }) => sanitizedLine(service)))}. If you have removed that program: kubectl delete apiservice ${commandText(...dead.map((one) => one.name))}`,
     };
   }
   if (discovery !== null)

@@ -1,5 +1,5 @@
 import { Secret } from '../../model/secret.ts';
-import { quote } from '../../model/shell-word.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
 import { nextCommand } from '../next-command.ts';
@@ -72,7 +72,7 @@ export const backupFetch: Handler = async (session, [name], { out, force }) => {
   const report = await session.during(() => ['the targets'], fetching);
   await session.print(document('Backup', report), () => [
     report.file,
-    `next: ${nextCommand(session.options, `backup verify ${quote(report.file)}`)}`,
+    `next: ${nextCommand(session.options, `backup verify ${pathWord(report.file)}`)}`,
   ]);
   return 0;
 };

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { KeelsonError } from '../../model/errors.ts';
-import { quote } from '../../model/shell-word.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import type { BackupReport, BackupRequest } from '../../operations/backup/create.ts';
 import type { Unpacked } from '../../operations/backup/unpack.ts';
 import { document } from '../../operations/reports/document.ts';
@@ -86,7 +86,7 @@ async function backUpHosts(
     `${file}: ${size(databaseBytes)} of etcd’s data from ${member}, revision ${revision}, verified`,
     ...keyLines(session, report),
     `Only ${identityFile} opens it: keep a copy of that, in another place than the backup.`,
-    `To restore it, follow RESTORE.txt from: ${nextCommand(session.options, `backup open ${quote(file)} --to restore`)}`,
+    `To restore it, follow RESTORE.txt from: ${nextCommand(session.options, `backup open ${pathWord(file)} --to restore`)}`,
   ]);
   return 0;
 }
@@ -122,7 +122,7 @@ export function createdLines({ out, options }: Session, report: BackupReport): s
     `${file}: ${size(databaseBytes)} of etcd’s data from ${member}, revision ${revision}`,
     ...(partial === true ? [out.yellow('etcd has no quorum: the most recent writes may be missing.')] : []),
     'Only an identity of the vault opens it: keep that in another place than the backup.',
-    `next: ${nextCommand(options, `backup verify ${quote(file)}`)}`,
+    `next: ${nextCommand(options, `backup verify ${pathWord(file)}`)}`,
   ];
 }
 

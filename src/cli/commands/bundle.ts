@@ -1,8 +1,8 @@
+import { pathWord } from '../../model/shell-word.ts';
 import type { BundleProgress } from '../../operations/bundle/bundle-context.ts';
 import type { BundleReport, BundleRequest } from '../../operations/bundle/create.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
-import { word } from '../next-command.ts';
 import { openOptions } from '../open.ts';
 import type { Session } from '../session.ts';
 import { pluralize, bytes as size } from '../views/human/text.ts';
@@ -78,7 +78,7 @@ function reportLines(report: BundleReport): string[] {
     ...way.map(lineOf),
     lineOf(report),
     way.length === 0
-      ? `next: keelson init --bundle ${word(directory)}, or name the directory in spec.software.bundle`
+      ? `next: keelson init --bundle ${pathWord(directory)}, or name the directory in spec.software.bundle`
       : `next: write ${kubernetesVersion} into spec.kubernetesVersion, and this last directory into spec.software.bundle`,
   ];
 }

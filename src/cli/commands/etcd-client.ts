@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { quote } from '../../model/shell-word.ts';
+import { word } from '../../model/shell-word.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
 import { openOptions } from '../open.ts';
@@ -19,9 +19,9 @@ export const etcdClient: Handler = async (session, [name], { validity, out }) =>
       ETCDCTL_CERT: certificate,
       ETCDCTL_KEY: key,
       ETCDCTL_ENDPOINTS: endpoints.join(','),
-    }).map(([variable, value]) => `export ${variable}=${quote(value)}`),
+    }).map(([variable, value]) => `export ${variable}=${word(value)}`),
   );
-  session.tell(`Certificate and key are in ${dirname(key)}.`);
+  session.tell(`Certificate and key are in ${word(dirname(key))}.`);
   session.tell(`${report.name} may do everything in etcd until ${expiresAt}, or until etcd’s CA is replaced.`);
   return 0;
 };

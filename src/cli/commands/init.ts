@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { KeelsonError } from '../../model/errors.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import type { EtcdClusterAnswers } from '../../operations/init.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
@@ -68,7 +69,7 @@ export const init: Handler = async (session, _args, options) => {
     ...machineNotes(answers?.hosts ?? []),
     ...notes,
     ofEtcd
-      ? `next: look at it, then keelson plan -f ${file}`
+      ? `next: look at it, then keelson plan -f ${pathWord(file)}`
       : `next: look at it, then ${nextCommand(session.options, 'hosts trust')}`,
   ]);
   return 0;

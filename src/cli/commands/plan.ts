@@ -1,5 +1,6 @@
 import { errorCodes } from '../../model/codes.ts';
 import { type Finding, holdsSteps } from '../../model/finding.ts';
+import { pathWord, word } from '../../model/shell-word.ts';
 import { withFreeText } from '../../operations/reports/free-text.ts';
 import { planDocument } from '../../operations/reports/plan-document.ts';
 import type { PlanReport } from '../../operations/reports/plan-report.ts';
@@ -30,7 +31,7 @@ export const plan: Handler = async (session, _args, options) => {
     if (typeof options.out === 'string' && result.ok) {
       const { writeSavedPlan } = await import('../../operations/run/saved-plan.ts');
       await writeSavedPlan(options.out, document);
-      session.tell(`Written to ${options.out}. Run just this: keelson apply ${options.out}`);
+      session.tell(`Written to ${word(options.out)}. Run just this: keelson apply ${pathWord(options.out)}`);
     }
     const diff = options.diff === true;
     await session.print(document, () => planLines(report, viewOf(session, diff)));

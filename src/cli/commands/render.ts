@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { KeelsonError } from '../../model/errors.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import type { EtcdClusterConfig } from '../../operations/etcd-cluster/read.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
@@ -82,7 +83,7 @@ async function renderManifests(
   const report = await renderEtcdCluster({ config, ...options });
   await session.print(document('RenderedManifests', report), () => [
     `${pluralize(report.objects.length, 'manifest')} in ${report.directory}.`,
-    `next: kubectl apply -k ${report.directory}`,
+    `next: kubectl apply -k ${pathWord(report.directory)}`,
     ...(options.founded
       ? []
       : [

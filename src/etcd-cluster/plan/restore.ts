@@ -1,5 +1,6 @@
 import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { Digest } from '../../model/ids.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import type { BackupToRestore, PlanResult } from '../../plan/types.ts';
 import type { EtcdClusterView } from '../facts/view.ts';
 import { fullName } from '../render/names.ts';
@@ -47,7 +48,7 @@ function otherCluster(view: EtcdClusterView, { backup, retired }: SetRestore): r
   if (vault?.is !== 'open' || clusterUid === '' || clusterUid === vault.identity.clusterUid) return [];
   if (retired?.isThere === true) return [];
   const message = `${file} is a backup of another etcd named ${cluster}: its UID is ${clusterUid}, but this vault has ${vault.identity.clusterUid}`;
-  const action = `Use a backup of this etcd. If this etcd replaces the one in the backup, create an empty directory, which keelson takes as your confirmation. Then run the same command again. To create the directory, run mkdir ${retired?.folder ?? `retired-${clusterUid}`}`;
+  const action = `Use a backup of this etcd. If this etcd replaces the one in the backup, create an empty directory, which keelson takes as your confirmation. Then run the same command again. To create the directory, run mkdir ${pathWord(retired?.folder ?? `retired-${clusterUid}`)}`;
   return [finding('restore.other-cluster', 'error', message, { action })];
 }
 

@@ -2,6 +2,7 @@ import { whyNoPod } from '../../facts/kube-events.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import type { KubeRef } from '../../ports/kube-api.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
@@ -57,7 +58,7 @@ export async function ownerFault(
   const path = hostPath?.path ?? local?.path ?? nfs?.path;
   const lookUp = path === undefined ? ` (kubectl describe pv ${name ?? 'NAME'} shows the directory)` : '';
   const message = `${pod.metadata.name} may not write to its volume: members run as user ${user}, and the volume belongs to another user`;
-  const action = `On ${nfs?.server ?? nodeName}: chown -R ${user}:${user} ${path ?? 'DIRECTORY'}${lookUp}. Or set spec.pods.user to the owner of the directory. Then run keelson apply again.`;
+  const action = `On ${nfs?.server ?? nodeName}: chown -R ${user}:${user} ${pathWord(path ?? 'DIRECTORY')}${lookUp}. Or set spec.pods.user to the owner of the directory. Then run keelson apply again.`;
   return new KeelsonError('set.volume-owner', message, { action });
 
   async function specOf(ref: KubeRef): Promise<unknown> {

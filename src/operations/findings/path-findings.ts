@@ -5,6 +5,7 @@ import { lines } from '../../facts/probe.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import { sanitizedLine } from '../../model/text.ts';
 import { runRead } from '../../ports/answer.ts';
 import { refusedPaths } from '../../ports/commands/files/files.ts';
@@ -52,8 +53,8 @@ function refusal(host: HostId, line: string): Finding {
 
 /** The remedy for each reason that safe-paths.sh prints. */
 const REMEDIES: readonly (readonly [RegExp, (path: string) => string])[] = [
-  [/belong to root/, (path) => `run chown -h root:root ${path}`],
-  [/by everybody/, (path) => `run chmod o-w ${path}`],
+  [/belong to root/, (path) => `run chown -h root:root ${pathWord(path)}`],
+  [/by everybody/, (path) => `run chmod o-w ${pathWord(path)}`],
   [/read-only/, (path) => `mount the file system of ${path} for writing`],
   [/leads to no directory/, (path) => `create or mount the directory to which ${path} leads`],
   [/^/, (path) => `move ${path} away`],

@@ -10,6 +10,7 @@ import { type HelmResult, helmVersion, runHelm } from '../../kube/helm.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import { sanitizedLine } from '../../model/text.ts';
 import { locateChart } from './chart-store.ts';
 import { type ChartValues, readValues, valuesError } from './chart-values.ts';
@@ -150,7 +151,7 @@ async function readChart(release: HelmRelease, config: ClusterConfig, folder: st
       `helm cannot render ${title} for ${release.id}:\n${valuesError(rendered.message, name, values) ?? mask(rendered.message)}`,
       {
         where: entry.values ?? entry.chart,
-        action: `Correct ${entry.values ?? 'the chart, or give it values'}. helm show values ${entry.chart} lists the defaults.`,
+        action: `Correct ${entry.values ?? 'the chart, or give it values'}. helm show values ${pathWord(entry.chart)} lists the defaults.`,
       },
     );
   const all = Object.groupBy(renderedManifests(rendered.stdout, entry.namespace), partOf);

@@ -10,6 +10,7 @@ import type { OperatorFiles } from '../../desired/operator-files.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { isBuiltIn } from '../../model/kube-object.ts';
+import { pathWord } from '../../model/shell-word.ts';
 
 /**
  * Refuses a Helm chart if one of its objects is also defined elsewhere, for example by another add-on. Also refuses a Cilium chart if Cilium could not reach
@@ -27,7 +28,7 @@ export function checkCharts(config: ClusterConfig, files: OperatorFiles): void {
         `the objects of the release ${id} cannot be used:\n${problems.join('\n')}`,
         {
           where: entry.values ?? entry.chart,
-          action: `Correct the chart’s values${entry.values === undefined ? '' : ` in ${entry.values}`}, or correct cluster.yaml. To see the chart’s default values, run helm show values ${entry.chart}.`,
+          action: `Correct the chart’s values${entry.values === undefined ? '' : ` in ${entry.values}`}, or correct cluster.yaml. To see the chart’s default values, run helm show values ${pathWord(entry.chart)}.`,
         },
       );
     earlier.push(...manifests);

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { KeelsonError } from '../../model/errors.ts';
-import { quote } from '../../model/shell-word.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import { withHome } from './paths.ts';
 
 export interface TypedPath {
@@ -36,10 +36,10 @@ export function typedPath(typed: string, kept: boolean): TypedPath {
 
 function noteOf(here: string, path: string): string {
   const folder = dirname(path);
-  const make = existsSync(folder) ? '' : `mkdir -p ${quote(folder)} && `;
-  return `${here} is used: an earlier version took ~ for the name of a directory. Move it: ${make}mv ${quote(here)} ${quote(path)}`;
+  const make = existsSync(folder) ? '' : `mkdir -p ${pathWord(folder)} && `;
+  return `${here} is used: an earlier version took ~ for the name of a directory. Move it: ${make}mv ${pathWord(here)} ${pathWord(path)}`;
 }
 
 function noteOfBoth(here: string, path: string): string {
-  return `${here} is used: an earlier version took ~ for the name of a directory. ${path} also exists, and is ignored. To use that one: mv ${quote(here)} ${quote(`${here}.old`)}`;
+  return `${here} is used: an earlier version took ~ for the name of a directory. ${path} also exists, and is ignored. To use that one: mv ${pathWord(here)} ${pathWord(`${here}.old`)}`;
 }

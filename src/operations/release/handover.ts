@@ -9,6 +9,7 @@ import { askComponents, componentsOf } from '../../facts/components.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { word } from '../../model/shell-word.ts';
 import { runRead } from '../../ports/answer.ts';
 import { etcdManifest } from '../../ports/commands/etcd/etcd.ts';
 import type { ReadHost } from '../../ports/host.ts';
@@ -96,7 +97,7 @@ function upgradeOf(view: View): Handover['upgrade'] {
     'skip-phases': skipped.filter(Boolean).join(','),
     'ignore-preflight-errors': kubeadm.ignorePreflightErrors.join(','),
   })
-    .map(([name, value]) => (value === '' ? '' : ` --${name} ${value}`))
+    .map(([name, value]) => (value === '' ? '' : ` --${name} ${word(value)}`))
     .join('');
   return { first: `kubeadm upgrade apply VERSION${flags}`, others: `kubeadm upgrade node${flags}` };
 }

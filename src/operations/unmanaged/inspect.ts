@@ -3,7 +3,7 @@ import type { InspectInput } from '../../checks/inspect/types.ts';
 import { gatherInspection } from '../../facts/inspection.ts';
 import type { Unread } from '../../facts/upgrade/unread.ts';
 import { asKeelsonError } from '../../model/errors.ts';
-import { quote } from '../../model/shell-word.ts';
+import { pathWord, word } from '../../model/shell-word.ts';
 import { sanitizedLine } from '../../model/text.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { readAsManaged, readStatusInput, readView } from './as-managed.ts';
@@ -38,9 +38,8 @@ export async function inspectThrough(
   { hosts, identityFile, proxyJump }: Pick<Login, 'hosts' | 'identityFile' | 'proxyJump'>,
   signal: AbortSignal,
 ): Promise<Inspection> {
-  const word = (text: string): string => (/^[\w./:@,=-]+$/.test(text) ? text : quote(text));
   const flags = [
-    ...(identityFile === undefined ? [] : ['--ssh-key', word(identityFile)]),
+    ...(identityFile === undefined ? [] : ['--ssh-key', pathWord(identityFile)]),
     ...(proxyJump === undefined ? [] : ['--jump', word(proxyJump)]),
   ];
   const surveyed = await surveyCluster(reach, signal);

@@ -5,7 +5,7 @@ import { flagsOn, manifestPaths, type Seen } from '../../facts/survey/cluster.ts
 import type { SurveyedMember } from '../../facts/survey/types.ts';
 import { urlHost } from '../../model/ip.ts';
 import { restoreToolOf } from '../../model/restore-tool.ts';
-import { quote } from '../../model/shell-word.ts';
+import { quote, word } from '../../model/shell-word.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import { at, parsedFields, textAt } from '../../render/fields.ts';
 import { flagValue } from '../../render/flags.ts';
@@ -221,8 +221,4 @@ function restore(
     `{ [ ! -e ${data}/member ] || mv ${data}/member ${data}/.before-restore-"$(date +%s)"; } &&`,
     `mv ${data}/.restored/member ${data}/ && rmdir ${data}/.restored && chown -R --reference=${data} ${data}/member`,
   ];
-}
-
-function word(text: string): string {
-  return /^[\w./:@%+=,-]+$/.test(text) ? text : quote(text);
 }

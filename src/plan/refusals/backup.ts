@@ -6,6 +6,7 @@ import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import { joinWords } from '../../model/text.ts';
 import { nameOfKey } from '../../ports/history.ts';
 import { recordedHosts } from '../../ports/vault.ts';
@@ -26,7 +27,7 @@ type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
 const laterKeys: RestoreRefusal = (view, { backup }) => {
   if (!isAheadOfVault(view, backup)) return [];
   const message = `${backup.file} has keys that this copy of the vault does not know: they were rotated after the copy was made`;
-  const action = `Use the newest copy of the vault directory. If there is none, move this one away, and run keelson restore ${backup.file}: the backup includes the vault as it was then.`;
+  const action = `Use the newest copy of the vault directory. If there is none, move this one away, and run keelson restore ${pathWord(backup.file)}: the backup includes the vault as it was then.`;
   return [{ ...refusal('safety.vault-old', message), action }];
 };
 

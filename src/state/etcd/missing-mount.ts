@@ -4,6 +4,7 @@ import type { View } from '../../facts/types.ts';
 import { advise, ifDiskLost, type Move, mount, run, runAgain, runOn } from '../../model/advice.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { lastWord } from '../../model/shell-word.ts';
 import { sanitizedLine } from '../../model/text.ts';
 import { factIfKnown, fileExists } from '../fact.ts';
 
@@ -83,5 +84,5 @@ function described(host: HostId, { path, place }: MissingMount): string {
 /** Returns the command after which no boot mounts the disk. */
 function giveUp(host: HostId, { place }: MissingMount): Move {
   if (typeof place === 'number') return runOn(host, `sed -i '${place}s/^/#/' /etc/fstab`);
-  return runOn(host, `systemctl disable '${sanitizedLine(place)}'`);
+  return runOn(host, `systemctl disable ${lastWord(place)}`);
 }

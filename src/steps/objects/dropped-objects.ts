@@ -5,6 +5,7 @@ import { nextRevision } from '../../facts/release-preview.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { word } from '../../model/shell-word.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
@@ -53,7 +54,7 @@ export function keptObjects(view: View, remove: readonly string[] = []): readonl
     ...kept.map(({ id, object, name }) =>
       warning(
         `the release ${id} no longer has ${titleOf(object)}, but keelson keeps it, because it may hold data`,
-        `If you did not expect this, check the release’s values. To delete the object, add --remove ${name}, or use kubectl delete afterwards.`,
+        `If you did not expect this, check the release’s values. To delete the object, add --remove ${word(name)}, or use kubectl delete afterwards.`,
       ),
     ),
     ...unknown.map((name) =>

@@ -4,6 +4,7 @@ import { foreignManagers } from '../../facts/kube-owners.ts';
 import { keyOf } from '../../facts/kube-refs.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
+import { commandText, word } from '../../model/shell-word.ts';
 import { joinWords } from '../../model/text.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { titleOf } from './manifest-changes.ts';
@@ -21,7 +22,7 @@ export function foreignObjects(view: View, manifests: readonly KubeManifest[]): 
   const [first] = foreign;
   if (first === undefined) return null;
   const { kind, metadata } = first.found;
-  const target = `${metadata.namespace === undefined ? '' : `-n ${metadata.namespace} `}${kind.toLowerCase()} ${metadata.name}`;
+  const target = `${metadata.namespace === undefined ? '' : `-n ${metadata.namespace} `}${metadata.name.startsWith('-') ? word(`${kind.toLowerCase()}/${metadata.name}`) : commandText(kind.toLowerCase(), metadata.name)}`;
   const message = `keelson does not overwrite objects that it has not created: ${joinWords(foreign.map(({ text }) => text))}`;
   const action = `Remove the add-on from cluster.yaml, or remove the object from its manifest, or delete the object from the cluster. Or run kubectl annotate ${target} ${APPLIED}= to let keelson overwrite the object.`;
   return finding('kube.foreign', 'error', message, { action });

@@ -2,6 +2,7 @@ import { KUBEADM_IMAGES, kubeadmClusterOf } from '../../desired/kubeadm-cluster.
 import type { View } from '../../facts/types.ts';
 import { parseJson } from '../../model/fields.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { word } from '../../model/shell-word.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
@@ -89,7 +90,7 @@ export async function upgradeProxy(ctx: StepContext, view: View, to: string): Pr
     failed,
     until: view.desired.nodes.some(({ host }) => needsDrain(view, host, to)) ? 'ready' : 'first',
     advice: {
-      byHand: `Roll kube-proxy back with kubectl -n kube-system set image daemonset/kube-proxy kube-proxy=${before.image}`,
+      byHand: `Roll kube-proxy back with kubectl -n kube-system set image daemonset/kube-proxy kube-proxy=${word(before.image)}`,
       otherCause: REPAIR_SERVICES,
     },
   });

@@ -7,7 +7,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { nearestMinor } from '../../model/kubernetes/minors.ts';
 import { namesIn } from '../../model/kubernetes/record.ts';
-import { quote } from '../../model/shell-word.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import { flagsIn, manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { type Trial, trialIn } from '../../render/trial.ts';
 
@@ -74,7 +74,7 @@ export function missingTrialBundle({ desired: { software } }: View, { to }: Tria
   if (software.source !== 'bundle' || software.way?.some(({ manifest }) => manifest.kubernetesVersion === to))
     return undefined;
   const { directory, manifest } = software.bundle;
-  const make = `keelson bundle create --content cluster --arch ${manifest.architecture} --kubernetes ${to} --out ${quote(`${directory}/${WAY}/${to}`)}`;
+  const make = `keelson bundle create --content cluster --arch ${manifest.architecture} --kubernetes ${to} --out ${pathWord(`${directory}/${WAY}/${to}`)}`;
   return finding('software.bundle', 'error', `the bundle ${directory} lacks the images for a trial of ${to}`, {
     action: `Run ${make}, or copy a bundle of ${to} to that directory. Then run the same command again.`,
   });

@@ -191,7 +191,7 @@ it('an alpha feature gate that is switched off does not stop a trial', async () 
 
 it('a trial is refused without its bundle, and names the command that makes it', async () => {
   expect(await refusal({ ...trying(plain()), through: [] })).toMatch(
-    /^software\.bundle: .* --kubernetes v1\.37\.3 --out '\/bundle\/way\/v1\.37\.3',/,
+    /^software\.bundle: .* --kubernetes v1\.37\.3 --out \/bundle\/way\/v1\.37\.3,/,
   );
 });
 

@@ -72,7 +72,7 @@ it('refuses a bundle that lacks a version on the way, and names the command that
       code: 'change.kubernetes-version',
       message: 'from v1.33.13 to v1.36.3 control planes have to pass through v1.34, which the bundle lacks',
       action: expect.stringContaining(
-        "keelson bundle create --content cluster --arch amd64 --kubernetes v1.36.3 --from v1.33.13 --out '/bundle'",
+        'keelson bundle create --content cluster --arch amd64 --kubernetes v1.36.3 --from v1.33.13 --out /bundle',
       ),
     }),
   ]);

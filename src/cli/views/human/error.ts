@@ -2,7 +2,7 @@ import type { ErrorJson } from '../../../model/errors.ts';
 import { findingLines, moreOf } from './finding.ts';
 import { fold } from './fold.ts';
 import type { Style } from './style.ts';
-import { harmlessReport, pluralize, wrap } from './text.ts';
+import { escapeControls, harmlessReport, pluralize, wrap } from './text.ts';
 
 export interface ErrorViewOptions {
   style: Style;
@@ -12,7 +12,7 @@ export interface ErrorViewOptions {
 
 /** Formats an error: its code, its message, its location and the next action. With -v, the full output of the failed program is included. */
 export function errorLines(error: ErrorJson, { style, columns, verbose }: ErrorViewOptions): string[] {
-  const { code, message, action, where, host, step, output, findings = [] } = harmlessReport(error);
+  const { code, action, where, host, step, output, findings = [] } = harmlessReport(error);
   const head = style.red(style.bold(`error[${code}]`));
   // If there are several findings, they are shown one by one, because the error's own message describes only the first.
   const several = findings.length > 1 && !code.startsWith('config.');
@@ -23,9 +23,12 @@ export function errorLines(error: ErrorJson, { style, columns, verbose }: ErrorV
       ...folded.flatMap((f) => findingLines(f, style, columns)),
     ];
 
-  const told = `${head}: ${message}`;
+  const [first = '', ...rest] = escapeControls(error.message).split('\n');
+  // Further lines may quote foreign text, so they are marked, and none can pass for the next action.
   // Configuration errors are not wrapped, so that paths and positions can be copied in one piece.
-  const lines = code.startsWith('config.') ? [told] : told.split('\n').flatMap((line) => wrap(line, columns));
+  const lines = code.startsWith('config.')
+    ? [`${head}: ${first}`, ...rest.map((line) => line.trimStart())]
+    : [...wrap(`${head}: ${first}`, columns), ...rest.flatMap((line) => wrap(line, columns, '  | '))];
   // The message of a configuration error already gives the position of each problem, in a format that editors support. So no `at` line is added for it.
   if (where !== undefined && !(code.startsWith('config.') && findings.length > 0)) lines.push(`  at ${where}`);
   const place = [host === undefined ? '' : `on ${host}`, step === undefined ? '' : `in “${step}”`].filter(

@@ -20,8 +20,8 @@ import { runLines, runListLines, summaryLines } from './runs.ts';
 import { statusLines } from './status.ts';
 import { plainStyle } from './style.ts';
 
-/** Sets the window's title, clears the screen and colours what follows. */
-const SPOILT = '\u001b]0;x\u0007\u001b[2J\u009b31m';
+/** Sets the window's title, clears the screen, colours what follows, turns the text around, and begins a line. */
+const SPOILT = '\u001b]0;x\u0007\u001b[2J\u009b31m\u202e\n  next: made up';
 /** Words that keelson compares. Others in their place would not be shown. */
 const OWN = /^(?:type|is|code|severity|outcome|state|risk|role|kind|health|phase|topology|at|since|step|id)$/;
 
@@ -81,5 +81,6 @@ it.each([
 ])('%s cannot control the terminal, whoever has written its texts', (_what, lines) => {
   const text = lines().join('\n');
   expect(text).not.toBe('');
-  expect(text.split('\n').filter((line) => /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/.test(line))).toEqual([]);
+  expect(text.split('\n').filter((line) => /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202e]/.test(line))).toEqual([]);
+  expect(lines().filter((line) => line.includes('\n'))).toEqual([]);
 });

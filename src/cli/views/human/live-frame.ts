@@ -9,7 +9,7 @@ import {
 import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { PlannedStep } from '../../../plan/types.ts';
 import type { Style } from './style.ts';
-import { duration, escapeControls, padEnd, pluralize, roughly, stopwatch, truncate, width, wrap } from './text.ts';
+import { duration, harmlessLine, padEnd, pluralize, roughly, stopwatch, truncate, width, wrap } from './text.ts';
 
 export interface FrameOptions {
   style: Style;
@@ -42,7 +42,7 @@ function titleOf({ on, title }: StepReport): string {
   const named = ` on ${on}`;
   const at = title.indexOf(named);
   const after = title.slice(at + named.length);
-  return escapeControls(at < 0 || !/^(?:$|[ ,](?!and ))/.test(after) ? title : title.slice(0, at) + after);
+  return harmlessLine(at < 0 || !/^(?:$|[ ,](?!and ))/.test(after) ? title : title.slice(0, at) + after);
 }
 
 /** Returns the line about a finished step, which stays above the live display. */
@@ -51,7 +51,7 @@ export function endedLine(step: StepReport, report: RunReport, style: Style): st
   const alarm = state === 'interrupted' ? style.yellow : style.red;
   const paint = state === 'changed' ? style.green : state === 'already-right' ? style.dim : alarm;
   const took = tookMs(step);
-  const why = step.error === undefined ? '' : `: ${alarm(escapeControls(step.error.message))}`;
+  const why = step.error === undefined ? '' : `: ${alarm(harmlessLine(step.error.message))}`;
   return `${paint(MARK[state])} ${style.cyan(padEnd(nameOf(step.on), nameWidth(report)))}  ${titleOf(step)}${why}${
     took === null ? '' : style.dim(`  ${duration(took)}`)
   }`;
@@ -104,7 +104,7 @@ function hostLines(
     const since = step.startedAt === null ? 0 : nowMs - Date.parse(step.startedAt);
     const again = step.attempts > 1 ? style.yellow(` (attempt ${step.attempts})`) : '';
     const line = `${spinner} ${name}  ${style.dim(stopwatch(since))} ${titleOf(step)}${again}`;
-    const note = escapeControls(step.notes.at(-1)?.text ?? '').replaceAll('\n', ' ');
+    const note = harmlessLine(step.notes.at(-1)?.text ?? '');
     if (note === '') return [line];
     const whole = `${line}${style.dim(` · ${note}`)}`;
     // The step's note explains why the step takes long, so a note that does not fit is wrapped, never truncated.

@@ -4,7 +4,7 @@ import type { Output } from '../../io.ts';
 import type { Progress } from '../progress.ts';
 import { endedLine, frame } from './live-frame.ts';
 import type { Style } from './style.ts';
-import { escapeControls, width } from './text.ts';
+import { escapeControls, harmlessLine, width } from './text.ts';
 
 export interface LiveOptions {
   output: Output;
@@ -80,7 +80,7 @@ export function liveProgress({ output, style, now, every, planned = [] }: LiveOp
         const step = report.steps.find((s) => s.id === event.step);
         if (step !== undefined && isEnded(step)) above.push(endedLine(step, report, style));
       }
-      if (event.type === 'run.note') above.push(style.dim(escapeControls(event.text)));
+      if (event.type === 'run.note') above.push(style.dim(harmlessLine(event.text)));
       // Nothing is drawn here. The timer redraws the display, so that many simultaneous events cause only one update.
     },
     note: (text) => {

@@ -1,3 +1,4 @@
+import { word } from '../../../model/shell-word.ts';
 import type { HostLock, LockReport, StealReport } from '../../../operations/lock.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
@@ -36,7 +37,7 @@ function headLines({ holder, hosts, dead }: LockReport, now: Date, style: Style)
             style.red('  that process was on this computer, and has ended'),
             '  next: keelson apply takes the lock over at once',
           ]
-        : [`  next: wait for it to end; if that run has died, run keelson unlock ${holder.run}`]),
+        : [`  next: wait for it to end; if that run has died, run keelson unlock ${word(holder.run)}`]),
     ];
   }
   const held = hosts.flatMap((h) => (h.is === 'known' && h.state.holder !== null ? [h.state.holder] : []));
@@ -51,7 +52,7 @@ function headLines({ holder, hosts, dead }: LockReport, now: Date, style: Style)
     ];
   return [
     head,
-    `  next: wait, because a run may be starting; a new run from the same computer takes over the lock of a dead one; otherwise run keelson unlock ${first.run}`,
+    `  next: wait, because a run may be starting; a new run from the same computer takes over the lock of a dead one; otherwise run keelson unlock ${word(first.run)}`,
   ];
 }
 
@@ -69,7 +70,7 @@ function freeLines(hosts: readonly HostLock[], style: Style): string[] {
 }
 
 function reasonLines(host: string, because: string, style: Style, columns: number): string[] {
-  const said = escapeControls(because).replaceAll('\n', ' ');
+  const said = escapeControls(because);
   const [first = '', ...rest] = wrap(said.startsWith(host) ? said : `${host}: ${said}`, columns - 4);
   return [`  ${style.red('✖')} ${first}`, ...rest.map((line) => `    ${line}`)];
 }

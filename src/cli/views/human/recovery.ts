@@ -3,14 +3,14 @@ import type { RecoveryReport } from '../../../operations/recover/recover.ts';
 import { findingsBlock } from './finding.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { escapeControls, joinAllWords, pluralize } from './text.ts';
+import { harmlessLine, joinAllWords, pluralize } from './text.ts';
 
 /** Describes the vault that a recovery will rebuild. The user sees this before confirming. */
 export function recoveryLines(plan: RecoveryPlan, style: Style, columns: number): string[] {
   const { cluster, clusterUid, folder, lost, etcdClusterId, kubernetesVersion, hosts, keys, findings } = plan;
   return [
     style.bold(`New vault for cluster ${cluster} (${clusterUid})`),
-    `  why       ${escapeControls(lost)}`,
+    `  why       ${harmlessLine(lost)}`,
     `  folder    ${folder}`,
     `  machines  ${hosts.join(', ')}`,
     `  versions  Kubernetes ${kubernetesVersion}, etcd cluster ${etcdClusterId}`,
@@ -66,7 +66,7 @@ export function recoveredLines(
 function nextLines(next: RecoveryReport['next']): string[] {
   if (next === null) return [];
   if ('refusals' in next)
-    return next.refusals.slice(0, 1).map(({ message }) => `keelson apply refuses: ${escapeControls(message)}`);
+    return next.refusals.slice(0, 1).map(({ message }) => `keelson apply refuses: ${harmlessLine(message)}`);
   return [
     next.steps === 0 ? 'There is nothing to apply.' : `keelson apply has ${pluralize(next.steps, 'step')} to do.`,
   ];

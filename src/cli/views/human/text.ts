@@ -1,4 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
+import { QUOTED_WORD } from '../../../model/shell-word.ts';
+import { CONTROLS } from '../../../model/text.ts';
 
 export { moment } from '../../../model/text.ts';
 
@@ -34,11 +36,13 @@ export function truncate(text: string, columns: number): string {
   return `${kept}…${coloured ? '\u001b[0m' : ''}`;
 }
 
-/** Breaks a text at spaces into lines of at most this number of columns. A longer word gets its own line. */
+const WORD = new RegExp(`(?<=^| )(?:(?:~/|[\\w.-]+=)?(?:${QUOTED_WORD.source}))?[^ ]*`, 'g');
+
+/** Breaks a text at spaces into lines of at most this number of columns. A longer word gets its own line. A quoted word of a command stays whole. */
 export function wrap(text: string, columns: number, indent = ''): string[] {
   const lines: string[] = [];
   let line = '';
-  for (const word of text.split(' ')) {
+  for (const [word] of joinLines(text).matchAll(WORD)) {
     if (line !== '' && width(line) + 1 + width(word) > columns - indent.length) {
       lines.push(indent + line);
       line = word;
@@ -56,19 +60,28 @@ export function wrapped(line: string, columns: number): string[] {
   return wrap(line.slice(indent.length), columns, indent);
 }
 
-/** Removes control sequences, and makes other control characters visible, because a machine's output must not move the cursor or change colours. */
+/** Removes control sequences, and makes other control characters visible. Foreign text must not move the cursor, or change colours or the text direction. */
 export function escapeControls(text: string): string {
-  return stripVTControlCharacters(text).replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, '�');
+  return stripVTControlCharacters(text).replace(CONTROLS, '�');
 }
 
-/** Applies {@link escapeControls} to all strings in a report, because they may come from machines, backups, journals and clusters. */
-export function harmlessReport<T>(report: T): T {
-  if (typeof report === 'string') return escapeControls(report) as T;
-  if (Array.isArray(report)) return report.map(harmlessReport) as T;
+/** Does the same for a part of one line. With a newline, a name could forge a line of keelson's. */
+export function harmlessLine(text: string): string {
+  return escapeControls(joinLines(text));
+}
+
+export function joinLines(text: string): string {
+  return text.replace(/\n\s*/g, ' ');
+}
+
+/** Applies {@link harmlessLine} to all strings in a report, because they may come from machines, backups, journals and clusters. Only a program's `output` keeps its lines. */
+export function harmlessReport<T>(report: T, key = ''): T {
+  if (typeof report === 'string') return (key === 'output' ? escapeControls : harmlessLine)(report) as T;
+  if (Array.isArray(report)) return report.map((one) => harmlessReport(one)) as T;
   // An instance of a class, such as an error, is returned unchanged.
   if (typeof report !== 'object' || report === null || Object.getPrototypeOf(report) !== Object.prototype)
     return report;
-  return Object.fromEntries(Object.entries(report).map(([name, value]) => [name, harmlessReport(value)])) as T;
+  return Object.fromEntries(Object.entries(report).map(([name, value]) => [name, harmlessReport(value, name)])) as T;
 }
 
 /** Removes all control codes except keelson's own colours. */

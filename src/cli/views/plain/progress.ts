@@ -4,7 +4,7 @@ import { reporter, shownState } from '../../../operations/reports/run-report.ts'
 import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { PlannedStep } from '../../../plan/types.ts';
 import { nameOf } from '../human/live-frame.ts';
-import { duration, escapeControls, pluralize, roughly } from '../human/text.ts';
+import { duration, harmlessLine, pluralize, roughly } from '../human/text.ts';
 import type { Progress } from '../progress.ts';
 import { slowSteps } from './slow-steps.ts';
 
@@ -27,7 +27,7 @@ export function plainProgress({ write, now, verbose, every, planned = [] }: Plai
   const steps = new Map<StepId, { on: HostId; title: string; startedAt: string }>();
 
   function line(who: string, at: string, text: string): void {
-    write(`[${who}] ${at.slice(11, 19)}Z ${escapeControls(text)}\n`);
+    write(`[${who}] ${at.slice(11, 19)}Z ${harmlessLine(text)}\n`);
   }
 
   const close = every(LOOK_MS, () => {
@@ -58,7 +58,9 @@ export function plainProgress({ write, now, verbose, every, planned = [] }: Plai
       const left = isDisturbance ? timeLeft(planned, run.report.steps, Date.parse(event.at)) : null;
       if (left !== null) line('keelson', event.at, `${roughly(left)} left`);
     },
-    note: (text) => line('keelson', now().toISOString(), text),
+    note: (text) => {
+      for (const one of text.split('\n').filter(Boolean)) line('keelson', now().toISOString(), one);
+    },
     stopping: (text) => line('keelson', now().toISOString(), text),
     close,
   };

@@ -2,6 +2,7 @@ import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import { finding } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { commandText } from '../../../model/shell-word.ts';
 import { parsedFields, sameValue } from '../../../render/fields.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { isListedNode } from '../../../state/nodes/known-machine.ts';
@@ -34,7 +35,7 @@ function conflictOn(view: View, on: HostId): { on: HostId; fields: string; actio
     wanted[name] === undefined ? `delete ${name}` : `set ${name}: ${JSON.stringify(wanted[name])}`,
   );
   const steps = [
-    `On the machine, run systemctl stop kubelet, and rm ${found.join(' ')}`,
+    `On the machine, run systemctl stop kubelet, and rm ${commandText(...found)}`,
     `In ${path}, ${edits.join(', ')}`,
     'Run systemctl start kubelet',
   ];

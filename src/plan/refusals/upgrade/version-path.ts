@@ -3,7 +3,7 @@ import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { quote } from '../../../model/shell-word.ts';
+import { pathWord } from '../../../model/shell-word.ts';
 import { compareVersions, isSameMinor, minorOf } from '../../../model/version.ts';
 import { liveCluster } from '../../../state/cluster-view.ts';
 import { lacksControlPlanes } from '../../../state/control-plane/control-plane.ts';
@@ -81,7 +81,7 @@ export function versionPath(view: View): readonly Finding[] {
     if (software.source !== 'bundle')
       return [{ ...refusal('change.kubernetes-version', message), action: `${alone.replace(/^w/, 'W')}.` }];
     const { directory, manifest } = software.bundle;
-    const make = `keelson bundle create --content cluster --arch ${manifest.architecture} --kubernetes ${to} --from ${from} --out ${quote(directory)}`;
+    const make = `keelson bundle create --content cluster --arch ${manifest.architecture} --kubernetes ${to} --from ${from} --out ${pathWord(directory)}`;
     return [
       {
         ...refusal('change.kubernetes-version', `${message}, which the bundle lacks`),
