@@ -326,9 +326,9 @@ describe('init', () => {
     '--bundle',
     'b',
   ];
-  it('says what flannel lacks, and writes Cilium’s values beside the file', async () => {
+  it('says that flannel is hard to replace, and writes Cilium’s values beside the file', async () => {
     const own = mkdtempSync(join(folder, 'network-'));
-    expect((await run(['init', '-f', join(own, 'flannel.yaml'), ...cluster])).out).toContain('ignores NetworkPolicies');
+    expect((await run(['init', '-f', join(own, 'flannel.yaml'), ...cluster])).out).toContain('means an outage');
     for (const form of [[], ['--full', '--force']]) {
       expect(
         await run(['init', '-f', join(own, 'cluster.yaml'), ...cluster, '--pod-network', 'cilium', ...form]),

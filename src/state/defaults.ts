@@ -1,16 +1,11 @@
-import { asWritten, FIRST_EDITION, NEWEST_EDITION, withDefaults } from '../config/defaults.ts';
+import { asWritten, FIRST_EDITION, withDefaults } from '../config/defaults.ts';
 import type { DefaultName } from '../config/fields/disable.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import { paths } from '../desired/paths.ts';
 import type { View } from '../facts/types.ts';
-import { isBootstrapped, type VaultState } from '../ports/vault.ts';
+import { isBootstrapped } from '../ports/vault.ts';
 import { guardsOf } from './adoption/holds.ts';
 import { factIfKnown, textOn } from './fact.ts';
-
-/** Returns the edition of the defaults with which a cluster began. Without a vault that opens, the cluster is taken for a new one until its machines are read. */
-export function editionOf(vault: VaultState | null): number {
-  return vault?.is === 'open' ? (vault.identity.defaults ?? FIRST_EDITION) : NEWEST_EDITION;
-}
 
 /**
  * Returns the configuration with the defaults that suit the running cluster; null if the view has them already. They differ if the vault is lost, and the

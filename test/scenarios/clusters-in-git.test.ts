@@ -11,11 +11,11 @@ import type { SimProcess } from '../../src/testing/sim/process.ts';
 import { runningCluster } from './sim/founded.ts';
 import { meanwhile } from './sim/restore.ts';
 import { contextOf } from './sim/target.ts';
-import { configOf, shapeOf, subjectOf } from './sim/world.ts';
+import { configOf, type Shape, shapeOf, subjectOf } from './sim/world.ts';
 
 // The example's script runs here with the real sh and git. Its `keelson` passes each call to the real commands in this process, which work on simulated clusters.
 
-const shape = shapeOf('stacked-1+1', 'preinstalled');
+const shape: Shape = { ...shapeOf('stacked-1+1', 'preinstalled'), changed: ['no timers'] };
 let current: SimProcess;
 
 vi.mock('../../src/operations/open/ports.ts', async (original) => ({
@@ -102,7 +102,12 @@ const { spec, ...head } = configOf(shape);
 
 /** Commits and pushes a cluster whose machines are in a file of Terraform. */
 function merge(name: string, hosts: readonly object[]): void {
-  const own = { ...spec, software: { source: 'preinstalled' }, hosts: { file: './hosts.json' } };
+  const own = {
+    ...spec,
+    disable: ['renewal', 'backups'],
+    software: { source: 'preinstalled' },
+    hosts: { file: './hosts.json' },
+  };
   write(join(repository, 'clusters', name, 'cluster.yaml'), JSON.stringify({ ...head, spec: own }));
   write(
     join(repository, 'clusters', name, 'hosts.json'),

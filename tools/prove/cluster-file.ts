@@ -15,7 +15,7 @@ export interface ClusterFile {
   readonly metadata: { readonly name: string };
   readonly spec: {
     readonly ssh: Login;
-    readonly software: { readonly source: string };
+    readonly software?: { readonly source?: string };
     readonly controlPlane?: { readonly loadBalancer?: { readonly kind: string } };
     readonly network?: {
       readonly cni?: { readonly kind?: string; readonly chart?: string; readonly version?: string };

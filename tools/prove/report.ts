@@ -42,7 +42,7 @@ export function reportOf(proof: Proof, file: ClusterFile, origin: string): strin
     `## The proof has ${missing.length === 0 ? 'passed' : `failed at "${missing[0]}"`}`,
     '',
     `- ${origin}`,
-    `- Kubernetes ${versions[0]}, then ${versions[1]}; source: ${software.source}; load balancer: ${controlPlane?.loadBalancer?.kind ?? 'none'}; pod network: ${networkOf(file)}`,
+    `- Kubernetes ${versions[0]}, then ${versions[1]}; source: ${software?.source ?? 'packages'}; load balancer: ${controlPlane?.loadBalancer?.kind ?? 'none'}; pod network: ${networkOf(file)}`,
     ...hosts.map(({ name, roles }) => `- ${roles.join(', ')}: ${about(name)}`),
     `- suggested lines: ${proof.suggested ? 'on' : 'off'}; own settings: ${listed(changedBy(proof.settings, versions[0]))}`,
     ...(findings === undefined ? [] : [`- errors and warnings of the last check: ${listed(findings)}`]),

@@ -57,8 +57,7 @@ export const initCommand: CommandSpec = {
     },
     {
       flags: '--pod-network <NETWORK>',
-      description:
-        'flannel (the default) ignores NetworkPolicies; cilium and calico enforce them and need helm, and cilium replaces kube-proxy',
+      description: 'flannel (the default), cilium or calico; the last two need helm, and cilium replaces kube-proxy',
       choices: ['flannel', 'cilium', 'calico'],
     },
     { flags: '--namespace <NAME>', description: 'with --kind EtcdCluster: its namespace (default: default)' },

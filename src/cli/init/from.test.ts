@@ -5,7 +5,6 @@ import { afterAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { CALICO } from '../../config/calico.ts';
 import { CILIUM } from '../../config/cilium.ts';
-import { newFlannel } from '../../model/components.ts';
 import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
 import { readConfig } from '../../operations/open/context.ts';
 import { run } from '../testing/run.ts';
@@ -59,7 +58,6 @@ async function converted(files: Files, ...flags: string[]) {
   return { ...parse(text ?? ''), left, lost, cilium, calico, notes: notes.join('\n') };
 }
 
-const pki = { serviceAccountAlgorithm: 'rsa-2048', autoRenew: true };
 const noProfiling = { name: 'profiling', value: 'false' };
 const unprofiled = { controllerManager: { extraArgs: [noProfiling] }, scheduler: { extraArgs: [noProfiling] } };
 const TAINT = 'node-role.kubernetes.io/control-plane:NoSchedule';
@@ -127,7 +125,6 @@ ndots: 2
     expect(metadata).toEqual({ name: 'prod' });
     expect(spec).toEqual({
       kubernetesVersion: 'v1.35.2',
-      pki,
       ssh: { proxyJump: 'jump@192.0.2.9' },
       kubelet: {
         podPidsLimit: 4096,
@@ -142,7 +139,6 @@ ndots: 2
         apiServer: { extraArgs: [{ name: 'request-timeout', value: '2m' }, noProfiling] },
         ...unprofiled,
       },
-      kubeProxy: { mode: 'iptables' },
       network: { cni: CILIUM, podSubnet: '10.233.64.0/18', dnsDomain: 'prod.local' },
       encryption: { resources: ['secrets'] },
       hosts: [
@@ -254,7 +250,7 @@ ndots: 2
       'ops',
     );
     expect(spec).toMatchObject({ ssh: { user: 'ops' }, controlPlane: { endpoint: '10.0.0.100:8443' } });
-    expect(spec.network).toEqual({ cni: newFlannel, podSubnet: '10.233.64.0/18', serviceSubnet: '10.233.0.0/18' });
+    expect(spec.network).toEqual({ podSubnet: '10.233.64.0/18', serviceSubnet: '10.233.0.0/18' });
     expect(spec.hosts.map(({ address }: { address: string }) => address)).toEqual(['node01', 'node02', 'node04']);
     expect(Object.values(left)).toEqual([
       says('overridden by --user'),
@@ -374,7 +370,7 @@ ${Array.from({ length: 100 }, (_, n) => `other_variable_${n}: a`).join('\n')}
 
   it('gives Kubespray’s defaults Calico with VXLAN, and no IPVS', async () => {
     const { spec, calico, left } = await converted(inventory('kube_proxy_strict_arp: true'));
-    expect([spec.network.cni, spec.kubeProxy]).toEqual([CALICO, { mode: 'iptables' }]);
+    expect([spec.network.cni, spec.kubeProxy]).toEqual([CALICO, undefined]);
     expect(calico.installation.calicoNetwork).toEqual({
       ipPools: [{ cidr: '10.233.64.0/18', encapsulation: 'VXLAN', natOutgoing: 'Enabled' }],
       nodeAddressAutodetectionV4: { kubernetes: 'NodeInternalIP' },
@@ -452,13 +448,13 @@ calico_bpf_enabled: true`),
     expect(calico).toEqual((await converted(inventory(''))).calico);
   });
 
-  it('--pod-network replaces Calico, and flannel loses its NetworkPolicies', async () => {
+  it('--pod-network replaces Calico, and flannel loses Calico’s own policies', async () => {
     expect(await converted(inventory(''), '--pod-network', 'cilium')).toMatchObject({
       spec: { network: { cni: CILIUM } },
       lost: [],
     });
     expect(await converted(inventory(''), '--pod-network', 'flannel')).toMatchObject({
-      spec: { network: { cni: newFlannel } },
+      spec: { network: expect.not.objectContaining({ cni: expect.anything() }) },
       lost: ['kube_network_plugin'],
     });
   });
@@ -479,7 +475,7 @@ spec:
   k0s: { config: { spec: { network: { provider: calico, calico: ${settings}, kubeProxy: { mode: ipvs } } } } }
 `,
   });
-  expect([spec.network.cni, spec.kubeProxy]).toEqual([CALICO, { mode: 'iptables' }]);
+  expect([spec.network.cni, spec.kubeProxy]).toEqual([CALICO, undefined]);
   expect(calico.installation.calicoNetwork).toMatchObject(calicoNetwork);
   expect(Object.values(left)).toEqual([says('IPVS')]);
 });
@@ -595,7 +591,7 @@ features:
   expect(metadata.name).toBe('shop');
   expect(spec).toEqual({
     kubernetesVersion: DEFAULT_VERSION,
-    pki: { ...pki, signKubelets: true },
+    pki: { signKubelets: true },
     ssh: { user: 'ubuntu', proxyJump: 'ubuntu@192.0.2.9' },
     kubelet: { containerLogMaxSize: '100Mi' },
     addons: ['metrics-server', 'node-local-dns'],
@@ -606,7 +602,6 @@ features:
       apiServer: { certSANs: ['k8s.example.com'], extraArgs: [noProfiling] },
       ...unprofiled,
     },
-    kubeProxy: { mode: 'iptables' },
     network: { cni: { kind: 'none' } },
     registries: [{ name: 'docker.io', mirrors: ['https://mirror.example.com'] }],
     encryption: { resources: ['secrets'] },
@@ -664,7 +659,6 @@ spec:
   });
   expect(spec).toEqual({
     kubernetesVersion: 'v1.35.1',
-    pki,
     ssh: { identityFile: '~/.ssh/edge' },
     etcd: { topology: 'stacked' },
     network: { cni: { kind: 'none' }, podSubnet: '10.32.0.0/16', withoutKubeProxy: true },

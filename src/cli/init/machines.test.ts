@@ -39,11 +39,11 @@ afterEach(() => {
 
 const init = (flags: string) => run(['init', '-f', '-', '--name', 'lab', ...flags.split(' ')]);
 
-/** Returns `spec.ssh`, and each machine as `NAME ADDRESS` with its own login. */
+/** Returns `spec.ssh` with its default user, and each machine as `NAME ADDRESS` with its own login. */
 function machinesIn(text: string): readonly unknown[] {
   const { ssh, hosts } = parse(text).spec as { ssh?: object; hosts: { name: string; address: string; ssh?: object }[] };
   const line = (host: (typeof hosts)[number]) => [host.name, host.address, ...Object.values(host.ssh ?? {})].join(' ');
-  return [ssh, ...hosts.map(line)];
+  return [{ ...ROOT, ...ssh }, ...hosts.map(line)];
 }
 
 async function written(flags: string): Promise<readonly unknown[]> {

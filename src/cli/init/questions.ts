@@ -135,16 +135,11 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
   }
 
   if (controlPlanes > 0 && given.podNetwork === undefined)
-    await ask(
-      '--pod-network',
-      'Pod network: cilium or calico, which need helm, or flannel, which ignores NetworkPolicies',
-      'flannel',
-      (answer) => {
-        const chosen = podNetwork(answer);
-        if (chosen.podNetwork === undefined) throw new Error(`Write one of ${POD_NETWORKS.join(', ')}`);
-        return chosen;
-      },
-    );
+    await ask('--pod-network', 'Pod network: flannel, or cilium or calico, which need helm', 'flannel', (answer) => {
+      const chosen = podNetwork(answer);
+      if (chosen.podNetwork === undefined) throw new Error(`Write one of ${POD_NETWORKS.join(', ')}`);
+      return chosen;
+    });
   if (given.user === undefined && answers.hosts.some(({ user }) => user === undefined))
     await ask('--user', 'SSH login name on the machines', preset.user, (user) => ({ user }));
   if (given.source === undefined) {

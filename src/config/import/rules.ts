@@ -349,7 +349,7 @@ export function jumpHost(user: Setting | undefined, port: Setting | undefined): 
 
 /**
  * Chooses the pod network, unless `--pod-network` does. keelson can configure flannel, Cilium and Calico; any other network becomes `none`. The import does not fall
- * back to flannel, because flannel ignores NetworkPolicies. `from` names the old network; its parts are left to other rules.
+ * back to flannel, because flannel enforces only Kubernetes' own NetworkPolicies. `from` names the old network; its parts are left to other rules.
  */
 export function podNetwork(draft: Draft, old: string, from?: Setting): void {
   const name = draft.podNetwork ?? old;
@@ -359,7 +359,11 @@ export function podNetwork(draft: Draft, old: string, from?: Setting): void {
     if (name === old) draft.use(from?.parts.length === 0 ? from : undefined);
     else if (from !== undefined && isChart) draft.leave(from, 'is overridden by --pod-network');
     else if (from !== undefined)
-      draft.leave(from, 'is overridden by --pod-network, and flannel ignores NetworkPolicies', 'protection');
+      draft.leave(
+        from,
+        'is overridden by --pod-network, and flannel enforces only Kubernetes’ own kind of NetworkPolicy',
+        'protection',
+      );
     return;
   }
   draft.propose({ path: ['spec', 'network', 'cni', 'kind'], value: 'none' });

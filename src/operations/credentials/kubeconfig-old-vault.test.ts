@@ -12,7 +12,9 @@ vi.mock('../../desired/kubeadm-cluster.ts', async (original) => ({
   ...(await original<object>()),
   controlPlaneEndpoint: () => given.endpoint,
 }));
-vi.mock('../open/ports.ts', () => ({ openVault: () => ({ clusterKey: async () => given.key }) }));
+vi.mock('../open/ports.ts', () => ({
+  openVault: () => ({ read: async () => ({ is: 'absent' }), clusterKey: async () => given.key }),
+}));
 
 const text = `apiVersion: keelson.dev/v1alpha1
 kind: Cluster

@@ -9,6 +9,7 @@ import { patienceOf } from '../../config/patience.ts';
 import { newClusterMistakes } from '../../config/rules/new-cluster.ts';
 import { type ClusterConfig, completeSsh } from '../../config/schema.ts';
 import { configInvalid } from '../../config/yaml/problem.ts';
+import { editionOf } from '../../desired/edition.ts';
 import type { Unusable } from '../../desired/operator-files.ts';
 import type { Renewal, Software } from '../../desired/types.ts';
 import type { Ports } from '../../engine/types.ts';
@@ -20,6 +21,7 @@ import { cannotRead } from '../../model/file-error.ts';
 import { type Digest, type HostId, hostId } from '../../model/ids.ts';
 import type { Secret } from '../../model/secret.ts';
 import { countsForLock } from '../../ports/lock-roles.ts';
+import type { Vault } from '../../ports/vault.ts';
 import type { FormerHost } from '../reset.ts';
 import type { Operator, Subject } from '../run/run.ts';
 import { identityFileOf } from './identity-file.ts';
@@ -164,16 +166,14 @@ export function vaultFolderOf({ vault }: Pick<OpenOptions, 'vault'>, folder: str
 
 /** Reads the configuration, adds the cluster's defaults, and returns where the cluster's own files are. */
 export async function locate(options: OpenOptions): Promise<Located> {
-  return withItsDefaults(await locateAsWritten(options), options);
+  const [located, { openVault }] = await Promise.all([locateAsWritten(options), import('./ports.ts')]);
+  return withItsDefaults(located, openVault(located), options);
 }
 
 /** A vault that cannot be read is reported by the command that needs it. */
-async function withItsDefaults(located: Located, { edition }: OpenOptions): Promise<Located> {
-  const [{ openVault }, { editionOf }] = await Promise.all([import('./ports.ts'), import('../../state/defaults.ts')]);
-  const vault = await openVault(located)
-    .read()
-    .catch(() => null);
-  return { ...located, config: withDefaults(located.config, edition ?? editionOf(vault)) };
+async function withItsDefaults(located: Located, vault: Vault, { edition }: OpenOptions): Promise<Located> {
+  const state = await vault.read().catch(() => null);
+  return { ...located, config: withDefaults(located.config, edition ?? editionOf(state)) };
 }
 
 async function locateAsWritten(options: OpenOptions): Promise<Located> {
@@ -267,13 +267,13 @@ export async function openContext(options: OpenOptions): Promise<Context> {
     // This module is imported after the SSH logins have started. So the time to load the vault and etcd code overlaps with the wait for the machines' first
     // answers.
     const { openPorts } = await import('./ports.ts');
-    const opened = await withItsDefaults(located, options);
+    const { ports, close } = await openPorts(located, software, reachedOf(config, former), machines);
+    const opened = await withItsDefaults(located, ports.vault, options);
     const files = {
       ...listed,
       ...(opened.config.spec.backup && { configuration: located.text, named: await namedFiles(config, folder) }),
       ...(unusable.length > 0 && { unusable: [...unusable, ...(listed.unusable ?? [])] }),
     };
-    const { ports, close } = await openPorts(opened, software, reachedOf(config, former), machines);
     return {
       ...opened,
       subject: {

@@ -90,6 +90,9 @@ type Spec = any;
 
 /** The changes that people make to cluster.yaml when the cluster is there. */
 const configChanges = {
+  'no timers': (spec: Spec) => {
+    spec.disable = ['renewal', 'backups'];
+  },
   'an argument of the API server': (spec: Spec) => {
     spec.controlPlane.apiServer = { extraArgs: [{ name: 'profiling', value: 'false' }] };
   },
