@@ -130,6 +130,7 @@ describe('before another minor version, the plan says', () => {
       'error drain.budget worker-0: default/twice on worker-0 can never be evicted, because it has several PodDisruptionBudgets: one and two',
       'error drain.budget worker-0: PodDisruptionBudget default/single allows no eviction, because it requires 1 of its 1 pods to be healthy: single on worker-0',
       'warning drain.local-data -: 1 pod loses the data in emptyDir volumes: default/cache on worker-0',
+      'warning drain.no-node worker-0: no node is left for the pods of default/cache, default/single and default/twice when worker-0 is drained: they are down until worker-0 is back',
     ]);
     // A patch version moves no pod.
     expect(await foundIn(sim, at('v1.35.5'))).toEqual([]);
@@ -165,6 +166,7 @@ describe('before another minor version, the plan says', () => {
       expect.stringMatching(
         /^warning upgrade\.webhook worker-0: webhook careful\.example\.com .* no other pod can be created/,
       ),
+      expect.stringMatching(/^warning drain\.no-node worker-0: .* default\/front and default\/policies /),
     ]);
   });
 
