@@ -193,8 +193,6 @@ it('a machine that is missing from the hosts file leaves only if it is named', a
   expect(await ends(0, 'plan b-production')).toContain('worker-0');
   const { code, said } = await script('apply b-production');
   expect(code).not.toBe(0);
-  expect(said).toContain(
-    'Check that clusters/b-production/hosts.json is complete. If this is right, add --remove worker-0',
-  );
+  expect(said).toMatch(/because clusters\/b-production\/hosts.json does not list it .* --remove worker-0/);
   await ends(0, 'apply b-production', { REMOVE: 'worker-0' });
 });

@@ -169,7 +169,7 @@ describe('an ssh alias', () => {
     const from = join(folder, 'kubeadm.yaml');
     writeFileSync(from, 'apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n');
     expect(await written(`--from ${from} --user ops --control-plane me@kube1 --worker 10.0.0.9`)).toEqual([
-      undefined,
+      ROOT,
       'kube1 10.0.0.11 me kube1 2222',
       'worker-0 10.0.0.9 ops',
     ]);
