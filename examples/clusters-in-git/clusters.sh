@@ -2,7 +2,8 @@
 # Runs keelson in a pipeline, for each clusters/NAME/cluster.yaml of a git repository. docs/guides/clusters-in-git.md explains it.
 #
 #   clusters.sh plan [NAME...]    shows each plan, and saves it in plans/
-#   clusters.sh apply [NAME...]   runs the saved plans, and pushes the vaults to $BRANCH; $REMOVE names the machines that may leave
+#   clusters.sh apply [NAME...]   runs the saved plans, and pushes the vaults to $BRANCH; $REMOVE names the machines that may leave,
+#                                 and $ALLOW_DOWNTIME the nodes whose drain may leave pods without a node
 #   clusters.sh drift [NAME...]   exits with 2 if a cluster differs from its files
 #   clusters.sh drill [NAME...]   drills the latest backups, and pushes the results to $BRANCH; exits with 3 if one fails
 #
@@ -11,11 +12,11 @@ set -u
 
 plan() {
   rm -f "plans/$1.plan"
-  mkdir -p plans && keelson plan -f "$2" --diff --out "plans/$1.plan" --html "plans/$1.html"
+  mkdir -p plans && keelson plan -f "$2" --out "plans/$1.plan" --html "plans/$1.html"
 }
 
 drift() {
-  keelson plan -f "$2" --diff --detailed-exitcode
+  keelson plan -f "$2" --detailed-exitcode
 }
 
 apply() {
@@ -24,6 +25,7 @@ apply() {
   git pull --quiet --rebase origin "$BRANCH" || return 1
   set --
   for machine in ${REMOVE:-}; do set -- "$@" --remove "$machine"; done
+  for node in ${ALLOW_DOWNTIME:-}; do set -- "$@" --allow-downtime "$node"; done
   keelson apply "plans/$name.plan" -f "$config" --yes "$@"
   applied=$?
   # The vault is pushed after a failure too, because it may have new keys, and the next run needs them.
