@@ -151,7 +151,7 @@ const Software = z
       .optional()
       .meta({
         description:
-          'Whether machines pass the files of a bundle on to each other, unencrypted, on TCP port 10271. They do unless this is `false`; then each machine gets its own copy through SSH.',
+          'Whether machines pass a bundle’s binaries and public images on to each other, unencrypted, on TCP port 10271. They do unless this is `false`; then each machine gets its own copy through SSH.',
         examples: [false],
       }),
   })

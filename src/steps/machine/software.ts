@@ -19,6 +19,7 @@ import { factOf, fileExists, newerThan } from '../../state/fact.ts';
 import { imagesOf } from '../../state/software/bundle-images.ts';
 import { bundledContainerd, runsOtherContainerd } from '../../state/software/bundle-runtime.ts';
 import { withAdditions } from '../../state/software/containerd-additions.ts';
+import { isPublicImage } from '../../state/software/public-images.ts';
 import { changeOn } from '../../state/software/workers-behind.ts';
 import { fileChanges, restartRisk, verdictFor } from '../lib/compare.ts';
 import { placeFiles } from '../lib/place-files.ts';
@@ -47,15 +48,16 @@ export function artefactOf({ directory }: Bundle, file: Bundle['manifest']['file
   return { source: `${directory}/${path}`, path: install, mode: mode.replace(/^0/, ''), sha256, sizeBytes };
 }
 
-/** Sends a file of a bundle, and notes the progress under `label`. Bundles hold nothing secret, so machines may pass their files on to each other. */
+/** Sends a file of a bundle, and notes the progress under `label`. Machines pass a public file on to each other, unencrypted. */
 export async function sendBundleFile(
   ctx: StepContext,
   { desired }: View,
   file: Artefact,
   label: string,
+  isPublic = true,
 ): Promise<void> {
   const { machines, config } = desired;
-  const isShared = machines.length > 1 && config.spec.software.peerTransfer !== false;
+  const isShared = isPublic && machines.length > 1 && config.spec.software.peerTransfer !== false;
   const peerAddress = isShared ? machines.find(({ id }) => id === ctx.host.id)?.address : undefined;
   ctx.note(label);
   const note: StepContext['note'] = (text, level) => ctx.note(`${label}: ${text}`, level);
@@ -243,7 +245,7 @@ export async function importImages(ctx: StepContext, view: View, on: HostId, bun
     const path = `${paths.imageDirectory}/${sha256}.tar`;
     const artefact = { source: `${bundle.directory}/${file}`, path, mode: '600', sha256, sizeBytes };
     const label = `importing ${name}${positionIn(missing, n)}`;
-    const both = await Promise.allSettled([imports(), sendBundleFile(ctx, view, artefact, label)]);
+    const both = await Promise.allSettled([imports(), sendBundleFile(ctx, view, artefact, label, isPublicImage(name))]);
     for (const ended of both) if (ended.status === 'rejected') throw ended.reason;
     imports = () => runOrThrow(ctx, importImage(socket, name, path));
   }
