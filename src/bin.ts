@@ -11,7 +11,7 @@ import { terminalPrompter } from './cli/prompter.ts';
 /** How long keelson may take to exit by itself after a signal that should stop it at once. After this time it is forced to exit. */
 const GRACE_MS = 8000;
 
-function output(stream: NodeJS.WriteStream): Output {
+function output(stream: NodeJS.WriteStream & { fd: number }): Output {
   // If the reader has closed the stream (`keelson runs | head`), neither the run nor the process may fail because of that.
   let lost: Error | undefined;
   stream.on('error', (error: NodeJS.ErrnoException) => {
@@ -26,6 +26,7 @@ function output(stream: NodeJS.WriteStream): Output {
       if (lost !== undefined) throw lost;
     },
     isTTY: stream.isTTY === true,
+    fd: stream.fd,
     // A terminal that does not know its size reports 0.
     size: () => ({ columns: stream.columns || 80, rows: stream.rows || 24 }),
     onResize: (changed) => {

@@ -4,6 +4,8 @@ export interface Output {
   /** Resolves when all output is written. Rejects with the system's error if a write failed. A pipe that its reader has closed (EPIPE) is not an error. */
   readonly written: () => Promise<void>;
   readonly isTTY: boolean;
+  /** The file descriptor; a recorder has none. */
+  readonly fd?: number;
   /** The present number of columns and rows; 80 by 24 when the stream is not a terminal. */
   readonly size: () => { columns: number; rows: number };
   /** Calls `changed` at each resize, until the returned function is called. */

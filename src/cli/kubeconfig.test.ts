@@ -1,6 +1,3 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
 import type { KubeconfigReport, KubeconfigRequest } from '../operations/credentials/kubeconfig.ts';
 import { interruption } from './interruption.ts';
@@ -22,7 +19,7 @@ vi.mock('../operations/credentials/kubeconfig.ts', () => ({
       mode: to.is === 'output' ? null : fake.mode,
       cluster: 'lab',
       user: 'kubernetes-admin',
-      groups: ['kubeadm:cluster-admins'],
+      groups: ['keelson:kubeconfigs:1f:2e'],
       context: 'kubernetes-admin@lab',
       current: fake.current,
       server: 'https://10.77.0.100:8443',
@@ -62,23 +59,17 @@ it('writes a file of the cluster’s name, and tells how long it is good and wha
   expect([code, out]).toEqual([
     0,
     `lab.kubeconfig was written: context kubernetes-admin@lab, https://10.77.0.100:8443
-kubernetes-admin (kubeadm:cluster-admins) until 2027-11-21T10:15:00.000Z; the certificate cannot be revoked before then.
+kubernetes-admin until 2027-11-21T10:15:00.000Z, or until a restore. If the file is lost, run keelson kubeconfig --revoke.
 next: kubectl --kubeconfig lab.kubeconfig get nodes
 `,
   ]);
   expect(fake.requests).toEqual([{ superAdmin: false, to: { is: 'file' } }]);
 });
 
-it('says when the key lies where git may take it', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'keelson-kubeconfig-'));
-  try {
-    const file = join(folder, 'below/lab.kubeconfig');
-    expect((await keelson('--out', file)).err).toBe('');
-    mkdirSync(join(folder, '.git'));
-    expect((await keelson('--out', file)).err).toContain('lies in a git checkout: do not commit it');
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+it('quotes the path in the commands that it advises', async () => {
+  fake.mode = '644';
+  const { out } = await keelson('--out', 'my $lab');
+  expect(out).toContain("chmod 600 'my $lab'\nnext: kubectl --kubeconfig 'my $lab' get nodes");
 });
 
 it('says when others can read the file that it was merged into', async () => {
@@ -118,7 +109,7 @@ it('tells programs paths and names', async () => {
     mode: '600',
     cluster: 'lab',
     user: 'kubernetes-admin',
-    groups: ['kubeadm:cluster-admins'],
+    groups: ['keelson:kubeconfigs:1f:2e'],
     context: 'kubernetes-admin@lab',
     current: true,
     server: 'https://10.77.0.100:8443',

@@ -8,6 +8,7 @@ import type { KubeKind, KubeObject } from '../model/kube-object.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall, KubeSelection } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
+import { currentGroup, KUBECONFIG_BINDING } from '../render/kubeconfig-binding.ts';
 import { amountsOf, bindingNames, pullSecretsOf, READERS, RIGHTS } from '../render/rights.ts';
 import { AT_A_TIME, askFor, foundIn } from './kube-applied.ts';
 import { isKeelsons } from './kube-owners.ts';
@@ -32,6 +33,10 @@ const queries: readonly { kind: KubeKind; select: KubeSelection }[] = [
     kind: { apiVersion: RBAC, kind },
     select: { fields: `metadata.name=${READERS}` },
   })),
+  {
+    kind: { apiVersion: RBAC, kind: KUBECONFIG_BINDING.kind },
+    select: { fields: `metadata.name=${KUBECONFIG_BINDING.name}` },
+  },
 ];
 
 const LIMIT_RANGE = { apiVersion: 'v1', kind: 'LimitRange' };
@@ -41,7 +46,11 @@ const READ_BY_NAME = ['Namespace', 'ServiceAccount'];
 type Rights = Pick<KubeClusterFact, 'rights' | 'otherDefaults'>;
 
 /** Reads the role bindings, namespaces, quotas and limit ranges that keelson manages. Returns null when the API server does not list them. */
-export async function readRights({ rights, addons }: Desired, kube: KubeApi, call: KubeCall): Promise<Rights | null> {
+export async function readRights(
+  { rights, addons, cluster }: Desired,
+  kube: KubeApi,
+  call: KubeCall,
+): Promise<Rights | null> {
   // If keelson creates LimitRanges for default requests, it reads all LimitRanges, because other people's defaults may conflict with its own. Otherwise it
   // reads only those with its label.
   const hasDefaults = rights.some(({ object }) => object.kind === LIMIT_RANGE.kind);
@@ -61,6 +70,8 @@ export async function readRights({ rights, addons }: Desired, kube: KubeApi, cal
     if (listed.is !== 'ok') return null;
     for (const one of listed.objects.filter(kind === LIMIT_RANGE ? isOwnRange : isOwn)) {
       const object = { ...one, ...kind };
+      // `keelson kubeconfig` manages its own binding. Plans see it only after a restore, and revoke it like any binding that cluster.yaml does not list.
+      if (one.metadata.name === KUBECONFIG_BINDING.name && currentGroup(object, cluster.etcdClusterId)) continue;
       found.set(keyOf(object), factOf(object, sent.get(keyOf(object))));
     }
   }

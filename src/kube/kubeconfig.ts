@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { stringify } from 'yaml';
+import { keepOutOfGit } from '../files/git-ignore.ts';
 import { reveal } from '../model/reveal.ts';
 import type { Secret } from '../model/secret.ts';
 import { yaml11 } from '../model/yaml-words.ts';
@@ -67,6 +68,7 @@ export async function writeKubeconfig({ path, target }: KubeconfigFile, entry: K
       if (foreign !== undefined) throw taken(path, `it also holds ${foreign}`, 'Choose another file, or use --merge.');
       checkEntries([{ path, document }], entry);
     }
+    if (entry.user.is === 'certificate') await keepOutOfGit(target);
     await writeKubeconfigFile(target, textOf(entry), { forced: true });
   });
 }
@@ -91,6 +93,7 @@ export async function mergeKubeconfig(
     checkEntries(read, entry);
     const merged = merge(read, entry, use);
     for (const { path } of merged.changed) await makeFolderOf(path);
+    if (entry.user.is === 'certificate') await keepOutOfGit(merged.keyFile);
     // keelson locks the files in the same order as kubectl, so that the two programs cannot deadlock.
     const paths = merged.changed.map(({ path }) => path).sort();
     if (await withLockFiles(paths, () => replaceAll(merged.changed))) return merged;
@@ -113,7 +116,7 @@ function merge(
   files: readonly ReadKubeconfig[],
   entry: KubeconfigEntry,
   use: boolean,
-): { file: string; isCurrent: boolean; changed: readonly ReadKubeconfig[] } {
+): { file: string; keyFile: string; isCurrent: boolean; changed: readonly ReadKubeconfig[] } {
   const { cluster, context } = entry;
   // Chooses the same file as client-go's GetDefaultFilename (k8s.io/client-go/tools/clientcmd/config.go).
   const usual = files.find(({ old }) => old !== null) ?? files.at(-1);
@@ -133,7 +136,12 @@ function merge(
     chooser.document.set('current-context', context);
     changed.add(chooser);
   }
-  return { file: home.path, isCurrent: use || (current ?? context) === context, changed: [...changed] };
+  return {
+    file: home.path,
+    isCurrent: use || (current ?? context) === context,
+    keyFile: (ofUser ?? home).target,
+    changed: [...changed],
+  };
 }
 
 /** Writes the files. Returns false, and writes nothing, when any file has changed since it was read. */

@@ -1,5 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { keepOutOfGit } from '../files/git-ignore.ts';
 import { replaceFile } from '../files/replace.ts';
 import { reveal } from '../model/reveal.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
@@ -22,9 +23,8 @@ export async function writeClientFiles(
     certificate: join(folder, `${name}.crt`),
     key: join(folder, `${name}.key`),
   };
-  const isNew = (await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined;
-  // A new directory gets a .gitignore, because the working directory is often a git checkout, where "git add ." would add the private key.
-  if (isNew) await replaceFile(join(folder, '.gitignore'), '*\n', { mode: 0o644 });
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await keepOutOfGit(files.key);
   await replaceFile(files.ca, ca, { mode: 0o644 });
   // The key is written first. So when another program sees the new certificate, the matching key already exists.
   await replaceFile(files.key, reveal(client.key), { forced: true });

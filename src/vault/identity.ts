@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { keepOutOfGit } from '../files/git-ignore.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { cannotRead } from '../model/file-error.ts';
 import { reveal } from '../model/reveal.ts';
@@ -45,6 +46,7 @@ export async function makeIdentity(
   const recipient = await identityToRecipient(reveal(key));
   const created = `${clock.now().toISOString().slice(0, 19)}Z`;
   await ensureFolder(fs, dirname(path));
+  await keepOutOfGit(path, 'leave');
   const made = await createAtomic(fs, path, `# created: ${created}\n# public key: ${recipient}\n${reveal(key)}\n`);
   const identity = made ? { path, keys: [key], recipients: [recipient] } : await readIdentity(fs, path);
   if (identity === null) throw unreadable(path, 'It has just been removed.');

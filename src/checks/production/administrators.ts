@@ -15,7 +15,7 @@ export function administrators({ view: { desired }, grants }: ProductionInput): 
     return {
       is: 'met',
       found:
-        'only the administrators in cluster.yaml and its files, whoever can open the vault, and whoever has an administrator’s kubeconfig, which works until it expires',
+        'only the administrators in cluster.yaml and its files, whoever can open the vault, and whoever has an administrator’s kubeconfig, which works until it expires or keelson kubeconfig --revoke revokes it',
     };
   const [full, inEffect] = [others.filter(allowsEverything), others.filter((grant) => !allowsEverything(grant))];
   const found = [

@@ -16,7 +16,7 @@ import { joinWords } from '../text.ts';
 import { insteadOfApply } from './refused.ts';
 import type { StatusCheck, StatusInput } from './types.ts';
 
-const NO_ADMINS = 'admin.conf and the files from keelson kubeconfig have no permissions';
+const NO_ADMINS = 'admin.conf and kubeconfigs from keelson 0.3.0 or older have no permissions';
 
 /** Finds the objects of `kubeadm init` that somebody has deleted. */
 export const objectsLost: StatusCheck = (input) => {

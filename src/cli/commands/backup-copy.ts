@@ -4,6 +4,7 @@ import { exportNamespace } from '../../operations/backup-copy/export.ts';
 import { checkKubectl, runKubectl } from '../../operations/backup-copy/kubectl.ts';
 import { type CopyRequest, withCopy } from '../../operations/backup-copy/serve.ts';
 import type { Context } from '../../operations/open/context.ts';
+import { prepareForSecrets } from '../../operations/open/secret-output.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
 import { openOptions, withCluster } from '../open.ts';
@@ -29,6 +30,7 @@ export const backupExport: Handler = async (session, [named], options) => {
     throw new KeelsonError('usage', 'an export needs exactly one namespace', {
       action: 'Give --namespace once. To see the names, run keelson backup kubectl latest -- get namespaces.',
     });
+  await prepareForSecrets(session.io.stdout);
   const report = await withBackup(session, String(named), (context, request) =>
     exportNamespace(context, request, namespace),
   );

@@ -30,7 +30,7 @@ export const kubeconfigCommand: CommandSpec = {
   name: 'kubeconfig',
   summary: 'Write a kubeconfig for yourself or for somebody else, or merge it into yours',
   details:
-    'Issues a client certificate from the Kubernetes CA in the vault (group kubeadm:cluster-admins, which RBAC makes administrators) and logs in to no machine. The certificate cannot be revoked before it expires: keep the file to yourself, and set --validity no longer than you need. A new file has mode 0600; with --merge, an existing file keeps its owner and mode. An entry of another cluster with the same name is never replaced. -o json prints paths and names, but never the key.',
+    'Issues a client certificate from the Kubernetes CA in the vault. By default it is an administrator’s, through the ClusterRoleBinding keelson:kubeconfigs, which keelson reads or creates over SSH; --revoke and every restore revoke it. With --user, --login or --super-admin, keelson logs in to no machine. In a git checkout, the file is added to .gitignore. A new file has mode 0600; with --merge, an existing file keeps its owner and mode. An entry of another cluster with the same name is never replaced. -o json prints paths and names, but never the key.',
   options: [
     {
       flags: '--out <FILE>',
@@ -48,8 +48,11 @@ export const kubeconfigCommand: CommandSpec = {
     },
     {
       flags: '--user <NAME>',
-      description:
-        'the user’s name in the certificate (default: kubernetes-admin). Once cluster.yaml has spec.access or spec.namespaces, cluster.yaml must name the user, and decides the user’s permissions',
+      description: 'for a user to whom spec.access or spec.namespaces gives permissions; the certificate has no others',
+    },
+    {
+      flags: '--revoke',
+      description: 'first revoke all earlier kubeconfigs of kubernetes-admin, such as a lost one',
     },
     {
       flags: '--login',
@@ -67,7 +70,8 @@ export const kubeconfigCommand: CommandSpec = {
     },
     {
       flags: '--super-admin',
-      description: 'group system:masters, which bypasses RBAC: for emergencies in which RBAC itself is broken',
+      description:
+        'group system:masters, which bypasses RBAC: for emergencies in which RBAC is broken or no API server answers; it cannot be revoked',
     },
   ],
   examples: [
@@ -77,6 +81,7 @@ export const kubeconfigCommand: CommandSpec = {
       says: 'For a colleague, for a day',
       line: 'keelson kubeconfig --user alice --validity 24h --out alice.kubeconfig',
     },
+    { says: 'After a kubeconfig was lost', line: 'keelson kubeconfig --revoke' },
     { says: 'For everybody who logs in with OIDC', line: 'keelson kubeconfig --login --out shop.kubeconfig' },
   ],
   load: async () => (await import('../commands/kubeconfig.ts')).kubeconfig,

@@ -341,6 +341,12 @@ export const componentCodes = {
     action:
       'Run the same command again. If no program is changing the kubeconfig, remove the lock file that the message names.',
   },
+  'kubeconfig.unbound': {
+    exit: 1,
+    when: 'An administrator’s kubeconfig gets its permissions from the ClusterRoleBinding keelson:kubeconfigs, and keelson could not read or replace that binding.',
+    action:
+      'Run keelson status. In an emergency, keelson kubeconfig --super-admin needs no machine; its file is valid for a day, and cannot be revoked.',
+  },
   'kubeadm.patch': {
     exit: 1,
     when: 'A kubeadm patch has an invalid name or content, changes a field that must not be patched, or sets a value that the kubelet refuses. The message lists each error with its file.',

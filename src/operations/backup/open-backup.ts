@@ -3,6 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize } from 'node:path';
 import { readDocument } from '../../config/yaml/document.ts';
 import { SEALED_FILES } from '../../desired/operator-files.ts';
+import { keepOutOfGit } from '../../files/git-ignore.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { cannotWrite } from '../../model/file-error.ts';
 import { backupTexts, CONFIGURATION, FILES, isLaterFormat, NOTE, unsealFiles } from '../../vault/backup.ts';
@@ -67,6 +68,7 @@ async function writeAll(files: readonly Carried[], folder: string): Promise<read
   for (const { place, text, mode } of places) {
     try {
       await mkdir(dirname(place), { recursive: true });
+      if (mode === 0o600) await keepOutOfGit(place, 'leave');
       await writeFile(place, text, { flag: 'wx', mode });
     } catch (error) {
       throw new KeelsonError('backup.unwritten', cannotWrite(place, error), { where: place, cause: error });

@@ -2,6 +2,7 @@ import { createWriteStream } from 'node:fs';
 import { lstat, mkdir, rm } from 'node:fs/promises';
 import { dirname, join, normalize } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { keepOutOfGit } from '../../files/git-ignore.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { cannotWrite } from '../../model/file-error.ts';
 import { backupFiles, backupTexts, CONFIG_MAPS, DATABASE, MACHINES, NOTE, RESTORE } from '../../vault/backup.ts';
@@ -33,6 +34,7 @@ export async function openWithKeys(file: string, folder: string, identityFile: s
     const place = join(folder, path);
     try {
       await mkdir(dirname(place), { recursive: true, mode: 0o700 });
+      await keepOutOfGit(place, 'leave');
       const stream = createWriteStream(place, { flags: 'wx', mode: 0o600 }).once('open', () => written.push(place));
       await pipeline(pieces, stream);
     } catch (error) {

@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -47,6 +47,7 @@ const make = (request: Partial<EtcdClientRequest> = {}, vault = plain) =>
   );
 
 it('writes what a client of etcd needs, and names the members', async () => {
+  await mkdir(join(folder, '.keelson'));
   const made = await make();
   expect(made).toMatchObject({ cluster: 'lab', name: 'metrics', endpoints: ['https://10.77.0.10:2379'] });
   const text = await readFile(made.certificate, 'utf8');
@@ -54,7 +55,7 @@ it('writes what a client of etcd needs, and names the members', async () => {
   expect(parseCertificate(text)).toMatchObject({ notAfter: made.expiresAt });
   expect(await readFile(made.ca, 'utf8')).toBe(ca.certificate);
   expect((await stat(made.key)).mode & 0o777).toBe(0o600);
-  expect(await readFile(join(folder, 'etcd/.gitignore'), 'utf8')).toBe('*\n');
+  expect(await readFile(join(folder, 'etcd/.gitignore'), 'utf8')).toBe('/metrics.key\n');
   const again = await make({ validity: '24h' });
   expect(Date.parse(again.expiresAt)).toBeLessThan(Date.parse(made.expiresAt));
 });

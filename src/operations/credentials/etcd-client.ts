@@ -77,6 +77,7 @@ export async function makeEtcdClient(
   const cluster = config.metadata.name;
   const folder = resolve(out ?? `${cluster}-etcd`);
   const files = await writeClientFiles(folder, name, pair, trusted.certificate).catch((error: unknown) => {
+    if (error instanceof KeelsonError) throw error;
     throw new KeelsonError('usage', cannotWrite(folder, error), {
       where: folder,
       action: 'Choose a directory with --out where you may write.',

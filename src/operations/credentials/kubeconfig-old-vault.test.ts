@@ -23,6 +23,7 @@ spec:
   kubernetesVersion: v1.36.3
   software: { source: preinstalled }
   etcd: { topology: stacked }
+  access: { viewers: [alice] }
   hosts: [{ name: cp-0, address: 192.0.2.10, roles: [control-plane] }]
 `;
 
@@ -31,7 +32,7 @@ async function warningsWith(ca: CertificatePair): Promise<readonly string[]> {
   const warnings: string[] = [];
   await openKubeconfig(
     { file: 'cluster.yaml', text },
-    { superAdmin: false, to: { is: 'output', write: () => {} }, warn: (one) => warnings.push(one) },
+    { user: 'alice', superAdmin: false, to: { is: 'output', write: () => {} }, warn: (one) => warnings.push(one) },
   );
   return warnings;
 }

@@ -25,6 +25,7 @@ import { type KubeconfigRequest, kubectlFiles, makeKubeconfig } from './kubeconf
 
 const issuer = createIssuer({ clock: systemClock });
 const ca = { commonName: 'kubernetes', algorithm: 'ecdsa-p256', validitySeconds: 90 * 86_400 } as const;
+const GROUP = 'keelson:kubeconfigs:1f:2e';
 const ours = await issuer.createCa(ca);
 const another = await issuer.createCa(ca);
 
@@ -66,6 +67,7 @@ function make(
       },
       issuer,
       clock: systemClock,
+      group: async () => GROUP,
     },
     { superAdmin: false, to: { is: 'file', path: file }, ...more },
   );
@@ -84,10 +86,11 @@ describe.each([
     const next = await issuer.createCa(ca);
     const rotations = [{ begunAt: '', from: idsOf(ours), to: idsOf(next), pass: 'issue' as const }];
     const history = { ...NO_HISTORY, rotations };
+    const rights = { access: { viewers: ['ann', 'bob'] } };
     for (const pair of [{ ...next, certificate: next.certificate + ours.certificate }, next]) {
       rmSync(file, { force: true });
-      for (const user of ['ann', 'bob']) await make({ ...to(), user });
-      for (const user of ['ann', 'bob']) await make({ ...to(), user }, { pair, history });
+      for (const user of ['ann', 'bob']) await make({ ...to(), user }, { rights });
+      for (const user of ['ann', 'bob']) await make({ ...to(), user }, { pair, history, rights });
       expect(atob(parse(read()).clusters[0].cluster['certificate-authority-data'])).toBe(pair.certificate);
     }
     rmSync(file);
@@ -123,7 +126,7 @@ describe('a kubeconfig of its own', () => {
       file,
       cluster: 'lab',
       user: 'kubernetes-admin',
-      groups: ['kubeadm:cluster-admins'],
+      groups: [GROUP],
       context: 'kubernetes-admin@lab',
       current: true,
       server: 'https://api.lab.example:8443',
@@ -217,6 +220,9 @@ describe('a kubeconfig of its own', () => {
     ['a component’s name', { user: 'system:kube-scheduler' }, 'is not a valid name'],
     ['an empty name', { user: '' }, 'is not a valid name'],
     ['two names', { user: 'alice', superAdmin: true }, '--super-admin always uses the user name'],
+    ['a name without permissions', { user: 'alice' }, 'gives alice no permissions'],
+    ['revoking for a user', { user: 'alice', revoke: true }, '--revoke applies only'],
+    ['revoking a super-admin', { superAdmin: true, revoke: true }, '--revoke applies only'],
     ['no duration', { validity: '1 day' }, 'is not a duration'],
     ['a moment', { validity: '5s' }, 'is not a duration'],
     ['longer than the CA', { validity: '8760h' }, 'the Kubernetes CA expires on'],
@@ -483,7 +489,7 @@ describe('once cluster.yaml defines the role bindings', () => {
     await expect(make({ user: 'ci-shpo' }, { rights })).rejects.toEqual(
       refusal('usage', 'gives ci-shpo no permissions'),
     );
-    expect(await make({}, { rights })).toMatchObject({ groups: ['kubeadm:cluster-admins'] });
+    expect(await make({}, { rights })).toMatchObject({ groups: [GROUP] });
   });
 
   it('one file for everybody has no secret, and takes the place of an older one', async () => {

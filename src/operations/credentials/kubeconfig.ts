@@ -19,16 +19,19 @@ import type { Clock } from '../../ports/clock.ts';
 import { rotatedKeys } from '../../ports/history.ts';
 import type { Issuer } from '../../ports/issuer.ts';
 import type { Vault } from '../../ports/vault.ts';
-import { locate, type OpenOptions } from '../open/context.ts';
+import { locate, type OpenOptions, openContext } from '../open/context.ts';
 import { systemClock } from '../open/local.ts';
 import { fileToReplace, homeFolder } from '../open/paths.ts';
 import { openVault } from '../open/ports.ts';
+import { administratorsGroup } from './kubeconfig-group.ts';
 import { kubeconfigServers, uncertifiedName } from './kubeconfig-servers.ts';
 import { validitySeconds } from './validity.ts';
 
 export interface KubeconfigRequest {
-  /** The user's name; by default kubernetes-admin. */
+  /** A name to which cluster.yaml gives permissions. Without it, the kubeconfig is for the administrator kubernetes-admin. */
   user?: string;
+  /** Whether to revoke all earlier kubeconfigs of kubernetes-admin first. */
+  revoke?: boolean;
   /** Whether to write a kubeconfig that all users can share. It has no secret, because kubectl logs in through the company's OIDC provider. */
   login?: boolean;
   /** Whether the user bypasses RBAC, for emergencies in which the RBAC roles themselves are broken. */
@@ -39,7 +42,7 @@ export interface KubeconfigRequest {
   server?: string;
   /**
    * If this callback is set, keelson also tests the cluster's endpoint, and calls the callback if the endpoint rejects the vault's CA. An unreachable
-   * endpoint is ignored.
+   * endpoint is ignored. The callback also learns of a revocation as soon as it is done, because writing the file may still fail.
    */
   warn?: (text: string) => void;
   to:
@@ -74,13 +77,20 @@ export interface KubeconfigSources {
   vault: Pick<Vault, 'clusterKey'> & Partial<Pick<Vault, 'read'>>;
   issuer: Pick<Issuer, 'issue'>;
   clock: Clock;
+  /** Returns the group that the cluster binds to cluster-admin. With `revoke`, it replaces the group first. */
+  group: (revoke: boolean) => Promise<string>;
 }
 
 /** Opens the configuration and the vault that `options` names, and calls {@link makeKubeconfig}. */
-export async function openKubeconfig(options: OpenOptions, request: KubeconfigRequest): Promise<KubeconfigReport> {
+export async function openKubeconfig(
+  options: OpenOptions,
+  request: KubeconfigRequest,
+  signal: AbortSignal = new AbortController().signal,
+): Promise<KubeconfigReport> {
   const located = await locate(options);
   const clock = systemClock;
-  const sources = { config: located.config, vault: openVault(located), issuer: createIssuer({ clock }), clock };
+  const group = (revoke: boolean) => groupInCluster(options, revoke, signal);
+  const sources = { config: located.config, vault: openVault(located), issuer: createIssuer({ clock }), clock, group };
   const servers = kubeconfigServers(located.config, request.server);
   const server = servers.length > 1 ? await firstListening(servers) : undefined;
   const made = await makeKubeconfig(sources, { ...request, ...(server !== undefined && { server }) });
@@ -96,6 +106,14 @@ export async function openKubeconfig(options: OpenOptions, request: KubeconfigRe
   return report;
 }
 
+async function groupInCluster(options: OpenOptions, revoke: boolean, signal: AbortSignal): Promise<string> {
+  await using context = await openContext({ ...options, software: 'unread', lenient: true, offline: true });
+  const { config, ports } = context;
+  const state = await ports.vault.read();
+  if (state.is !== 'open') throw new Error('the vault that has given the CA is not open');
+  return await administratorsGroup({ ...ports, config, identity: state.identity }, revoke, signal);
+}
+
 /** Whether the API server refuses the vault's Kubernetes CA. Asks with a short-lived certificate that has no permissions. */
 async function refusesVault(server: string, { config, vault, issuer }: KubeconfigSources): Promise<boolean> {
   const ca = await vault.clusterKey('kubernetes-ca');
@@ -107,17 +125,16 @@ async function refusesVault(server: string, { config, vault, issuer }: Kubeconfi
   return endpointRefuses(server, client);
 }
 
-/** The group of kubeadm's admin.conf. RBAC binds this group to cluster-admin, and the binding can be removed. */
-const ADMINS = 'kubeadm:cluster-admins';
 /** The API server allows this group everything without checking RBAC. */
 const MASTERS = 'system:masters';
 const SUPER_ADMIN_VALIDITY = '24h';
 
-/** Issues a client certificate from the vault's Kubernetes CA and writes a kubeconfig with it. Connects to no machine. */
+/** Issues a client certificate from the vault's Kubernetes CA and writes a kubeconfig with it. */
 export async function makeKubeconfig(
-  { config, vault, issuer, clock }: KubeconfigSources,
+  sources: KubeconfigSources,
   request: KubeconfigRequest,
 ): Promise<KubeconfigReport> {
+  const { config, vault, issuer, clock } = sources;
   if (!nodesOf(config).some((node) => node.role === 'control-plane'))
     throw new KeelsonError(
       'usage',
@@ -126,6 +143,7 @@ export async function makeKubeconfig(
         action: 'Use this command for a cluster with control planes.',
       },
     );
+  checkRevocation(request);
   const { superAdmin, to } = request;
   const ca = await vault.clusterKey('kubernetes-ca');
   const cluster = config.metadata.name;
@@ -140,11 +158,11 @@ export async function makeKubeconfig(
     return { ...(await written(entry, to)), user: 'login', groups: [], expiresAt };
   }
   const user = userOf(request);
-  const groups = groupsOf(config, request);
   const { algorithm, leafValidity } = config.spec.pki;
   const authority = { name: 'the Kubernetes CA', certificate: ca.public };
   const usual = superAdmin ? SUPER_ADMIN_VALIDITY : leafValidity;
   const seconds = validitySeconds(request.validity, usual, authority, clock);
+  const groups = await groupsOf(sources, request);
   const pair = await issuer.issue(
     {
       commonName: user,
@@ -194,21 +212,43 @@ function loginOf({ spec }: ClusterConfig, { user, validity, superAdmin }: Kubeco
   return { issuer, client, scopes };
 }
 
+function checkRevocation({ revoke, user, login, superAdmin }: KubeconfigRequest): void {
+  if (revoke === true && (user !== undefined || login === true || superAdmin))
+    throw new KeelsonError('usage', '--revoke applies only to the kubeconfigs of kubernetes-admin', {
+      action:
+        'Leave out --user, --login and --super-admin. To revoke a user’s permissions, remove the name from cluster.yaml, and run keelson apply.',
+    });
+}
+
 /**
- * Returns the groups for the user's certificate. If cluster.yaml defines access permissions, a named user gets no groups, and has only the permissions listed there. So
- * removing the user from cluster.yaml revokes the permissions, although the certificate cannot be revoked.
+ * Returns the groups for the user's certificate. A certificate cannot be revoked, so its permissions must come from a binding that can be changed. A named
+ * user gets no group, and has only the permissions that cluster.yaml lists.
  */
-function groupsOf({ spec }: ClusterConfig, { user, superAdmin }: KubeconfigRequest): readonly string[] {
+async function groupsOf({ config, group }: KubeconfigSources, request: KubeconfigRequest): Promise<readonly string[]> {
+  const { user, superAdmin, revoke = false } = request;
   if (superAdmin) return [MASTERS];
-  const { access, namespaces } = spec;
-  if (user === undefined || (access === undefined && namespaces === undefined)) return [ADMINS];
-  const places = [access ?? {}, ...(namespaces ?? [])];
-  const names = new Set(
-    places.flatMap(({ admins = [], editors = [], viewers = [] }) => [...admins, ...editors, ...viewers]),
-  );
-  if (names.has(user)) return [];
+  if (user !== undefined) {
+    mustBeListed(config, user);
+    return [];
+  }
+  const name = await group(revoke);
+  if (revoke) request.warn?.(REVOKED);
+  return [name];
+}
+
+const REVOKED =
+  'All earlier kubeconfigs of kubernetes-admin are revoked, except those in the group kubeadm:cluster-admins: admin.conf, and files from keelson 0.3.0 or older. To revoke these, run keelson rotate kubernetes-ca.';
+
+function mustBeListed({ spec: { access = {}, namespaces = [] } }: ClusterConfig, user: string): void {
+  const names = [access, ...namespaces].flatMap(({ admins = [], editors = [], viewers = [] }) => [
+    ...admins,
+    ...editors,
+    ...viewers,
+  ]);
+  if (names.includes(user)) return;
+  const lines = `access: { viewers: [${JSON.stringify(user)}] }`;
   throw new KeelsonError('usage', `cluster.yaml gives ${user} no permissions`, {
-    action: `Add ${user} to admins, editors or viewers, in spec.access or in an entry of spec.namespaces. Run keelson apply, and then this command again.`,
+    action: `Add ${lines} below spec, or add the name to admins, editors or viewers there or in an entry of spec.namespaces. Run keelson apply, and then this command again.`,
   });
 }
 

@@ -11,6 +11,7 @@ import { paths } from '../../desired/paths.ts';
 import type { Desired, DesiredHost } from '../../desired/types.ts';
 import { askManifest, manifestOf } from '../../facts/manifests.ts';
 import type { Fact, HostFacts, MachineFacts, View } from '../../facts/types.ts';
+import { keepOutOfGit } from '../../files/git-ignore.ts';
 import { makeFolder } from '../../files/owner.ts';
 import { replaceFile } from '../../files/replace.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -80,6 +81,9 @@ export type Rendered = Omit<FileSpec, 'content'> & { content: string | null; not
 export async function renderFiles(options: RenderOptions, signal: AbortSignal): Promise<RenderReport> {
   const { desired, directory, force } = options;
   await checkFolder(directory, force);
+  await makeFolder(directory);
+  // The files are not masked, and patches and add-ons may hold passwords.
+  for (const part of ['hosts', 'operator']) await keepOutOfGit(join(directory, part), 'leave');
   const files: RenderedFile[] = [];
   for (const { id } of desired.machines) {
     for (const { path, mode, content, note } of [recordFile(desired, id), ...(await filesOf(id, options, signal))]) {

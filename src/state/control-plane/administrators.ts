@@ -2,6 +2,7 @@ import { chartManifests } from '../../desired/charts.ts';
 import type { Desired } from '../../desired/types.ts';
 import type { LiveGrant } from '../../facts/live-grants.ts';
 import { grantedBy, subjectText } from '../../model/rbac.ts';
+import { groupPrefix, KUBECONFIG_BINDING } from '../../render/kubeconfig-binding.ts';
 import { subjectOf } from '../../render/rights.ts';
 
 /**
@@ -15,6 +16,7 @@ const USUAL = new Set(['system:masters', 'kubeadm:cluster-admins', 'system:kube-
 /**
  * Returns `grants` without these RBAC grants:
  * - Kubernetes' built-in grants
+ * - the grant to the current kubeconfigs of `keelson kubeconfig`
  * - grants to the names in `access.admins`
  * - grants that come from the manifests of the pod network or of add-ons
  */
@@ -25,7 +27,11 @@ export function ordinaryGrants(desired: Desired, grants: readonly LiveGrant[]): 
     ...chartManifests(desired.releases),
   ]);
   const admins = new Set(desired.config.spec.access?.admins?.map((name) => subjectText({ subject: subjectOf(name) })));
-  return grants.filter((grant) => !isBuiltIn(grant) && !isOfFile(grant) && !admins.has(subjectText(grant)));
+  const isOfKubeconfigs = ({ binding, subject }: LiveGrant): boolean =>
+    binding === KUBECONFIG_BINDING.name && subject.name.startsWith(groupPrefix(desired.cluster.etcdClusterId));
+  return grants.filter(
+    (grant) => !isBuiltIn(grant) && !isOfKubeconfigs(grant) && !isOfFile(grant) && !admins.has(subjectText(grant)),
+  );
 }
 
 function isBuiltIn({ subject: { kind, name, namespace }, binding }: LiveGrant): boolean {

@@ -43,7 +43,7 @@ export function isProxy({ of, ref }: LostObject): boolean {
 /** Returns what it means to put back an object that may have been deleted on purpose; null if that is safe. */
 export function effectOf(view: View, lost: LostObject): string | null {
   if (lost.ref.name === ADMINS)
-    return 'admin.conf and the files from keelson kubeconfig get all their permissions back, also leaked copies';
+    return 'admin.conf and kubeconfigs from keelson 0.3.0 or older get all their permissions back, also leaked copies';
   if (isForJoins(lost))
     return 'anonymous users may read cluster-info, and bootstrap tokens get node certificates, also after the join';
   return isProxy(lost) && !view.desired.podNetwork.isFlannel

@@ -2,6 +2,7 @@ import { refOf } from '../../facts/kube-refs.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { bindingText, type Grant, grantsIn, subjectText } from '../../model/rbac.ts';
+import { KUBECONFIG_BINDING } from '../../render/kubeconfig-binding.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { holdersText, replacingGrants, revokedGrants } from '../../state/control-plane/revoked-rights.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
@@ -29,7 +30,11 @@ export const rightsRevoked = defineStep({
     if (revoked.length === 0) return { is: 'satisfied' };
     const instead = replacingGrants(view, revoked);
     const changes = instead.length === 0 ? [] : [{ summary: `grant instead: ${holdersText(instead)}` }];
-    return { is: 'needed', changes, title: `revoke the permissions of ${holdersText(revoked)}` };
+    const title = `revoke the permissions of ${holdersText(revoked)}`;
+    if (!revoked.some(({ binding }) => binding === KUBECONFIG_BINDING.name)) return { is: 'needed', changes, title };
+    const effect =
+      'Administrators’ kubeconfigs from before the restore stop working, because some may have been revoked since the backup. Run keelson kubeconfig for a new one.';
+    return { is: 'needed', changes, title, effect };
   },
   apply: async (_params, ctx, view) => {
     const cluster = liveCluster(view);
