@@ -1,4 +1,5 @@
 import { KeelsonError } from '../../model/errors.ts';
+import { word } from '../../model/shell-word.ts';
 import { backupToRestore } from '../../operations/backup/targets.ts';
 import { exportNamespace } from '../../operations/backup-copy/export.ts';
 import { checkKubectl, runKubectl } from '../../operations/backup-copy/kubectl.ts';
@@ -57,7 +58,7 @@ async function withBackup<T>(
       });
     const fetching = backupToRestore(open, named, signal, tellDoubt(session));
     const file = await session.during(() => ['the targets of backups'], fetching);
-    if (file !== named) session.tell(`reads ${file}`);
+    if (file !== named) session.tell(`reads ${word(file)}`);
     return use(context, { file, note: session.tell, signal });
   };
   return withCluster(session, run, { ...open, connect: false, software: 'if-readable', offline: true });

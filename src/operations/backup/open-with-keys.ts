@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { keepOutOfGit } from '../../files/git-ignore.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { cannotWrite } from '../../model/file-error.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import { backupFiles, backupTexts, CONFIG_MAPS, DATABASE, MACHINES, NOTE, RESTORE } from '../../vault/backup.ts';
 import { verifyBackup } from './verify.ts';
 
@@ -65,7 +66,7 @@ export function restoredByHand(file: string): KeelsonError {
     `${file} was made with keelson backup create --host, so it contains no vault, and keelson restore cannot use it`,
     {
       where: file,
-      action: `Restore it by hand: unpack it with keelson backup open ${file} --to restore, and follow restore/${RESTORE}. If keelson has since adopted the cluster, restore a later backup that was made without --host instead.`,
+      action: `Restore it by hand: unpack it with keelson backup open ${pathWord(file)} --to restore, and follow restore/${RESTORE}. If keelson has since adopted the cluster, restore a later backup that was made without --host instead.`,
     },
   );
 }
