@@ -6,6 +6,7 @@ import { writeImageArchive } from '../bundle/image-archive.ts';
 import { ensureBundleWithoutStore, ownArchitecture, type ReadyBundle } from '../bundle/index.ts';
 import { defaultKubernetesVersion, olderKubernetesVersion } from '../bundle/versions.ts';
 import { ensureDebianPackages } from '../debian-packages.ts';
+import { imagesOfDefaults } from '../ecosystem/default-images.ts';
 import type { Image } from '../ecosystem/images.ts';
 import { metricsServerImage } from '../extra-images.ts';
 import { type FileServer, startFileServer } from '../file-server.ts';
@@ -23,6 +24,7 @@ export async function serveSoftware(lab: Lab, publishPackages: PublishPackages):
   await publishPackages(server, bundles);
   await publishBundles(server, bundles);
   await addToRegistry(server, await metricsServerImage(defaultImages['metrics-server']));
+  for (const image of await imagesOfDefaults(bundles[1])) await addToRegistry(server, image);
   return server;
 }
 

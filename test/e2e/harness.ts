@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { ensureBundle } from '../../lab/bundle/index.ts';
 import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
+import { withImagesOfDefaults } from '../../lab/ecosystem/default-images.ts';
 import { createLab, type Lab, type LabOptions, type Machine } from '../../lab/index.ts';
 import { containerdConfig } from '../../lab/kubernetes-units.ts';
 import { logDirectory } from '../../lab/logs.ts';
@@ -88,20 +89,21 @@ export async function createTestCluster(options: TestClusterOptions): Promise<Te
     ...(content === undefined ? {} : { content }),
     ...(kubernetesVersion === undefined ? {} : { kubernetesVersion }),
   });
+  const withImages = options.defaults && content === 'cluster' ? await withImagesOfDefaults(bundle) : bundle.dir;
   const lab = await createLab({
     name: options.name,
     machines: options.machines ?? ['etcd-0', 'etcd-1', 'etcd-2'].map((name) => ({ name })),
     ...(options.ipv6 === undefined ? {} : { ipv6: options.ipv6 }),
     ...(source === 'bundle'
       ? { software: 'bare' }
-      : { software: source === 'packages' ? 'images' : 'preinstalled', bundle: bundle.dir }),
+      : { software: source === 'packages' ? 'images' : 'preinstalled', bundle: withImages }),
   });
   const folder = mkdtempSync(join(tmpdir(), `keelson-${options.name}-`));
   try {
     // A login to a machine works a moment before containerd has come up and has made its directories.
     if (source === 'preinstalled')
       await Promise.all(lab.machines().map((machine) => machine.exec(['systemctl', 'start', 'containerd'])));
-    const config = configFor(lab, await softwareOf(options, lab, bundle.dir));
+    const config = configFor(lab, await softwareOf(options, lab, source === 'bundle' ? withImages : bundle.dir));
     if (kubernetesVersion !== undefined) config.spec.kubernetesVersion = kubernetesVersion;
     if (options.defaults !== true) config.spec.disable = [...defaultNames];
     await options.config?.(config, lab);

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { goProblem } from '../../lab/bundle/go.ts';
 import { cacheDir, ensureBundleWithoutStore, ownArchitecture } from '../../lab/bundle/index.ts';
 import { type Software, versionsOf } from '../../lab/bundle/versions.ts';
+import { withImagesOfDefaults } from '../../lab/ecosystem/default-images.ts';
 import { keelson } from '../lib/keelson.ts';
 import { Interrupted } from '../lib/run-command.ts';
 import { type Choice, chooseSoftware, fetchKubernetes, orCompiled } from '../lib/software.ts';
@@ -34,7 +35,8 @@ export async function bundleFor(
     needsGo(demo, software) ? await fetchKubernetes(software) : { dir: await bundleOfReleases(root, content, args) },
   );
   if (typeof taken !== 'string') return taken.dir;
-  return (await ensureBundleWithoutStore({ content, software: taken, withoutUpgrade: true, progress })).dir;
+  const bundle = await ensureBundleWithoutStore({ content, software: taken, withoutUpgrade: true, progress });
+  return content === 'cluster' ? withImagesOfDefaults(bundle) : bundle.dir;
 }
 
 /** Makes the bundle as a person would. */

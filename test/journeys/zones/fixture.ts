@@ -17,6 +17,7 @@ export function createZones(): Promise<TestCluster> {
     name: 'zones',
     source: 'bundle',
     content: 'cluster',
+    defaults: true,
     kubernetesVersion: olderKubernetesVersion,
     machines: [...CONTROL_PLANES, ...Object.values(SUCCESSORS), 'worker-0', 'router'].map((name) => ({ name })),
     config: async (file, lab) => {
