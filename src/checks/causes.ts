@@ -52,7 +52,7 @@ const PARTS: Readonly<Record<Part, { needs?: readonly Part[]; effect?: string }>
   'next-boot': {},
   quota: {},
   support: {},
-  /** Permissions: an API that is open to all, or closed to its administrators. */
+  /** Permissions: an API or pods that are open to all, or an API that is closed to its administrators. */
   access: {},
   disk: { needs: ['machine'] },
   data: { needs: ['disk'] },
@@ -84,6 +84,7 @@ const PARTS: Readonly<Record<Part, { needs?: readonly Part[]; effect?: string }>
 const PART_OF: Readonly<Partial<Record<ErrorCode, Part>>> = {
   'safety.vault-old': 'vault',
   'status.open-access': 'access',
+  'status.policies-ignored': 'access',
   'check.next-boot': 'next-boot',
   'check.swap': 'next-boot',
   'safety.not-mounted': 'data',

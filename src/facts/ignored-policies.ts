@@ -4,9 +4,9 @@ import type { KubeObject } from '../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listFacts } from '../ports/kube-list.ts';
 
-/** Matches the images of programs that enforce NetworkPolicies, including those that run alongside flannel. */
-const ENFORCES = /network-?polic|kube-router|calico|cilium|antrea/;
-/** The maximum number of NetworkPolicies to list. A sample is enough for a warning, and a large cluster has thousands. */
+/** Matches the images and names of programs that enforce NetworkPolicies, including those that run alongside flannel. */
+const ENFORCES = /net(?:work)?-?pol|kube-router|calico|canal|cilium|antrea|weave-npc|kube-ovn/;
+/** The maximum number of NetworkPolicies to list. A sample is enough for a finding, and a large cluster has thousands. */
 const MOST = 20;
 
 /**
@@ -26,10 +26,10 @@ export async function gatherIgnoredPolicies(
     );
     if (policies.is !== 'ok') return null;
     if (policies.objects.length === 0) return [];
-    const images = await listFacts(kube, call, { apiVersion: 'apps/v1', kind: 'DaemonSet' }, {}, imagesOf);
-    if (images.is !== 'ok') return null;
-    const isFlannel = podNetworkOf(config).isFlannel || images.objects.some((one) => one.includes('flannel'));
-    if (!isFlannel || images.objects.some((one) => ENFORCES.test(one))) return [];
+    const words = await listFacts(kube, call, { apiVersion: 'apps/v1', kind: 'DaemonSet' }, {}, wordsOf);
+    if (words.is !== 'ok') return null;
+    const isFlannel = podNetworkOf(config).isFlannel || words.objects.some((one) => one.includes('flannel'));
+    if (!isFlannel || words.objects.some((one) => ENFORCES.test(one))) return [];
     return policies.objects.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
   } catch {
     call.signal.throwIfAborted();
@@ -37,7 +37,8 @@ export async function gatherIgnoredPolicies(
   }
 }
 
-function imagesOf(daemonSet: KubeObject): readonly string[] {
-  const { spec } = daemonSet as { spec?: { template?: { spec?: { containers?: readonly { image?: string }[] } } } };
-  return (spec?.template?.spec?.containers ?? []).flatMap(({ image }) => image ?? []);
+/** Returns the names and images of a DaemonSet and its containers. A mirror may have renamed an image. */
+function wordsOf({ metadata, spec }: KubeObject): readonly string[] {
+  const containers: readonly { name?: string; image?: string }[] = Object(spec).template?.spec?.containers ?? [];
+  return [metadata.name, ...containers.flatMap(({ name = '', image = '' }) => [name, image])];
 }

@@ -30,6 +30,7 @@ import {
   SERVER_LINE,
 } from './kube-trust.ts';
 import { hasAllPods, workloadFact } from './kube-workloads.ts';
+import { readSwitchedPolicies } from './switched-policies.ts';
 import type {
   KubeClusterFact,
   KubeFacts,
@@ -193,6 +194,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       ...(joinServer === undefined ? {} : { joinServer }),
       ...(formerServer === undefined ? {} : { formerServer }),
       ...(formerNetwork === undefined ? {} : { formerNetwork }),
+      ...(await readSwitchedPolicies(changes, kube, call)),
       ...(networkSince === undefined ? {} : { networkSince }),
       ...(localhostUsers.length === 0 ? {} : { localhostUsers }),
       ...(lastRotation === undefined ? {} : { lastRotation }),

@@ -51,6 +51,7 @@ export function nodeIn({ stdout }: Answer, certificates?: Answer): NodeFact {
     sysctls: new Map(sysctls),
     ...(found.has('module') ? { modules: new Map(found.get('module')?.map(divided)) } : {}),
     podSubnets: new Set(found.get('podSubnet')),
+    ...(found.has('policyRules') ? { policyRules: true } : {}),
     ...(found.has('cni') ? { cniFiles: new Set(found.get('cni')) } : {}),
     ...(found.has('proxied') ? { proxied: true } : {}),
     ...(found.has('noProxy') ? { noProxy: new Map(found.get('noProxy')?.map(divided)) } : {}),

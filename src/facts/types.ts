@@ -16,6 +16,7 @@ import type { KubeTrustFact } from './kube-trust.ts';
 import type { MissingMount } from './mounts.ts';
 import type { DiskFact } from './preflight/types.ts';
 import type { RunningPod } from './running-pods.ts';
+import type { SwitchedPolicies } from './switched-policies.ts';
 
 /** A value that keelson has tried to read. Unknown is not the same as absent: if a machine is unreachable, keelson must never conclude that it has no etcd. */
 export type Fact<T> =
@@ -234,6 +235,8 @@ export interface NodeFact {
   kubeadmPids: readonly number[];
   /** The machine's subnets of the pod network, as configured in flannel and its bridge: `10.244.1.1/24`. */
   podSubnets: ReadonlySet<string>;
+  /** Set if keelson's kube-router has run since the last boot, and its iptables rules have not been removed. */
+  policyRules?: true;
   /** The names of the CNI configuration files. */
   cniFiles?: ReadonlySet<string>;
   /** Set when systemd would start the kubelet with proxy environment variables. */
@@ -521,6 +524,8 @@ export interface KubeClusterFact {
   formerServer?: string;
   /** The name of a pod network that keelson has installed, and that cluster.yaml does not name. */
   formerNetwork?: string;
+  /** Set if cluster.yaml switches the enforcement of NetworkPolicies on or off. */
+  switchedPolicies?: SwitchedPolicies;
   /** When the newest DaemonSet of cluster.yaml's pod network was created, in ISO 8601; absent if there is none. */
   networkSince?: string;
   /** The objects that make DaemonSets look for the API on localhost. Read only in an adopted cluster; absent when there is none. */

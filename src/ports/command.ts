@@ -97,6 +97,7 @@ export type BuilderName =
   | 'users-command'
   | 'apply-sysctls'
   | 'leave-former-subnet'
+  | 'remove-policy-rules'
   | 'leave-pod-network'
   | 'check-load-balancer'
   | 'disable-servers'

@@ -105,6 +105,7 @@ import { bundleImages, bundlePrograms, containerRuntime, runtimePrograms } from 
 import { metricsPorts } from './monitoring/metrics-ports.ts';
 import { nodeCleared } from './network/node-cleared.ts';
 import { oldNetworkRemoved } from './network/old-objects.ts';
+import { policyRulesRemoved } from './network/policy-rules.ts';
 import { networkChangeBegun, networkChangeEnded, networkImages } from './network/replacement.ts';
 import { addonsApplied } from './objects/addons-applied.ts';
 import { podNetwork } from './objects/pod-network.ts';
@@ -257,6 +258,7 @@ export const stepKinds: readonly Step[] = [
   objectsChecked,
   nodeNetwork,
   podSubnet,
+  policyRulesRemoved,
   superAdminRemoved,
   joinTokensRemoved,
   nodeDrain,

@@ -53,6 +53,7 @@ import {
 } from '../../src/ports/commands/lock/lock.ts';
 import { criPlugins, machine } from '../../src/ports/commands/machine.ts';
 import { leaveFormerSubnet } from '../../src/ports/commands/node/pod-subnet.ts';
+import { removePolicyRules } from '../../src/ports/commands/node/policy-rules.ts';
 import { podReach, serviceReach } from '../../src/ports/commands/node/service-reach.ts';
 import { exchangeDatagrams } from '../../src/ports/commands/preflight/datagrams.ts';
 import { foundSoftware } from '../../src/ports/commands/preflight/found-software.ts';
@@ -673,6 +674,7 @@ export const contractCases = {
   'remove-pod': { play: async (s) => (await s.run(removePod(SOCKET, 'etcd'))).exitCode },
   'end-pods': { play: async (s) => (await s.run(endPods(SOCKET))).exitCode },
   'leave-former-subnet': { play: async (s) => (await s.run(leaveFormerSubnet('10.244.0.1/24'))).stdout },
+  'remove-policy-rules': { play: async (s) => (await s.run(removePolicyRules())).exitCode },
   'leave-pod-network': { heldBy: 'test/journeys/pod-network.release.e2e.test.ts' },
   'remove-pod-network': { heldBy: 'test/contract/reset-node-commands.test.ts' },
   'remove-kubelet-traces': { play: async (s) => (await s.run(removeKubeletTraces())).exitCode },

@@ -77,6 +77,16 @@ describe.runIf(linux)('the rules that remove-pod-network takes away', () => {
     expect(chains).toEqual(['-X CNI-DN-0a1b', '-X CNI-HOSTPORT-DNAT', '-X FLANNEL-POSTRTG']);
   });
 
+  it('are kube-router’s alone when NetworkPolicies are switched off', () => {
+    const chains = ['KUBE-FORWARD', 'KUBE-NWPLCY-DEFAULT', 'KUBE-POD-FW-RK3Y', 'KUBE-ROUTER-FORWARD'];
+    const jumps = ['KUBE-ROUTER-FORWARD', 'KUBE-FORWARD'].map((chain) => `-A FORWARD -j ${chain}\n`);
+    const filter = `*filter\n${chains.map((chain) => `:${chain} - [0:0]\n`).join('')}${jumps.join('')}COMMIT\n`;
+    expect(changesOf(saved + filter, 'no', 'yes', 'kube-router').filter((line) => line.startsWith('-'))).toEqual([
+      '-D FORWARD -j KUBE-ROUTER-FORWARD',
+      ...chains.slice(1).map((chain) => `-X ${chain}`),
+    ]);
+  });
+
   it('are the kubelet’s own where it had no cluster, and none of a kube-proxy of somebody else’s', () => {
     const filter = '*filter\n:INPUT ACCEPT [0:0]\n:KUBE-FIREWALL - [0:0]\n-A INPUT -j KUBE-FIREWALL\n';
     const drop = '-A KUBE-FIREWALL ! -s 127.0.0.0/8 -d 127.0.0.0/8 -j DROP\n-A INPUT -j KUBE-SERVICES\nCOMMIT\n';

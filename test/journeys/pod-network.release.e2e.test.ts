@@ -85,7 +85,6 @@ journey(create, [
     run: async (cluster) => {
       await cluster.install();
       await startWorkloads(cluster.machine('cp-0'), cluster.machines());
-      await applyObjects(cluster.machine('cp-0'), POLICY);
       await expect.poll(() => shopFrom(cluster, 'debug'), PATIENT).toBe('open\n');
     },
   },
@@ -93,6 +92,8 @@ journey(create, [
     name: 'Cilium replaces flannel, but only by name, and all pods and their data stay',
     needed: true,
     run: async (cluster) => {
+      await applyObjects(cluster.machine('cp-0'), POLICY);
+      expect(await shopFrom(cluster, 'debug')).toBe('open\n');
       const chart = await packChart('cilium', folder);
       writeCiliumValues(values, { ipam: { mode: 'kubernetes' } });
       cluster.editConfig(({ spec }) => {
@@ -147,6 +148,9 @@ journey(create, [
       await expect.poll(() => shopFrom(cluster, 'debug'), PATIENT).toBe('open\n');
       await expect.poll(() => traces(cluster, /cilium|lxc/i), PATIENT).toEqual([]);
       expect(await ask(cluster, '-n', 'kube-system', 'get', 'all,secrets', '-o', 'name')).not.toContain('cilium');
+      const { findings } = await cluster.document(3, ['status']);
+      expect(findings).toContainEqual(expect.objectContaining({ code: 'status.policies-ignored', severity: 'error' }));
+      await ask(cluster, '-n', 'in-use', 'delete', 'networkpolicy', 'shop');
     },
   },
 ]);

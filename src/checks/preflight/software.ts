@@ -6,6 +6,7 @@ import type { Finding } from '../../model/finding.ts';
 import { compareVersions, minorOf } from '../../model/version.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { keepsRuntime } from '../../state/adoption/adopted-software.ts';
+import { unbundledPolicies } from '../../state/network/policies.ts';
 import { isKnownMachine } from '../../state/nodes/known-machine.ts';
 import { isMarked } from '../../state/owner.ts';
 import { containerdLacks, unfitContainerd } from '../../state/software/containerd-needs.ts';
@@ -199,7 +200,8 @@ function ofNode(subject: Subject, say: Say): (Finding | null)[] {
     programsOf(subject).filter((program) => !names.some((name) => name.includes(`/${program}:`)));
   if (software.source === 'bundle') {
     const lacking = lackingIn(software.bundle.manifest.images.map((image) => image.name));
-    if (lacking.length === 0) return [];
+    const policies = unbundledPolicies(view, [id]);
+    if (lacking.length === 0) return [policies && say('error', policies.message, policies.action)];
     return [say('error', `the bundle holds no image of ${joinWords(lacking, 8)}, which ${id} needs`)];
   }
   // `images` is undefined when the list of images could not be read.

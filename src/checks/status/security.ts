@@ -104,6 +104,6 @@ export const networkPolicies: StatusCheck = ({ ignoredPolicies = [] }) => {
   if (ignoredPolicies === null) return [notListed('the NetworkPolicies')];
   if (ignoredPolicies.length === 0) return [];
   const names = joinWords(ignoredPolicies.slice(0, 3).map(sanitizedLine));
-  const message = `flannel enforces no NetworkPolicy, so ${ignoredPolicies.length > 3 ? 'policies such as ' : ''}${names} ${ignoredPolicies.length === 1 ? 'has' : 'have'} no effect`;
-  return [finding('status.policies-ignored', 'warning', message)];
+  const message = `nothing enforces NetworkPolicies beside flannel, so ${ignoredPolicies.length > 3 ? 'policies such as ' : ''}${names} ${ignoredPolicies.length === 1 ? 'has' : 'have'} no effect`;
+  return [finding('status.policies-ignored', 'error', message)];
 };

@@ -280,10 +280,10 @@ export const statusCodes = {
       'Add the users and groups that should be administrators to access.admins, or list the file with their binding in spec.addons. Remove the others from their bindings with kubectl edit. keelson apply removes them only from keelson’s own bindings.',
   },
   'status.policies-ignored': {
-    exit: 0,
-    when: 'The cluster has NetworkPolicies, but its pod network is flannel, which does not enforce them. Every pod can reach every other pod.',
+    exit: 3,
+    when: 'The cluster has NetworkPolicies, but its pod network is flannel, and no DaemonSet enforces them. Every pod can reach every other pod.',
     action:
-      'Add a controller that enforces them beside flannel, such as kube-network-policies, to spec.addons. For a new cluster, choose a pod network that enforces them, such as Calico or Cilium.',
+      'With keelson’s flannel, set spec.network.cni.networkPolicies to true, and run keelson apply; its plan names the policies. Beside your own flannel, install kube-router’s firewall or kube-network-policies. Or delete the policies.',
   },
   'status.login': {
     exit: 0,

@@ -1,5 +1,6 @@
 import { identityOf } from '../../config/fields/kube-manifests.ts';
 import type { ReleaseName } from '../../desired/pod-network.ts';
+import { policiesImage } from '../../desired/pod-network.ts';
 import { refOf } from '../../facts/kube-refs.ts';
 import { DIGEST, readRevisions } from '../../facts/kube-releases.ts';
 import { deployedIn } from '../../facts/release-preview.ts';
@@ -57,7 +58,9 @@ function summaries(view: View, { from, release }: NetworkChange): readonly strin
     release === null
       ? 'the objects of the old manifests stay: keelson does not know them'
       : `uninstall the release ${release.namespace}/${release.name}, without its hooks; its CRDs, custom resources, namespaces and volumes stay`,
-    ...(view.desired.podNetwork.isFlannel ? ['NetworkPolicies lose their effect: flannel ignores them'] : []),
+    ...(view.desired.podNetwork.isFlannel && policiesImage(view.desired.config) === undefined
+      ? ['NetworkPolicies lose their effect: flannel ignores them']
+      : []),
   ];
 }
 

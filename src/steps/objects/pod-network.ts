@@ -3,15 +3,18 @@ import type { HelmRelease } from '../../desired/charts.ts';
 import { serviceAddresses } from '../../desired/service-addresses.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
+import { joinWords } from '../../model/text.ts';
 import { ifAnswered, runRead } from '../../ports/answer.ts';
 import { apiServiceReach, reachesApi } from '../../ports/commands/node/service-reach.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { wasEverComplete } from '../../state/cluster-complete.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
+import { endpointChange } from '../../state/network/endpoint-change.ts';
 import { hasOldNetwork, networkChange, presentNodes } from '../../state/network/network-change.ts';
+import { unbundledPolicies } from '../../state/network/policies.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { verdictFor } from '../lib/compare.ts';
-import { defineStep } from '../lib/types.ts';
+import { type Change, defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { installChart } from './chart-install.ts';
 import { chartChanges, riskOf, withoutRisks } from './chart-plan.ts';
@@ -42,7 +45,12 @@ export const podNetwork = defineStep({
     if (finding !== null && runsAndStays(view))
       return { is: 'blocked', finding, waits: { asWithout: 'network-chart' } };
     if (finding !== null) return { is: 'blocked', finding };
-    const changes = manifests.flatMap((manifest) => manifestChanges(view, manifest));
+    const hasPods = manifests.some(({ object }) => object.kind === 'DaemonSet');
+    const unbundled = unbundledPolicies(view, hasPods ? view.desired.nodes.map(({ host }) => host) : []);
+    // The present flannel goes on running, so other steps need not wait.
+    const runs = liveCluster(view)?.switchedPolicies !== undefined && endpointChange(view) === null;
+    if (unbundled !== null) return { is: 'blocked', finding: unbundled, ...(runs ? { waits: 'alone' } : {}) };
+    const changes = [...policyChanges(view), ...manifests.flatMap((manifest) => manifestChanges(view, manifest))];
     const ofChart = releases(view).flatMap((release) => chartChanges(view, release, remove));
     const risk = riskOf(ofChart) ?? (disturbsPods(view, manifests) ? 'disruptive' : undefined);
     const all = [...withHooks(view, view.desired.files.manifests, changes), ...withoutRisks(ofChart)];
@@ -63,6 +71,21 @@ export const podNetwork = defineStep({
       await installChart(ctx, call, view, release, remove, view.desired.network.length > 0);
   },
 });
+
+/** Names the NetworkPolicies that begin or cease to be enforced. Their owners may never have seen what they block. */
+function policyChanges(view: View): readonly Change[] {
+  const { to, names = [] } = liveCluster(view)?.switchedPolicies ?? {};
+  if (names?.length === 0) return [];
+  const which =
+    names === null
+      ? 'all NetworkPolicies'
+      : `the ${names.length === 1 ? 'NetworkPolicy' : 'NetworkPolicies'} ${joinWords(names, 20)}`;
+  const summary =
+    to === 'on'
+      ? `begin to enforce ${which}: connections that are not allowed there will fail`
+      : `stop enforcing ${which}`;
+  return [{ summary }];
+}
 
 const PROXY_WAIT = { withinMs: 30_000, everyMs: 500, mayStop: true };
 

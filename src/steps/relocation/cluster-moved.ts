@@ -1,12 +1,14 @@
 import { parseEndpoint } from '../../config/fields/address.ts';
 import { LOCAL_PLACE } from '../../config/fields/local-endpoint.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
+import { policiesImage } from '../../desired/pod-network.ts';
 import { CLUSTER_INFO, FORMER_SERVER, KUBEADM_CONFIG, SERVER_LINE } from '../../facts/kube-trust.ts';
 import type { View } from '../../facts/types.ts';
 import { parseIp } from '../../model/ip.ts';
 import { forwardEndpoint, restartNetworkPods } from '../../ports/commands/relocation/relocation.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { withFields } from '../../render/fields.ts';
+import { KUBE_ROUTER } from '../../render/kube-router.ts';
 import { desiredNode, liveCluster } from '../../state/cluster-view.ts';
 import { formerPlaces, runningEndpoint } from '../../state/network/endpoint-change.ts';
 import { flannelAddress, flannelAnnotation } from '../../state/network/flannel-address.ts';
@@ -96,12 +98,13 @@ export const networkMoved = defineStep({
     if (cluster === null) return retryWhenApiReady(ctx, view);
     const isOld = (address = '') => moveOf(view, on)?.from.includes(address) === true;
     await forwardForFlannel(ctx, view);
-    // Both programs take the node's address from the Node.
+    // These programs take the node's address from the Node.
     await awaitNode(ctx, view, on, 'the kubelet', ({ status }) =>
       Object(status).addresses?.some(({ address }: { address: string }) => isOld(address)),
     );
     if (moveOf(view, on) !== undefined) await notifyFlannelPeers(ctx, view, on);
-    const flannel = isOld(flannelAddress(view, on)) ? ['flanneld'] : [];
+    const firewall = policiesImage(view.desired.config) === undefined ? [] : [KUBE_ROUTER];
+    const flannel = isOld(flannelAddress(view, on)) ? ['flanneld', ...firewall] : [];
     await runOrThrow(ctx, restartNetworkPods(cluster.kubeProxy?.server ?? '', ['kube-proxy', ...flannel]));
     const announced = flannelAnnotation(desiredNode(view, on).address);
     if (flannel.length > 0)

@@ -1,6 +1,7 @@
 import { PROXY_DAEMON_SET, PROXY_MAP } from '../../facts/kube.ts';
 import { DNS } from '../../facts/kube-dns.ts';
 import { SERVER_LINE } from '../../facts/kube-trust.ts';
+import { hasKubeRouter } from '../../facts/switched-policies.ts';
 import type { HostId } from '../../model/ids.ts';
 import { urlHost } from '../../model/ip.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
@@ -35,6 +36,8 @@ export class NetworkPods {
   /** A restore makes a new store, so all pods start again. */
   readonly #proxies = new WeakMap<KubeStore, Map<HostId, Proxy>>();
   readonly #forwarded = new Map<HostId, { endpoint: string; bootId: string; untilMs: number }>();
+  /** The boot in which kube-router has written rules on a machine. They outlast its pod. */
+  readonly #policyRules = new Map<HostId, string>();
 
   constructor(world: NetworkWorld) {
     this.#world = world;
@@ -72,6 +75,14 @@ export class NetworkPods {
   /** Ends the machine's kube-proxy. Its kubelet starts it again. */
   restartProxy(store: KubeStore, { id }: SimMachine): void {
     this.#proxies.get(store)?.delete(id);
+  }
+
+  hasPolicyRules({ id, bootId }: SimMachine): boolean {
+    return this.#policyRules.get(id) === bootId;
+  }
+
+  removePolicyRules({ id }: SimMachine): void {
+    this.#policyRules.delete(id);
   }
 
   forward({ id, bootId }: SimMachine, endpoint: string): void {
@@ -118,6 +129,7 @@ export class NetworkPods {
     for (const node of nodes) {
       const machine = speaking.get(node.metadata.name);
       if (machine === undefined) continue;
+      if (hasKubeRouter(flannel)) this.#policyRules.set(machine.id, machine.bootId);
       if (this.#crashes(machine, endpoint)) crashing.push(node.metadata.name);
       else announce(store, node, machine.address);
     }

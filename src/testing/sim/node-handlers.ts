@@ -54,6 +54,7 @@ export const nodeHandlers = {
             .update(`${argv.join('\0')}\0`)
             .digest('hex')}`,
         ]),
+        ...(world.kube.networkPods.hasPolicyRules(m) ? ['policyRules=yes'] : []),
         `address=${m.address}`,
         ...(start === null ? [] : [`server=${start}|0|0`]),
       ]),
@@ -91,7 +92,12 @@ export const nodeHandlers = {
   'service-log': (m, c) => ok(m.rejects.get(args(c)[0] ?? '')?.logs ?? ''),
   // Nothing to do, because the pod subnet of a simulated node never changes.
   'leave-former-subnet': () => ok(),
-  'leave-pod-network': (m, c) => {
+  'remove-policy-rules': (m, _c, { kube }) => {
+    kube.networkPods.removePolicyRules(m);
+    return ok();
+  },
+  'leave-pod-network': (m, c, { kube }) => {
+    if (args(c)[1] === 'flannel') kube.networkPods.removePolicyRules(m);
     for (const path of m.children('/etc/cni/net.d')) if (path.endsWith(`-${args(c)[1]}.conflist`)) m.remove(path);
     return ok();
   },

@@ -47,7 +47,10 @@ export const resetHandlers = {
   'remove-pod': endEtcd,
   'end-pods': endEtcd,
   // Nothing to do, because a simulated machine has no pod network interfaces.
-  'remove-pod-network': () => ok(),
+  'remove-pod-network': (m, _c, { kube }) => {
+    kube.networkPods.removePolicyRules(m);
+    return ok();
+  },
   // Nothing to do, because a simulated machine has no firewall rules.
   'remove-kubelet-traces': () => ok(),
   'remove-state': (m, c) => {

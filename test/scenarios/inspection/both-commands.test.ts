@@ -39,7 +39,7 @@ async function told(sim: SimCluster, file: string, ...codes: readonly string[]) 
   };
 }
 
-it('both warn of a token without expiry, the CA’s key on a worker, and ignored NetworkPolicies', async () => {
+it('both warn of a token without expiry and the CA’s key on a worker, and fail for ignored NetworkPolicies', async () => {
   const { sim, file } = await cluster();
   const codes = ['inspect.credential', 'status.policies-ignored'];
   expect(await told(sim, file, ...codes)).toEqual({ status: [], inspect: [], healthy: [true, true] });
@@ -53,11 +53,11 @@ it('both warn of a token without expiry, the CA’s key on a worker, and ignored
   putByHand(sim, 'worker-0', '/etc/kubernetes/pki/ca.key', 'a copy');
   const { status, inspect, healthy } = await told(sim, file, ...codes);
   expect(status).toEqual([
+    expect.stringContaining('a/deny has no effect'),
     expect.stringContaining('the bootstrap token abcdef never expires'),
     expect.stringContaining('CA is on the worker worker-0'),
-    expect.stringContaining('a/deny has no effect'),
   ]);
-  expect([inspect, healthy]).toEqual([status, [true, true]]);
+  expect([inspect, healthy]).toEqual([status, [false, false]]);
 });
 
 it('both warn of Kubespray’s client key of etcd on a worker, until etcd has a new CA', async () => {

@@ -63,6 +63,8 @@ it('silence is only a warning while a NetworkPolicy may cause it', async () => {
   const sim = await clusterWith();
   sim.kube.withoutPodRoutes.add('worker-1');
   const metadata = { namespace: 'kube-system', name: 'dns-for-pods' };
+  const enforcer = { ...metadata, name: 'kube-network-policies' };
+  sim.kube.stores()[0]?.put({ apiVersion: 'apps/v1', kind: 'DaemonSet', metadata: enforcer }, 'kubectl');
   sim.kube.stores()[0]?.put({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata }, 'kubectl');
   expect(await statusOf(sim)).toMatchObject({ healthy: true, found: [['worker-1', expect.any(String)]] });
 });

@@ -42,17 +42,19 @@ it('status advises to delete the binding with which Kubespray lets all kubelets 
   ]);
 });
 
-it('status warns of NetworkPolicies that flannel ignores, until a controller enforces them', async () => {
+it('status fails for NetworkPolicies that flannel ignores, until a controller enforces them', async () => {
   const sim = await runningCluster(small, 1);
-  const warnings = () => said(sim, having(small, {}), 'status.policies-ignored');
-  expect(await warnings()).toEqual([]);
+  const errors = () => said(sim, having(small, {}), 'status.policies-ignored');
+  expect(await errors()).toEqual([]);
   const metadata = { name: 'deny-all', namespace: 'default' };
   byHand(sim, { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata });
-  expect(await warnings()).toEqual(['warning: flannel enforces no NetworkPolicy, so default/deny-all has no effect']);
+  expect(await errors()).toEqual([
+    'error: nothing enforces NetworkPolicies beside flannel, so default/deny-all has no effect',
+  ]);
 
   const containers = [{ name: 'policies', image: 'registry.k8s.io/networking/kube-network-policies:v0.8.0' }];
   byHand(sim, { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata, spec: { template: { spec: { containers } } } });
-  expect(await warnings()).toEqual([]);
+  expect(await errors()).toEqual([]);
 });
 
 it('status fails when anonymous users are administrators', async () => {

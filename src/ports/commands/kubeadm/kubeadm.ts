@@ -142,6 +142,7 @@ export function kubeadmCertificates(names: readonly string[], config: string, ch
  * - `module=NAME|STATE` for each of `modules`, where STATE is `loaded`, `available` or `missing`
  * - `kubeadm=PID` for each running kubeadm
  * - `podSubnet=10.244.1.1/24` for flannel's subnet of the pod network, and for the subnet of flannel's bridge
+ * - `policyRules=yes` if keelson's kube-router has left iptables rules
  * - `cni=NAME` for each configuration file of a pod network
  * - `proxied=yes` if systemd would give the kubelet a proxy
  * - `noProxy=NAME|LIST` with the NO_PROXY of each Kubernetes component or containerd that runs with a proxy

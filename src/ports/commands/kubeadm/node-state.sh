@@ -148,6 +148,7 @@ if [ -f "$subnet_file" ]; then
   set -- $address
   [ -z "$4" ] || echo "podSubnet=$4"
 fi
+[ ! -d /run/flannel/kube-router ] || echo policyRules=yes
 . ../lib/cni-files.sh
 {
   systemctl show-environment

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# remove_rules kubelet|cilium|flannel|all FLANNEL removes the cluster's iptables rules from both backends, nft and legacy. It prints `left|WHAT` for rules that it could not
+# remove_rules kubelet|cilium|kube-router|flannel|all FLANNEL removes the cluster's iptables rules from both backends, nft and legacy. It prints `left|WHAT` for rules that it could not
 # remove.
 remove_rules() {
   for family in ip ip6; do
@@ -18,13 +18,14 @@ remove_rules() {
   done
 }
 
-# changed_rules kubelet|cilium|flannel|all FLANNEL CNI turns the output of `iptables-save` into input for `iptables-restore --noflush`. That input flushes the cluster's chains
+# changed_rules kubelet|cilium|kube-router|flannel|all FLANNEL CNI turns the output of `iptables-save` into input for `iptables-restore --noflush`. That input flushes the cluster's chains
 # (by declaring them), deletes the rules that jump to them from other chains, and then deletes the chains.
 changed_rules() {
   awk -v whose="$1" -v flannel="$2" -v cni="$3" '
     function ours(chain) {
       if (whose == "kubelet") return chain ~ /^KUBE-(FIREWALL|KUBELET-CANARY|IPTABLES-HINT)$/
       if (whose == "cilium") return chain ~ /^(OLD_)?CILIUM_/
+      if (whose == "kube-router") return chain ~ /^KUBE-(ROUTER|POD-FW|NWPLCY)-/
       return (whose == "all" && chain ~ /^KUBE-/) || (flannel == "yes" && (chain ~ /^FLANNEL-/ || (cni == "yes" && chain ~ /^CNI-/)))
     }
     /^[*]/ { table = $1; chains = rules = gone = ""; next }

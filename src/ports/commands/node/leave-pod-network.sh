@@ -6,6 +6,7 @@ socket=$1
 network=$2
 . ../lib/remove-tree.sh
 . ../lib/remove-rules.sh
+. ../lib/remove-policy-rules.sh
 . ../lib/remove-flannel.sh
 . ../lib/remove-cilium.sh
 
@@ -57,7 +58,7 @@ stop 30 -a -s KILL || {
   exit 70
 }
 case $network in
-  flannel) remove_rules flannel yes && remove_flannel "$3" ;;
+  flannel) remove_policy_rules && remove_rules flannel yes && remove_flannel "$3" ;;
   cilium) remove_cilium ;;
 esac
 exit 0

@@ -10,6 +10,7 @@ virtual_ip=$4
 cilium=$5
 . ../lib/remove-tree.sh
 . ../lib/remove-rules.sh
+. ../lib/remove-policy-rules.sh
 . ../lib/remove-flannel.sh
 . ../lib/remove-cilium.sh
 
@@ -67,6 +68,8 @@ has_unseen_rules() {
   ! command -v nft >/dev/null || nft list chains 2>/dev/null | grep -q 'chain \(KUBE\|FLANNEL\)-'
 }
 
+# The next lines report rules that stay.
+remove_policy_rules >/dev/null
 remove_rules all "$flannel"
 ! has_unseen_rules || echo 'left|iptables rules of Kubernetes, because the machine has no iptables'
 ! command -v nft >/dev/null || remove_tables

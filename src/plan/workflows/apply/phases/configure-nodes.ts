@@ -1,6 +1,7 @@
 import type { Node } from '../../../../desired/nodes.ts';
 import type { View } from '../../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
+import { hasOldPolicyRules } from '../../../../state/network/policies.ts';
 import { isClosedForKubelet } from '../../../../state/nodes/cordoned.ts';
 import { workersBehind } from '../../../../state/software/workers-behind.ts';
 import { nodeKubeletConfig } from '../../../../steps/kubernetes/kubelet/node-kubelet-config.ts';
@@ -9,6 +10,7 @@ import { kubeProxyConfig } from '../../../../steps/kubernetes/node/kube-proxy-co
 import { isReassigned, nodeReassigned } from '../../../../steps/kubernetes/node/node-reassigned.ts';
 import { nodeSettings } from '../../../../steps/kubernetes/node/node-settings.ts';
 import { podSubnet } from '../../../../steps/kubernetes/node/pod-subnet.ts';
+import { policyRulesRemoved } from '../../../../steps/network/policy-rules.ts';
 import { podNetwork } from '../../../../steps/objects/pod-network.ts';
 import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 import { endEndpointChange, moveProxies } from '../tasks/endpoint.ts';
@@ -29,6 +31,8 @@ export function configureNodes(
   const network = workersJoinFirst(context)
     ? [add(podNetwork, OPERATOR, labelled, 'its failure must stop no join')]
     : [];
+  for (const { host } of view.desired.nodes.filter((node) => hasOldPolicyRules(view, node.host)))
+    add(policyRulesRemoved, host, [...labelled, ...network], 'kube-router leaves its rules when it ends');
   // `reconcileNodes` moves kube-proxy only when all nodes are up.
   const moved = view.desired.away.length > 0 ? moveProxies(view, updated, add) : updated;
   const ended = endEndpointChange(view, [...moved, ...network], add);
