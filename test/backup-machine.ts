@@ -59,16 +59,17 @@ export function job(...args: readonly string[]) {
 }
 
 /** Makes a backup on a machine whose clock is ahead by so many seconds. */
-export function backUp(ahead = 0) {
+export function backUp(ahead = 0, more: Readonly<Record<string, string>> = {}) {
   rmSync(join(folder, 'machine/work'), { recursive: true, force: true });
   mkdirSync(join(folder, 'machine/work'));
   // The backup before has ended by then, even when it did in this second.
   const began = Math.floor(Date.now() / 1000) + ahead + 1;
-  const env = environment(ahead);
+  const env = { ...environment(ahead), ...more };
   return spawnSync('sh', [join(folder, 'machine/job'), 'locked', String(began)], { env, encoding: 'utf8' });
 }
 
 export const record = () => JSON.parse(readFileSync(join(folder, 'key'), 'utf8'));
+export const onMachine = () => readdirSync(join(folder, 'machine/kept')).toSorted();
 export const onTarget = () => readdirSync(target).toSorted();
 
 export function nameAt(seconds: number, uid: string | null = OURS): string {

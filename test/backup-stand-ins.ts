@@ -31,6 +31,6 @@ export const machinePrograms = {
 for path; do :; done
 mount=/
 while read -r one; do case "$path/" in "$one"/*) mount=$one ;; esac; done <"$STAND/mounted"
-printf 'Filesystem 1024-blocks Used Available Capacity Mounted on\\nx 99999999 %s %s 1%% %s\\n' $$ "\${FREE_KIB:-99999999}" "$mount"
+printf 'Filesystem 1024-blocks Used Available Capacity Mounted on\\nx %s %s %s 1%% %s\\n' "\${DISK_KIB:-99999999}" $$ "\${FREE_KIB:-99999999}" "$mount"
 `,
 };

@@ -137,7 +137,7 @@ function backupPaths({ config }: { config: BackupConfig }): readonly ManagedPath
       text,
       plain: [paths.backupJob, paths.backupSettings, paths.backupKeys],
       keys: [],
-      folders: [...accessPaths, paths.backupVault, paths.backupFiles],
+      folders: [...accessPaths, paths.backupVault, paths.backupFiles, paths.epelSource],
     },
   ];
 }

@@ -88,6 +88,10 @@ export const paths = {
   snapshot: '/var/lib/keelson/restore/etcd.db',
   backupFolder: '/etc/keelson/backup',
   backupState: '/var/lib/keelson/backup',
+  /** The directory with the backups that a machine keeps. */
+  keptBackups: '/var/lib/keelson/backup/kept',
+  /** The package source from which Red Hat's family gets age. */
+  epelSource: '/etc/yum.repos.d/epel.repo',
   backupJob: '/etc/keelson/backup/job',
   backupSettings: '/etc/keelson/backup/settings',
   backupRecipients: '/etc/keelson/backup/recipients',

@@ -2,7 +2,7 @@ import { ETCD_SERVICE } from '../desired/installers.ts';
 import { mayBalance, mayBeNode } from '../desired/managed.ts';
 import { metricsOn } from '../desired/metrics.ts';
 import { ownTimer } from '../desired/own-timers.ts';
-import { BACKUP_TIMER, LOCAL_HAPROXY } from '../desired/units.ts';
+import { BACKUP_SERVICE, BACKUP_TIMER, LOCAL_HAPROXY } from '../desired/units.ts';
 import { dutiesOf } from '../desired/upkeep.ts';
 import type { Answer } from '../ports/answer.ts';
 import { units } from '../ports/commands/services.ts';
@@ -23,7 +23,7 @@ export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
       ...(desired.cluster.adoptedAt === undefined ? [] : [ETCD_SERVICE]),
       ...(mayBalance(desired, on) ? balancerUnits : []),
       ...(mayBeNode(desired, on) ? [LOCAL_HAPROXY] : []),
-      ...(desired.config.spec.backup === undefined ? [] : [BACKUP_TIMER]),
+      ...(desired.config.spec.backup === undefined ? [] : [BACKUP_TIMER, BACKUP_SERVICE]),
       ...dutiesOf(desired, on).map((name) => ownTimer(name).timer),
       ...metricsOn(desired, on).map(({ socket }) => socket),
     ]),

@@ -12,6 +12,8 @@ export type BuilderName =
   | 'read-files'
   | 'read-texts'
   | 'whole-files'
+  | 'list-backups'
+  | 'read-backup'
   | 'inspect-artefacts'
   | 'found-software'
   | 'list-directories'

@@ -33,8 +33,7 @@ keep_last=${keep.last ?? 0} keep_daily=${keep.daily ?? 0} keep_weekly=${keep.wee
 # Keys and credentials: ${settings.access}
 targets() {
   cat <<'END'
-${targets.map((words, n) => [n + 1, ...words].join(' ')).join('\n')}
-END
+${targets.map((words, n) => `${[n + 1, ...words].join(' ')}\n`).join('')}END
 }
 `;
 }

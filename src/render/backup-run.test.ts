@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,9 +9,11 @@ import {
   DAY,
   environment,
   folder,
+  job,
   makeMachine,
   nameAt,
   OTHERS,
+  onMachine,
   onTarget,
   place,
   put,
@@ -29,6 +31,77 @@ it('a backup is named after its cluster and its uid', () => {
   expect(backUp().status).toBe(0);
   expect(onTarget()).toEqual([expect.stringMatching(/^lab-\d{8}T\d{6}Z-1a2b3c4d\.backup$/)]);
   expect(record()).toMatchObject({ name: onTarget()[0], targets: [{ target, ok: true }] });
+});
+
+it('a machine without targets keeps its backup, and records it', () => {
+  configure({ targets: [] });
+  expect(backUp().status).toBe(0);
+  expect(record()).toMatchObject({ name: onMachine()[0], targets: [] });
+});
+
+it('a machine keeps its backup when no target takes it', () => {
+  put('mounted', '');
+  expect(backUp().status).toBe(1);
+  expect(onMachine()).toHaveLength(1);
+});
+
+it('a machine that has waited for another one keeps a backup of its own, and sends none', () => {
+  put('key', `{"ended":${Math.floor(Date.now() / 1000) + 60},"name":"other"}\n`);
+  expect(backUp().status).toBe(0);
+  expect([onMachine().length, onTarget(), record().name]).toEqual([1, [], 'other']);
+});
+
+function keepAlready(seconds: readonly number[], content = 'x'): readonly string[] {
+  const names = seconds.map((at) => nameAt(at));
+  for (const name of names) put(`machine/kept/${name}`, content);
+  return names;
+}
+
+it('a series of backups does not displace those of the days before', () => {
+  // It is noon for the job.
+  const noon = DAY / 2 - (Math.floor(Date.now() / 1000) % DAY);
+  const days = keepAlready([4, 3, 2, 1].map((day) => noon - day * DAY));
+  const series = keepAlready([50, 40, 30, 20, 10].map((minutes) => noon - minutes * 60));
+  backUp(noon);
+  expect(onMachine()).toEqual([...days.slice(2), ...series.slice(2), record().name]);
+});
+
+it('backups from the future are limited in number, and never displace the new one', () => {
+  keepAlready(Array.from({ length: 12 }, (_, n) => (n + 1) * DAY));
+  backUp();
+  expect([onMachine().length, onMachine()[0]]).toEqual([8, record().name]);
+});
+
+it('the kept backups take a tenth of the disk at most, and the newest always stays', () => {
+  const old = keepAlready([-300, -200, -100], 'x'.repeat(2 ** 20));
+  backUp(0, { DISK_KIB: '15000' });
+  expect(onMachine()).toEqual([old[2], record().name]);
+  backUp(5, { DISK_KIB: '10' });
+  expect(onMachine()).toEqual([record().name]);
+});
+
+it('a disk that the job would fill gets no snapshot, and the kept backups stay', () => {
+  const old = keepAlready([-100]);
+  expect(backUp(0, { FREE_KIB: '300000' })).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('needs 320 MiB'),
+  });
+  expect(onMachine()).toEqual(old);
+});
+
+it.each(['My Clusters', `it's "$(id)"`, '-rf', 'a\nb', 'a*[b]\\'])('a download over SSH arrives in %j', (name) => {
+  put('machine/access/ssh', 'key');
+  put('My', 'precious');
+  put(`${name}/.keep`, '');
+  // Like sftp, this splits its command at blanks.
+  put('bin/sftp', '#!/bin/sh\nread -r _ from to _\ncp "$from" "$to"\n', 0o755);
+  const [backup = ''] = place(nameAt(0));
+  configure({ targets: [['backup@nas:/srv', 'ssh', 'backup@nas', '22', target]] });
+  expect(job('get', backup, join(folder, name, name)).status).toBe(0);
+  const argv = [join(folder, 'machine/job'), 'get', backup, `${name}/relative`];
+  expect(spawnSync('sh', argv, { cwd: folder, env: environment() }).status).toBe(0);
+  expect(readdirSync(join(folder, name)).toSorted()).toEqual(['.keep', name, 'relative'].toSorted());
+  expect(readFileSync(join(folder, 'My'), 'utf8')).toBe('precious');
 });
 
 it('an image of etcd 3.5 without etcdutl gives a backup, which its etcdctl has proven', () => {
@@ -206,7 +279,7 @@ it('a look at the targets that is interrupted leaves no part of a backup, and no
     detached: true,
     stdio: 'ignore',
   });
-  const part = join(folder, 'out.partial');
+  const part = join(folder, `.keelson-download-${child.pid}.partial`);
   const program = () => (existsSync(part) ? Number(readFileSync(part, 'utf8')) : 0);
   await expect.poll(program, { timeout: 10_000 }).toBeGreaterThan(0);
   const copying = program();

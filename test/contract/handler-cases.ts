@@ -15,6 +15,7 @@ import { type HostId, hostId, type RunId } from '../../src/model/ids.ts';
 import type { BuilderName } from '../../src/ports/command.ts';
 import { etcdDamage, etcdManifest, foundMember, missingMounts } from '../../src/ports/commands/etcd/etcd.ts';
 import { putBack } from '../../src/ports/commands/etcd/restore.ts';
+import { listBackupFiles, readBackupPiece } from '../../src/ports/commands/files/backups.ts';
 import {
   closeFile,
   inspectArtefacts,
@@ -284,6 +285,23 @@ export const contractCases = {
     play: async (s) => {
       await tree(s);
       return (await s.run(wholeFiles([`${D}/text`, `${D}/inner/`, `${D}/inner`, `${D}/absent`]))).stdout;
+    },
+  },
+  'list-backups': {
+    play: async (s) => {
+      await tree(s);
+      const lists = [listBackupFiles(D, 'own'), listBackupFiles(`${D}/absent`, 'own')];
+      const answers = await Promise.all([...lists, listBackupFiles(`${D}/absent`, 'mounted')].map((one) => s.run(one)));
+      return answers.map(({ exitCode, stdout }) => [exitCode, stdout]);
+    },
+  },
+  'read-backup': {
+    play: async (s) => {
+      await tree(s);
+      return [
+        (await s.run(readBackupPiece(`${D}/inner/deep/deeper/file`, 0))).stdout,
+        (await s.run(readBackupPiece(`${D}/absent`, 0))).stdout,
+      ];
     },
   },
   'read-texts': {

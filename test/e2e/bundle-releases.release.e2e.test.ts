@@ -24,8 +24,11 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'keelson-releases-'));
   const published = join(folder, 'published');
   const { kubernetesVersion, architecture } = manifest;
+  // The lab's bundle has no age, and this cluster makes no backups.
   for (const release of releasesFor(kubernetesVersion, architecture, 'etcd'))
-    await publishRelease(published, release, (name) => join(directory, 'files', name));
+    await publishRelease(published, release, (name) =>
+      name === 'age' ? '/usr/bin/true' : join(directory, 'files', name),
+    );
   for (const { name, path } of manifest.images)
     await publishArchive(published, join(directory, path), name, architecture);
   certificate = serverCertificate(folder);

@@ -5,6 +5,7 @@ export const linuxOnly: readonly string[] = [
   'src/host/{backup-job,remote-shell,shell-loop,transfer,write-host}.test.ts',
   'src/ports/commands/**/*.test.ts',
   'src/render/{backup-job,backup-run}.test.ts',
+  'src/operations/backup/on-machines.test.ts',
   'src/render/jobs/{backup-s3,upkeep-certificates,upkeep-database}.test.ts',
   'test/scenarios/settings/audit.test.ts',
   // This one parses those scripts. The sh of macOS is bash 3.2, which cannot parse `case` within `$(...)`.

@@ -65,6 +65,14 @@ it('a machine that could make none says why, until another one has made it', () 
   ]);
 });
 
+it('a backup that no target has taken is an error, although the one before is not late yet', () => {
+  const targets = [{ target: '/mnt/nas', ok: false, why: 'it is not there' }];
+  const failed = { [paths.backupFailed]: { at: '2026-12-21T12:05:00Z', why: 'no target has taken it', targets } };
+  expect(told('12:10:00', { 'etcd-0': made('12:00:01'), 'etcd-1': failed })).toEqual([
+    'error backup.failed etcd-1: etcd-1 could make no backup: no target has taken it; /mnt/nas: it is not there',
+  ]);
+});
+
 it('a target that the last one did not reach is named', () => {
   const full = [REACHED[0] ?? {}, { target: 'backup@10.0.0.9:/srv', ok: false, why: 'No space left on device' }];
   expect(told('12:10:00', { 'etcd-0': made('12:00:02', full) })).toEqual([

@@ -4,6 +4,8 @@ import type { View } from '../../facts/types.ts';
 import { isMap, parseJson } from '../../model/fields.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { factIfKnown, fileExists } from '../../state/fact.ts';
+import { backupObstacle } from '../../state/software/backup-obstacle.ts';
 import {
   actionFor,
   fromFuture,
@@ -63,15 +65,17 @@ export function backups({ view, now }: Pick<StatusInput, 'view' | 'now'>): reado
       }),
     )
     .filter(({ at }) => last === null || at > last.at);
-  // A failed backup on one machine is only a warning, provided that some machine has made the latest scheduled backup.
+  // A failed backup on one machine is only a warning, provided that some machine has made the latest scheduled backup. A later backup that no target
+  // has taken is always an error, because the next ones will fail as well.
   const made = last !== null && Date.parse(last.at) >= lastDue(schedule, new Date(now)).getTime() - CLOCKS_MS;
   return [
+    ...unscheduled(view),
     ...lateBackup({ schedule, last, since: scheduledSince(view), now }),
     ...failures.map(({ host, why, targets }) => {
       const each = targets.map((target) => `${target.target}: ${sanitizedLine(target.why ?? '')}`);
       return finding(
         'backup.failed',
-        made ? 'warning' : 'error',
+        made && targets.length === 0 ? 'warning' : 'error',
         `${host} could make no backup: ${sanitizedLine([why, ...each].join('; '))}`,
         {
           host,
@@ -82,6 +86,16 @@ export function backups({ view, now }: Pick<StatusInput, 'view' | 'now'>): reado
     ...(last === null ? [] : missedTargets(last)),
     ...fromFuture(allMade(view), last, now),
   ];
+}
+
+/** Finds the machines on which `apply` cannot schedule backups. */
+function unscheduled(view: View): readonly Finding[] {
+  return view.desired.members.flatMap(({ host }): Finding[] => {
+    const files = factIfKnown(view.facts, host, 'files');
+    if (files === undefined || fileExists(files, paths.backupTimer)) return [];
+    const obstacle = factIfKnown(view.facts, host, 'machine') === undefined ? null : backupObstacle(view, host, false);
+    return obstacle === null ? [] : [{ ...obstacle, severity: 'warning' }];
+  });
 }
 
 /** Returns when the first machine got its backup timer, in milliseconds; null when this is unknown. */

@@ -20,9 +20,9 @@ export const backupCodes = {
   },
   'backup.unfetched': {
     exit: 1,
-    when: 'The computer that runs keelson cannot download the backup from any of the backup targets in spec.backup.to.',
+    when: 'The computer that runs keelson cannot download the backup from any target in spec.backup.to, or from any machine of etcd.',
     action:
-      'If only the machines can reach the targets, get the backup on one of them as root: /etc/keelson/backup/job get NAME FILE. Then copy the file to this computer.',
+      'Run keelson backup list to see what each place has. If only the machines can reach an SSH or S3 target, get the backup on one of them as root: /etc/keelson/backup/job get NAME FILE. Then copy the file to this computer.',
   },
   'backup.unserved': {
     exit: 1,
@@ -51,7 +51,7 @@ export const backupCodes = {
     exit: 5,
     when: 'A machine is configured to make backups, but lacks a program that they need: age, tar, curl 7.88 or newer for S3, or sftp for SSH.',
     action:
-      'Install the packages on the machine. A bundle can also include age. Or take spec.backup out of cluster.yaml for now.',
+      'Install the packages on the machine, or make the bundle again: keelson bundle create adds age. To do without scheduled backups, set spec.disable: [backups].',
   },
   'backup.restore-image': {
     exit: 5,

@@ -27,7 +27,7 @@ export interface BackupAccess {
 export type AskCredentials = (target: string) => Promise<{ id: string; secret: Secret } | null>;
 
 /**
- * Stores missing S3 credentials in the vault. Returns the access status of each backup target, with the public key to authorise on SSH targets. With `replace`,
+ * Stores missing S3 credentials and a missing SSH key in the vault. Returns the access status of each backup target, with the public key to authorise on SSH targets. With `replace`,
  * asks for all credentials again, creates a new SSH key, and forgets the host keys of the SSH targets. Rejects with `usage`, and stores nothing, if an access key
  * can never work.
  */
@@ -47,7 +47,8 @@ export async function giveAccess(
   }
   for (const [access, credentials] of answers)
     if (credentials !== null) await vault.storeBackupAccess(access, credentials);
-  if (replace && targets.some(({ kind }) => kind === 'ssh')) await replaceSshKey(vault, before.get(BACKUP_SSH_KEY));
+  if (targets.some(({ kind }) => kind === 'ssh') && (replace || !before.has(BACKUP_SSH_KEY)))
+    await createSshKey(vault, before.get(BACKUP_SSH_KEY));
   const known = await vault.backupAccess();
   const { cluster } = located;
   return {
@@ -86,11 +87,11 @@ function usableCredentials(target: string, id: string, secret: Secret): Secret {
 }
 
 /** Creates a new SSH key for the backup targets. The previous key is kept, because the machines still need it for targets that do not accept the new key yet. */
-async function replaceSshKey(vault: Vault, now: Secret | undefined): Promise<void> {
-  // The vault has no SSH key for backup targets yet, so there is nothing to replace. The next apply creates the first key.
-  if (now === undefined) return;
+async function createSshKey(vault: Vault, now: Secret | undefined): Promise<void> {
+  // The first apply creates the vault, and the key with it.
+  if ((await vault.read()).is !== 'open') return;
   const { key } = await createIssuer({ clock: systemClock }).createKeyPair('ecdsa-p256');
-  await vault.storeBackupAccess(BACKUP_SSH_KEY_BEFORE, now);
+  if (now !== undefined) await vault.storeBackupAccess(BACKUP_SSH_KEY_BEFORE, now);
   await vault.storeBackupAccess(BACKUP_SSH_KEY, key);
-  await vault.storeBackupAccess(TARGET_HOST_KEYS, new Secret(''));
+  if (now !== undefined) await vault.storeBackupAccess(TARGET_HOST_KEYS, new Secret(''));
 }

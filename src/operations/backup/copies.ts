@@ -1,11 +1,11 @@
 import { rename, rm } from 'node:fs/promises';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
-import { type OpenTargets, reasonsIn } from './open-targets.ts';
+import type { OpenTargets } from './open-targets.ts';
 import { type BackupContents, verifyBackup } from './verify.ts';
 
-/** Copies a backup from a target to a file. Tries one target after the other until a copy is complete. */
+/** Copies a backup to a file. Tries one target or machine after the other until a copy is complete. */
 export async function fetchWhole(
-  { targets, ask, identityFile }: OpenTargets,
+  { places, identityFile }: OpenTargets,
   name: string,
   file: string,
   signal: AbortSignal,
@@ -14,10 +14,9 @@ export async function fetchWhole(
   const reasons: string[] = [];
   let damage: KeelsonError | null = null;
   try {
-    for (const [n, { label }] of targets.entries()) {
-      const { done, lines } = await ask(['get', name, copy, String(n + 1)], signal);
-      const found = done ? await contentsOf(copy, identityFile) : null;
-      if (found === null) reasons.push(reasonsIn(lines));
+    for (const { label, get } of places) {
+      const found = (await get(name, copy, signal)) ?? (await contentsOf(copy, identityFile));
+      if (typeof found === 'string') reasons.push(`${label}: ${found}`);
       else if (found instanceof KeelsonError) {
         damage = found;
         reasons.push(`${label}: ${found.message.replace(copy, 'its copy')}`);

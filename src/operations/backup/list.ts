@@ -1,15 +1,15 @@
 import { actionFor, timeIn } from '../../checks/made-backup.ts';
 import { lastDue, parseSchedule } from '../../config/fields/schedule.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { systemClock } from '../open/local.ts';
 import type { OpenTargets } from './open-targets.ts';
 
-/** A backup on one or more targets. */
+/** A backup on one or more targets or machines. */
 export interface StoredBackup {
   name: string;
   /** The time of the backup, in ISO 8601. */
   at: string;
   sizeBytes: number;
+  /** The targets that have it, and the names of the machines that keep it. */
   targets: readonly string[];
 }
 
@@ -28,29 +28,30 @@ export interface BackupList {
   backups: readonly StoredBackup[];
   /** Backups from another cluster, or dated in the future. `latest` never selects them. Absent if there are none. */
   odd?: readonly OddBackup[];
-  /** Targets that this computer cannot read. */
+  /** Targets and machines that this computer cannot read. */
   unseen: readonly { target: string; why: string; action?: string }[];
 }
 
 /** The tolerated clock skew between machines. */
 const CLOCKS_MS = 300_000;
 
-export async function listOf({ cluster, clusterUid, ask }: OpenTargets, signal: AbortSignal): Promise<BackupList> {
-  const lines = (await ask(['list'], signal)).lines.map((line) => line.split(' '));
-  const unseen = lines.flatMap(([target = '', name, ...words]) => {
-    const why = words.join(' ');
-    return name === '!' ? [{ target, why, ...actionFor(why) }] : [];
-  });
-  const found = lines.filter(([, name]) => name !== '!');
-  const byName = Map.groupBy(found, ([, name]) => name ?? '');
-  const all = [...byName].map(([name, same]) => ({
+export async function listOf(
+  { cluster, clusterUid, places, clock }: OpenTargets,
+  signal: AbortSignal,
+): Promise<BackupList> {
+  const listed = await Promise.all(places.map(async ({ label, list }) => ({ target: label, ...(await list(signal)) })));
+  const unseen = listed.flatMap((one) => ('why' in one ? [{ ...one, ...actionFor(one.why) }] : []));
+  const found = listed
+    .flatMap((one) => ('files' in one ? one.files.map((file) => ({ ...file, target: one.target })) : []))
+    .filter(({ name }) => isNameOnTarget(name) && name.replace(AFTER_CLUSTER, '') === cluster);
+  const all = [...Map.groupBy(found, ({ name }) => name)].map(([name, same]) => ({
     name,
     at: timeIn(name),
-    sizeBytes: Number(same[0]?.[2]),
-    targets: same.map(([target = '']) => target),
+    sizeBytes: same[0]?.sizeBytes ?? 0,
+    targets: same.map(({ target }) => target),
   }));
   all.sort((a, b) => b.at.localeCompare(a.at));
-  const now = new Date(systemClock.now().getTime() + CLOCKS_MS).toISOString();
+  const now = new Date(clock.now().getTime() + CLOCKS_MS).toISOString();
   const odd = all.flatMap((backup): OddBackup[] => {
     const uid = UID.exec(backup.name)?.[1];
     if (uid !== undefined && !clusterUid.startsWith(uid)) return [{ ...backup, because: 'other-cluster' }];
@@ -67,6 +68,7 @@ export async function listOf({ cluster, clusterUid, ask }: OpenTargets, signal: 
 
 /** Matches the name of a backup on a target. For an etcd on Kubernetes, the name starts with the namespace and a dot. */
 const NAME = /^[a-z0-9.-]+-\d{8}T\d{6}Z(?:-[0-9a-f]{8})?\.backup$/;
+const AFTER_CLUSTER = /-\d{8}T\d{6}Z(?:-[0-9a-f]{8})?\.backup$/;
 /** Extracts the prefix of the cluster's uid from a backup's name. Backups from older versions of keelson have no uid in their names. */
 const UID = /Z-([0-9a-f]{8})\.backup$/;
 
@@ -92,7 +94,10 @@ export function newestIn({ backups, odd = [], unseen }: BackupList): StoredBacku
       },
     );
   const why = unseen.map(({ target, why }) => `${target}: ${why}`).join('; ');
-  throw new KeelsonError('backup.unfetched', why === '' ? 'no target has a backup' : `no backup can be seen: ${why}`);
+  throw new KeelsonError(
+    'backup.unfetched',
+    why === '' ? 'no target and no machine has a backup' : `no backup can be seen: ${why}`,
+  );
 }
 
 /** How long a backup may take to reach its targets. */
@@ -106,13 +111,16 @@ export interface Doubt {
 }
 
 /** Returns a warning if a target cannot be read and might therefore hold a newer backup. Returns null if all targets are readable. */
-export function doubtAbout({ config }: Pick<OpenTargets, 'config'>, list: BackupList): Doubt | null {
+export function doubtAbout({ config, members, clock }: OpenTargets, list: BackupList): Doubt | null {
   const schedule = parseSchedule(config.spec.backup?.schedule ?? '');
   const { name, at } = newestIn(list);
   if (list.unseen.length === 0 || schedule === null) return null;
-  const due = lastDue(schedule, new Date(systemClock.now().getTime() - MOST_MS));
+  const due = lastDue(schedule, new Date(clock.now().getTime() - MOST_MS));
   const unseen = list.unseen.map(({ target, why }) => `${target} (${why})`).join(', ');
-  if (Date.parse(at) >= due.getTime() - CLOCKS_MS)
+  // A backup needs a quorum, and each machine in it makes one. So a minority of the machines has no later backup than the others.
+  const isMinority =
+    list.unseen.every(({ target }) => members.some((id) => id === target)) && 2 * list.unseen.length < members.length;
+  if (isMinority || Date.parse(at) >= due.getTime() - CLOCKS_MS)
     return {
       says: `${name} is the latest scheduled backup; these targets could not be listed: ${unseen}`,
       mayBeLater: false,

@@ -6,11 +6,19 @@ import { Readable } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Secret } from '../../model/secret.ts';
 import { createIssuer } from '../../pki/issuer.ts';
+import type { ReadHost } from '../../ports/host.ts';
 import { createVault } from '../../vault/vault.ts';
 import { systemClock } from '../open/local.ts';
 import { writeBackup } from './create.ts';
 import { backupToRestore, fetchBackup, giveAccess, listBackups } from './targets.ts';
 import { verifyBackup } from './verify.ts';
+
+// The cluster's only machine keeps no backups, and has mounted nothing.
+vi.mock('../../host/machines.ts', () => {
+  const runAll: ReadHost['runAll'] = async (commands) =>
+    commands.map(({ argv }) => ({ exitCode: argv.includes('own') ? 0 : 1, stdout: '', stderr: '' }));
+  return { openMachines: async () => ({ get: (id: string) => ({ id, read: { id, runAll } }), close: async () => {} }) };
+});
 
 const { signal } = new AbortController();
 const UID = '1a2b3c4d-0000-4000-8000-000000000001';
@@ -82,7 +90,9 @@ describe('the backups on targets', () => {
     const name = 'lab-20251221T180000Z.backup';
     await expect(fetchBackup(options(), { name, out, force: true }, signal)).rejects.toMatchObject({
       code: 'backup.unfetched',
-      message: expect.stringMatching(/No such file .*; \/nonexistent: \/nonexistent is not there$/),
+      message: expect.stringMatching(
+        /No such file .*; \/nonexistent: \/nonexistent is not there; etcd-0: this backup is not there$/,
+      ),
     });
     expect(readFileSync(out, 'utf8')).toBe('mine');
     expect(readdirSync(folder).toSorted()).toEqual(['.keelson', 'cluster.yaml', 'fetched', 'identity.txt']);
@@ -209,7 +219,12 @@ it('credentials are asked for once, and again only to replace them', async () =>
     const { targets } = await giveAccess(options(), { replace, ask });
     expect(targets).toEqual([
       { target: 'https://s3.example.com/etcd/', kind: 's3', ready: true, accessKeyId: 'me' },
-      { target: 'backup@10.0.0.9:/srv', kind: 'ssh', ready: false },
+      {
+        target: 'backup@10.0.0.9:/srv',
+        kind: 'ssh',
+        ready: true,
+        publicKey: expect.stringMatching(/^ecdsa-sha2-nistp256 /),
+      },
     ]);
   }
   expect(asked).toEqual(['https://s3.example.com/etcd/', 'https://s3.example.com/etcd/']);
@@ -235,7 +250,7 @@ it('an SSH target has to keep its host key, until --replace', async () => {
   await vault().storeBackupAccess('ssh', key);
   // Keeps and compares the server's key as sftp does.
   const sftp = `#!/bin/sh
-for word; do case $word in UserKnownHostsFile=*) known=\${word#*=} ;; esac; done
+for word; do case $word in UserKnownHostsFile=*) eval "known=\${word#*=}" ;; esac; done
 [ -s "$known" ] || printf %s "$SERVER" >"$known"
 [ "$(cat "$known")" = "$SERVER" ] || { echo 'Host key verification failed.' >&2; exit 255; }
 `;

@@ -9,9 +9,10 @@ import { isHere, type OpenTargets, openTargets } from './open-targets.ts';
 export { giveAccess } from './access.ts';
 export { backupToRestore } from './to-restore.ts';
 
-/** Lists the backups on all targets that this computer can read. Connects to no machine of the cluster. */
+/** Lists the backups on the targets and on the machines of etcd. It needs neither etcd nor any single machine. */
 export async function listBackups(options: OpenOptions, signal: AbortSignal): Promise<BackupList> {
-  return listOf(await openTargets(options), signal);
+  await using opened = await openTargets(options);
+  return await listOf(opened, signal);
 }
 
 export interface FetchRequest {
@@ -30,7 +31,7 @@ export async function fetchBackup(
   { name: wanted, out, force, onDoubt }: FetchRequest,
   signal: AbortSignal,
 ): Promise<{ file: string; name: string }> {
-  const opened = await openTargets(options);
+  await using opened = await openTargets(options);
   const name = wanted === 'latest' ? await latest(opened, signal, onDoubt) : wanted;
   if (!isNameOnTarget(name))
     throw new KeelsonError('usage', `${name} is not the name of a backup on a target`, {
@@ -46,9 +47,12 @@ export async function fetchBackup(
   if (trouble === null) return { file, name };
   // No target has a copy that passes verification. The first copy is fetched anyway, because a damaged or undecryptable file is better than none.
   const isAny = trouble.code !== 'backup.unfetched' && !signal.aborted;
-  if (!isAny || !(await opened.ask(['get', name, file], signal)).done) throw trouble;
-  onDoubt?.(`the copy may be useless: ${trouble.message}`);
-  return { file, name };
+  for (const { get } of isAny ? opened.places : []) {
+    if ((await get(name, file, signal)) !== null) continue;
+    onDoubt?.(`the copy may be useless: ${trouble.message}`);
+    return { file, name };
+  }
+  throw trouble;
 }
 
 async function latest(opened: OpenTargets, signal: AbortSignal, onDoubt: FetchRequest['onDoubt']): Promise<string> {

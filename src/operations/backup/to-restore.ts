@@ -1,6 +1,5 @@
 import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { backupTargets } from '../../desired/backup.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import type { OpenOptions } from '../open/context.ts';
 import { identityFileOf } from '../open/identity-file.ts';
@@ -26,14 +25,15 @@ export async function backupToRestore(
   if (named !== 'latest') {
     if (!isNameOnTarget(named)) return named;
     if (await isHere(named)) {
-      // An interrupted restore may have downloaded this backup already, so an intact local file is used. If no backup targets are configured, there is no other
+      // An interrupted restore may have downloaded this backup already, so an intact local file is used. Without scheduled backups, there is no other
       // copy to download. Even a damaged file is then returned, and the restore reports the damage.
-      const isAlone = backupTargets((await locateBackups(options)).config).length === 0;
+      const isAlone = (await locateBackups(options)).config.spec.backup === undefined;
       if (isAlone || !((await contentsOf(named, identityFileOf(options))) instanceof KeelsonError)) return named;
     }
-    return (await wholeBackup(await openTargets(options), named, signal)).file;
+    await using having = await openTargets(options);
+    return (await wholeBackup(having, named, signal)).file;
   }
-  const opened = await openTargets(options);
+  await using opened = await openTargets(options);
   const list = await listOf(opened, signal);
   const doubt = doubtAbout(opened, list);
   if (doubt?.mayBeLater === true && onDoubt === undefined)
@@ -41,7 +41,7 @@ export async function backupToRestore(
       action: `Repair the connection to that target. If that target has no backups, name the backup: keelson restore ${newestIn(list).name}`,
     });
   if (doubt !== null) onDoubt?.(doubt.says);
-  return newestOfOurs(opened, list, signal);
+  return await newestOfOurs(opened, list, signal);
 }
 
 /**

@@ -37,7 +37,7 @@ function publish(architecture?: Architecture, content?: BundleContent): Promise<
 }
 
 function create(more: Partial<BundleRequest> = {}, signal = never, around: object = surroundings) {
-  const hosts = ['dl.k8s.io', 'github.com', 'registry.k8s.io', 'ghcr.io'];
+  const hosts = ['dl.k8s.io', 'github.com', 'registry.k8s.io', 'ghcr.io', 'docker.io'];
   const request: BundleRequest = {
     kubernetesVersion: version,
     architecture: 'amd64',
@@ -78,6 +78,7 @@ describe('a bundle from releases', () => {
     const manifest = await manifestOf();
     expect(manifest.images.map(({ name }) => name).toSorted()).toEqual([...kubeadmImages, ...flannelImages].toSorted());
     expect(manifest.files.map(({ install, version: of }) => `${install} ${of}`)).toEqual([
+      '/usr/local/bin/age v1.3.2',
       '/opt/cni/bin/bridge v1.10.0',
       '/usr/local/bin/containerd v2.4.4',
       '/usr/local/bin/containerd-shim-runc-v2 v2.4.4',
@@ -103,6 +104,16 @@ describe('a bundle from releases', () => {
     // The layer that all images share is fetched once.
     const blobs = served.requests.filter((line) => line.startsWith('GET /blobs/'));
     expect(new Set(blobs).size).toBe(blobs.length);
+  });
+
+  it('compares age with the recorded checksum, because its releases publish none', async () => {
+    await publish();
+    const files = await readdir(published, { recursive: true });
+    for (const path of files.filter((one) => /age-v.*\.sha256$/.test(one))) await rm(join(published, path));
+    await expect(create()).rejects.toMatchObject({
+      code: 'bundle.checksum',
+      message: expect.stringContaining('age-v'),
+    });
   });
 
   it('needs nothing from anywhere when it is whole already, and mends a file that has changed', async () => {

@@ -8,9 +8,11 @@ import type { Descriptor, ImageManifest, Registry } from './registry.ts';
 import type { Architecture, Release } from './releases.ts';
 import { Refused, withRetries } from './retry.ts';
 
+type Download = Pick<Release, 'url' | 'checksumUrl' | 'sha256'>;
+
 /** Downloads each file only once, a few at a time. Every returned path leads to a complete file with the correct checksum. */
 export interface Fetching {
-  readonly release: (release: Pick<Release, 'url' | 'checksumUrl'>) => Promise<string>;
+  readonly release: (release: Download) => Promise<string>;
   readonly manifest: (image: string, architecture: Architecture) => Promise<ImageManifest>;
   readonly blob: (image: string, descriptor: Descriptor) => Promise<string>;
 }
@@ -38,18 +40,19 @@ export function startFetching(
     return running;
   }
 
-  async function fetchRelease({ url, checksumUrl }: Pick<Release, 'url' | 'checksumUrl'>): Promise<string> {
-    const sha256 = await publishedChecksum(basename(url), mirrored(checksumUrl, mirrors));
+  async function fetchRelease({ url, checksumUrl, sha256: recorded }: Download): Promise<string> {
+    const sha256 = await publishedChecksum(basename(url), mirrored(checksumUrl, mirrors), recorded);
     const from = mirrored(url, mirrors);
     return download(store, { what: from.href, sha256, ask: (headers) => http.get(from, { headers }, signal) }, signal);
   }
 
-  async function publishedChecksum(file: string, from: URL): Promise<string> {
+  async function publishedChecksum(file: string, from: URL, recorded: string | undefined): Promise<string> {
     const text = await withRetries(
       from.href,
       async () => {
         const reply = await http.get(from, {}, signal);
         const bytes = await bytesOf(reply, LARGEST_CHECKSUMS, signal);
+        if (reply.status !== 200 && recorded !== undefined) return recorded;
         if (reply.status !== 200) throw new Refused(`${reply.url.host} answers with status ${reply.status}`);
         return bytes.toString('utf8');
       },

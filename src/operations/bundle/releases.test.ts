@@ -19,6 +19,10 @@ it('the files for a whole cluster are where their projects publish them, each wi
         'https://github.com/containernetworking/plugins/releases/download/v1.10.0/cni-plugins-linux-arm64-v1.10.0.tgz',
         'cni-plugins-linux-arm64-v1.10.0.tgz.sha256',
       ],
+      [
+        'https://github.com/FiloSottile/age/releases/download/v1.3.2/age-v1.3.2-linux-arm64.tar.gz',
+        'age-v1.3.2-linux-arm64.tar.gz.sha256',
+      ],
       ['https://dl.k8s.io/release/v1.36.3/bin/linux/arm64/kubectl', 'kubectl.sha256'],
       [
         'https://github.com/flannel-io/cni-plugin/releases/download/v1.9.1-flannel1/cni-plugin-flannel-linux-arm64-v1.9.1.tgz',

@@ -11,6 +11,8 @@ export interface Release {
   readonly url: string;
   /** The URL of the file's SHA-256, which the project publishes beside the file. */
   readonly checksumUrl: string;
+  /** The SHA-256 to expect if nothing is published at `checksumUrl`. */
+  readonly sha256?: string;
   readonly programs: readonly ReleasedProgram[];
 }
 
@@ -34,7 +36,7 @@ export function releasesFor(
   content: BundleContent,
 ): readonly Release[] {
   const ofKubernetes = (name: string): Release => kubernetesRelease(name, kubernetesVersion, architecture);
-  const etcd = [ofKubernetes('kubeadm'), ofKubernetes('kubelet'), ...runtime(architecture)];
+  const etcd = [ofKubernetes('kubeadm'), ofKubernetes('kubelet'), ...runtime(architecture), age(architecture)];
   return content === 'etcd' ? etcd : [...etcd, ofKubernetes('kubectl'), flannelPlugin(architecture)];
 }
 
@@ -84,6 +86,20 @@ function runtime(architecture: Architecture): Release[] {
       })),
     },
   ];
+}
+
+/** age encrypts the backups. Its releases have no files with checksums, so these are recorded here. */
+const AGE = {
+  version: 'v1.3.2',
+  amd64: 'cbe24006683f8eb669266162894b9a522a1af52f2665fbc63a4bb032ed26ac10',
+  arm64: '6b8dc4333c53a5a57c9e5834e3a48f92605d7154014cd07269ff3327db5d37f4',
+} as const;
+
+function age(architecture: Architecture): Release {
+  const { version, [architecture]: sha256 } = AGE;
+  const url = `${github}/FiloSottile/age/releases/download/${version}/age-${version}-linux-${architecture}.tar.gz`;
+  const program = { name: 'age', install: `${programs}/age`, member: 'age/age' };
+  return { version, url, checksumUrl: `${url}.sha256`, sha256, programs: [program] };
 }
 
 function flannelPlugin(architecture: Architecture): Release {

@@ -1,12 +1,11 @@
 import { rm, statfs } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { backupTargets } from '../../desired/backup.ts';
-import { paths } from '../../desired/paths.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { plainText, size } from '../../model/text.ts';
 import { contentsOf } from '../backup/copies.ts';
-import { isNameOnTarget, listOf, newestIn } from '../backup/list.ts';
+import { type BackupList, isNameOnTarget, listOf, newestIn, type StoredBackup } from '../backup/list.ts';
 import { isHere, type OpenTargets, openTargets } from '../backup/open-targets.ts';
+import type { BackupPlace } from '../backup/places.ts';
 import { type BackupContents, verifyBackup } from '../backup/verify.ts';
 import type { Context, OpenOptions } from '../open/context.ts';
 import type { NotTested, Unread } from './report.ts';
@@ -38,7 +37,7 @@ interface Fetching {
 /** Verifies a file, or else the copy on each target: in an emergency, any of them may be the only one left. */
 export async function fetchForDrill(context: Context, options: OpenOptions, request: Fetching): Promise<Fetched> {
   const { named, note, signal } = request;
-  const hasTargets = backupTargets(context.config).length > 0;
+  const hasTargets = context.config.spec.backup !== undefined;
   if (named === 'latest' && !hasTargets)
     throw new KeelsonError('usage', 'latest is the newest scheduled backup, but cluster.yaml has no spec.backup', {
       action: 'Name a backup’s file: keelson backup drill FILE. keelson backup create makes one.',
@@ -47,15 +46,16 @@ export async function fetchForDrill(context: Context, options: OpenOptions, requ
     note(`verifying ${named}`);
     return onThisComputer(await verifyBackup(named, context.identityFile));
   }
-  const opened = await openTargets(options);
+  await using opened = await openTargets(options, context);
   const list = await listOf(opened, signal);
   if (list.backups.length === 0 && list.unseen.length > 0) {
     const why = list.unseen.map((one) => plainText(one.why)).join('; ');
-    const action = `If only the machines reach the targets, run ${paths.backupJob} list on one of them as root, and then ${paths.backupJob} get NAME FILE. Copy the file to this computer, and run keelson backup drill FILE.`;
-    throw new KeelsonError('backup.unfetched', `this computer sees no backup on the targets: ${why}`, { action });
+    throw new KeelsonError('backup.unfetched', `this computer sees no backup on the targets: ${why}`);
   }
   const stored =
-    named === 'latest' ? newestIn(list) : [...list.backups, ...(list.odd ?? [])].find(({ name }) => name === named);
+    named === 'latest'
+      ? toDrill(opened, list)
+      : [...list.backups, ...(list.odd ?? [])].find(({ name }) => name === named);
   if (stored === undefined)
     throw new KeelsonError('backup.unfetched', `no target that this computer can read has ${named}`, {
       action: 'Use a name that keelson backup list shows, or latest.',
@@ -63,7 +63,10 @@ export async function fetchForDrill(context: Context, options: OpenOptions, requ
   await mustHaveSpace(request.folder, stored.sizeBytes * Math.min(2, stored.targets.length));
   const [targets, unread, notTested]: [string[], Unread[], NotTested[]] = [[], [], []];
   let backup: BackupContents | null = null;
-  for (const [n, { label }] of opened.targets.entries()) {
+  for (const place of opened.places) {
+    const { label, kind } = place;
+    // Each machine makes backups of its own, so its copy is read only if no target has one.
+    if (kind === 'machine' && (backup !== null || !stored.targets.includes(label))) continue;
     if (!stored.targets.includes(label)) {
       const unseen = list.unseen.find(({ target }) => target === label)?.why;
       const why = unseen === undefined ? 'this backup is not there' : `this computer cannot read it: ${unseen}`;
@@ -72,7 +75,7 @@ export async function fetchForDrill(context: Context, options: OpenOptions, requ
     }
     note(`fetching ${stored.name} from ${label} (${size(stored.sizeBytes)})`);
     const file = join(request.folder, backup === null ? stored.name : 'further.backup');
-    const found = await fetchCopy(opened, stored.name, n, file, signal);
+    const found = await fetchCopy(opened, stored.name, place, file, signal);
     if (typeof found === 'string')
       unread.push({ resource: 'backup', name: label, cause: 'copy', why: plainText(found) });
     else {
@@ -84,10 +87,16 @@ export async function fetchForDrill(context: Context, options: OpenOptions, requ
   return { name: stored.name, backup, targets, unread, notTested };
 }
 
+/** Returns the newest backup on a target, because it must serve when the machines are lost. Without one, returns the newest on a machine. */
+function toDrill({ members }: OpenTargets, list: BackupList): StoredBackup {
+  const isTarget = (label: string): boolean => !members.some((id) => id === label);
+  return list.backups.find(({ targets }) => targets.some(isTarget)) ?? newestIn(list);
+}
+
 /** Returns the verified copy of one target, or the reason why there is none. */
-async function fetchCopy(opened: OpenTargets, name: string, n: number, file: string, signal: AbortSignal) {
-  const { done, lines } = await opened.ask(['get', name, file, String(n + 1)], signal);
-  if (!done) return `the download failed: ${lines.map((line) => line.replace(/^\S+ ! /, '')).join('; ')}`;
+async function fetchCopy(opened: OpenTargets, name: string, { get }: BackupPlace, file: string, signal: AbortSignal) {
+  const why = await get(name, file, signal);
+  if (why !== null) return `the download failed: ${why}`;
   const found = await contentsOf(file, opened.identityFile);
   return found instanceof KeelsonError
     ? found.message.replace(`${file} cannot be used`, 'its copy is damaged').replace(file, 'its copy')

@@ -1,5 +1,6 @@
 import { isFresh } from '../../checks/status/kubernetes.ts';
 import { patienceOf } from '../../config/patience.ts';
+import { BACKUP_SERVICE } from '../../desired/units.ts';
 import type { Ports } from '../../engine/types.ts';
 import { LEADERS } from '../../facts/kube.ts';
 import { gatherStaticPods } from '../../facts/static-pods.ts';
@@ -10,6 +11,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { joinWords } from '../../model/text.ts';
 import { waitFor } from '../../ports/wait.ts';
 import { liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
+import { factIfKnown } from '../../state/fact.ts';
 import { unreadyNodes } from '../../steps/kubernetes/node/nodes-ready.ts';
 import { statusOf } from '../status/status.ts';
 import { stillStarting } from './await-members.ts';
@@ -65,7 +67,10 @@ export async function awaitHealthy(
         const findings = status.findings.filter(
           ({ code, host }) => code !== 'status.node-not-ready' || !broken.some((node) => node.host === host),
         );
-        const state = unsettled(made.view) ?? findings.find(({ severity }) => severity === 'error')?.message;
+        const state =
+          unsettled(made.view) ??
+          runningBackup(made.view) ??
+          findings.find(({ severity }) => severity === 'error')?.message;
         const isOver = state === undefined || findings.some(isLasting) || lacksPodNetwork(made.view);
         return isOver ? { is: 'met', value: null } : { is: 'waiting', state };
       },
@@ -101,6 +106,14 @@ function unsettled(view: View): string | null {
   });
   if (idle !== undefined) return `no ${idle} holds the lease`;
   return unreadyNodes(view).find(({ node }) => cluster.nodes.has(node) && !isBrokenNode(view, node))?.why ?? null;
+}
+
+/** `apply` starts a backup when it changes the schedule. Only its end shows whether backups work. */
+function runningBackup({ desired, facts }: View): string | null {
+  const busy = desired.members.find(
+    ({ host }) => factIfKnown(facts, host, 'units')?.get(BACKUP_SERVICE)?.active === 'activating',
+  );
+  return busy === undefined ? null : `${busy.host} is making a backup`;
 }
 
 function isBrokenNode(view: View, name: string): boolean {

@@ -1,4 +1,5 @@
 import { ownKubeletFields } from '../../config/node-layers.ts';
+import { backupTargets } from '../../desired/backup.ts';
 import { nodeKubeletSettings } from '../../desired/hardening.ts';
 import { kubeletFlagsOf, kubeletOf } from '../../desired/kubelet.ts';
 import { ownTimer } from '../../desired/own-timers.ts';
@@ -122,7 +123,7 @@ function ofSettings(view: View, intent: Intent): readonly Work[] {
       .filter((on) => textOn(view, on, ownTimer(name).timerPath) === undefined)
       .filter((on) =>
         name === 'backup'
-          ? config.spec.backup !== undefined && hosts.has(on)
+          ? backupTargets(config).length > 0 && hosts.has(on)
           : dutiesOf(view.desired, on).includes(name),
       );
   const held = excludedNodes(view, intent);

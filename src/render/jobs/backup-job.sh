@@ -2,16 +2,18 @@
 # Written by keelson.
 # Backs up etcd. By hand:
 #   systemctl start keelson-backup         makes a backup now
-#   /etc/keelson/backup/job list           lists all backups: target, name, bytes
+#   /etc/keelson/backup/job list           lists the backups on the targets: target, name, bytes
 #   /etc/keelson/backup/job get NAME FILE  fetches one
 #
-# A timer starts it on every machine with a member. Only one machine makes the backup: a lock in etcd decides which.
+# A timer starts it on every machine with a member. A lock in etcd lets them take turns. Each keeps its backup in /var/lib/keelson/backup/kept, and the
+# first one also sends it to the targets.
 # keelson also runs `list` and `get` on the operator's computer, in a folder of its own.
 set -u
 umask 077
 here=${KEELSON_BACKUP:-/etc/keelson/backup}
 state=${KEELSON_BACKUP:-/var/lib/keelson/backup}
-known=$state/known_hosts
+# ssh splits this option at blanks, and replaces what follows a percent sign.
+known=\"$(printf %s "$state/known_hosts" | sed 's/[\\"]/\\&/g; s/%/%%/g')\"
 work=$state/work
 # shellcheck source=/dev/null
 . "$here/settings"
@@ -26,6 +28,7 @@ work=$state/work
 . ./backup-s3.sh
 . ./backup-folder.sh
 . ./backup-sending.sh
+. ./backup-kept.sh
 
 # --- The backup itself
 
@@ -80,14 +83,22 @@ locked() {
   if stands_for_this_one "$1" "$(number ended "$last_record")"; then
     remember last.json "$last_record"
     rm -f "$state/failed.json"
+    make_own
     exit 0
   fi
-  prove
-  pack
+  make_own
+  # Without targets, the backup has arrived.
+  [ -n "$(targets)" ] || : >"$work/sent"
   send
 }
 
-# BEGAN ENDED. Whether another machine was at work when this one began. Then its backup stands for those of both timers.
+make_own() {
+  prove
+  pack
+  keep
+}
+
+# BEGAN ENDED. Whether another machine was at work when this one began. Then the targets have its backup, and need no second one.
 stands_for_this_one() {
   [ -n "$2" ] || return 1
   [ "$2" -ge "$1" ] || return 1
@@ -140,15 +151,6 @@ find_etcdutl() {
   esac
 }
 
-# The snapshot, the restored data and the encrypted backup need two and a half times the size of the database.
-check_space() {
-  needed_kib=$(($(number dbSize "$status") * 5 / 2 / 1024 + 65536))
-  free_kib=$(df -Pk "$work" | awk 'NR == 2 { print $4 }')
-  if [ "$free_kib" -lt "$needed_kib" ]; then
-    fail "$state needs $((needed_kib / 1024)) MiB for a moment, and has $((free_kib / 1024)) MiB"
-  fi
-}
-
 # Puts the hash of the restored data into $hash_of_restored.
 restore() {
   # etcd requires an advertised URL. This one is a placeholder: the temporary etcd listens only on Unix sockets.
@@ -196,6 +198,15 @@ aside() {
   trap 'exit 143' HUP INT TERM
 }
 
+# NAME FILE NUMBER. sftp splits paths and expands patterns in them, so the download gets a plain name in the directory of the file.
+fetch() {
+  case $2 in
+    /*) wanted=$2 ;;
+    *) wanted=$PWD/$2 ;;
+  esac
+  cd "${wanted%/*}/" && get "$1" ".keelson-download-$$" "$3" && mv "$PWD/.keelson-download-$$" "$wanted"
+}
+
 case ${1:-} in
   run)
     ask_own_member
@@ -211,7 +222,7 @@ case ${1:-} in
     ;;
   get)
     aside
-    get "$2" "$3" "${4:-}"
+    fetch "$2" "$3" "${4:-}"
     ;;
   # Tells which of the names on standard input no rule keeps.
   outdated) outdated ;;

@@ -17,6 +17,7 @@ it.each([
     facts: { all: { machine: machineFacts({ os, missingTools: [missing], absentPrograms: ['age', 'sftp'] }) } },
   });
   expect(backupSchedule.bind({}, hostId('etcd-0')).judge(view)).toMatchObject({
+    waits: 'alone',
     finding: { code: 'backup.program', action: `On etcd-0, run: ${command}` },
   });
 });

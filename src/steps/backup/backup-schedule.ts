@@ -19,7 +19,7 @@ import { backupSettings } from '../../render/backup-files.ts';
 import { BACKUP_JOB } from '../../render/backup-job.ts';
 import { jobService, jobTimer } from '../../render/timer.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
-import { lackingPrograms, toInstallByHand } from '../../state/software/lacking-programs.ts';
+import { backupObstacle } from '../../state/software/backup-obstacle.ts';
 import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
 import { placeFiles } from '../lib/place-files.ts';
@@ -30,6 +30,14 @@ import { carriedChanges, carriedToPlace } from './carried-files.ts';
 const DESCRIPTION = 'Back up etcd';
 /** The file with the host keys of SSH backup targets. A key is recorded at the first connection, from the user's computer or from the machine. */
 const HOST_KEYS = `${paths.backupState}/known_hosts`;
+/** What the job has recorded. The backups that the machine keeps are not among it: they stay when the schedule ends. */
+const STATE_FILES = [
+  HOST_KEYS,
+  paths.backupDone,
+  paths.backupFailed,
+  `${paths.backupState}/mounts`,
+  `${paths.backupState}/work`,
+];
 
 /** Enables or disables scheduled backups on a machine with an etcd member. */
 export const backupSchedule = defineStep({
@@ -48,10 +56,8 @@ export const backupSchedule = defineStep({
         title: `stop scheduled backups on ${on}`,
       };
     const timer = factOf(view, on, 'units').get(BACKUP_TIMER);
-    const lacking = view.desired.software.source === 'packages' ? [] : lackingPrograms(view, on, 'backups');
-    // A schedule that already runs is kept up to date as long as it can encrypt. `status` reports the backups that fail.
-    if (lacking.some(({ program }) => program === 'age' || timer?.enabled !== true))
-      return { is: 'blocked', finding: toInstallByHand('backup.program', view, on, lacking) };
+    const obstacle = backupObstacle(view, on, timer?.enabled === true);
+    if (obstacle !== null) return { is: 'blocked', finding: obstacle, waits: 'alone' };
     const changes: Change[] = [
       ...carriedChanges(view, on),
       // The copy of cluster.yaml gets no diff, because it may hold passwords, and other steps show what changes in it.
@@ -72,7 +78,7 @@ export const backupSchedule = defineStep({
   apply: async (_params, ctx, view, on) => {
     if (view.desired.config.spec.backup === undefined) {
       await endTimers(ctx, [ownTimer('backup')]);
-      await runOrThrow(ctx, removePaths([paths.backupFolder, paths.backupState, ...leftovers(view, on)]));
+      await runOrThrow(ctx, removePaths([paths.backupFolder, ...STATE_FILES, ...leftovers(view, on)]));
       await runOrThrow(ctx, systemctl('daemon-reload'));
       return;
     }
@@ -96,8 +102,7 @@ export const backupSchedule = defineStep({
     await runOrThrow(ctx, systemctl('enable', [BACKUP_TIMER]));
     await runOrThrow(ctx, systemctl('daemon-reload'));
     await runOrThrow(ctx, systemctl('restart', [BACKUP_TIMER]));
-    // The first backup starts at once, so that `status` soon shows whether the targets are reachable. Every etcd machine starts the service, but only one of
-    // them makes the backup.
+    // The first backup starts at once, so that `status` soon shows whether the targets are reachable. `awaitHealthy` waits for it.
     await runOrThrow(ctx, systemctl('start', [BACKUP_SERVICE]));
   },
 });

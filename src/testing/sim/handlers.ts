@@ -1,5 +1,6 @@
 import type { BuilderName } from '../../ports/command.ts';
 import type { CommandResult } from '../../ports/host.ts';
+import { backupHandlers } from './backup-job.ts';
 import { balancerHandlers } from './balancer-handlers.ts';
 import { conversionHandlers, serviceToPod } from './conversion.ts';
 import { type Command, fail, type Handler, type HandlerWorld, ok, type Work } from './handler.ts';
@@ -36,6 +37,7 @@ export const handlers = {
   ...relocationHandlers,
   ...lockHandlers,
   ...nodeHandlers,
+  ...backupHandlers,
   ...balancerHandlers,
   ...upgradeHandlers,
   ...conversionHandlers,

@@ -1,5 +1,7 @@
 import { paths } from '../../desired/paths.ts';
+import { BACKUP_SERVICE } from '../../desired/units.ts';
 import type { BuilderName } from '../../ports/command.ts';
+import { runBackupJob } from './backup-job.ts';
 import { args, type Command, fail, type Handler, type HandlerWorld, ok, seconds, type Work } from './handler.ts';
 import { cannotRun } from './image-programs.ts';
 import type { SimMachine } from './machine.ts';
@@ -48,6 +50,7 @@ export const writeHandlers = {
     const [verb = '', ...names] = c.argv.slice(1).filter((word) => !word.startsWith('--'));
     const codes = (names.length === 0 ? [''] : names).map((name) => control(m, verb, name, world.wallMs()));
     world.etcd.settle();
+    if (verb === 'start' && names.includes(BACKUP_SERVICE)) runBackupJob(m, world, world.wallMs() + m.clockSkewMs);
     const exitCode = Math.max(...codes);
     return exitCode === 0 ? ok() : fail(exitCode, `Unit ${names.join(' ')} not found.`);
   },

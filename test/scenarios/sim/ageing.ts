@@ -1,3 +1,4 @@
+import { runBackupTimers } from '../../../src/testing/sim/backup-job.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimFile, SimMachine } from '../../../src/testing/sim/machine.ts';
 import { endOf } from './kubeadm-certs.ts';
@@ -19,6 +20,7 @@ export async function age(sim: SimCluster, days: number, atLast?: () => Promise<
     for (const [path, { content }] of certificatesOn(machine))
       if (endOf(content) <= now) machine.alter(path, { content: `${content}\n` });
   sim.etcd.settle();
+  runBackupTimers(sim);
   sim.startClients();
 }
 

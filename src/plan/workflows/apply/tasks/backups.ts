@@ -4,6 +4,7 @@ import type { View } from '../../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
 import { furtherImage, memberImage, restoresOn } from '../../../../state/etcd/restore-image.ts';
 import { factIfKnown } from '../../../../state/fact.ts';
+import { installsBackupPrograms } from '../../../../state/software/backup-obstacle.ts';
 import { backupKey } from '../../../../steps/backup/backup-key.ts';
 import { backupSchedule } from '../../../../steps/backup/backup-schedule.ts';
 import { restoreImage } from '../../../../steps/etcd/restore-image.ts';
@@ -15,14 +16,20 @@ import type { Stage } from '../../../stage.ts';
 export function scheduleBackups(view: View, after: StepKeys, add: AddStep): void {
   const { members, config } = view.desired;
   const wanted = config.spec.backup !== undefined;
-  const why = wanted ? 'spec.backup sets the schedule and the targets' : 'cluster.yaml has no spec.backup';
-  const installs = wanted && view.desired.software.source === 'packages';
+  const why = wanted ? whyScheduled(view) : 'cluster.yaml has no spec.backup';
   for (const { host: on } of members) {
     const fetched = needsPull(view, on) ? [add(restoreImage, on, after, 'etcd’s image has no etcdutl')] : [];
     if (!wanted && !hasTimer(view, on)) continue;
-    const installed = installs ? [add(packages, on, after, why, { for: 'backups' })] : after;
+    const installed =
+      wanted && installsBackupPrograms(view, on) ? [add(packages, on, after, why, { for: 'backups' })] : after;
     add(backupSchedule, on, [...installed, ...fetched], why);
   }
+}
+
+function whyScheduled({ desired }: View): string {
+  return backupTargets(desired.config).length > 0
+    ? 'spec.backup sets the schedule and the targets'
+    : 'each machine of etcd keeps a few backups';
 }
 
 function needsPull(view: View, on: HostId): boolean {

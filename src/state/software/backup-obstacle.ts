@@ -1,0 +1,33 @@
+import { backupTargets } from '../../desired/backup.ts';
+import { paths } from '../../desired/paths.ts';
+import type { View } from '../../facts/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { hasOtherRuntime } from '../adoption/adopted.ts';
+import { factIfKnown, fileExists } from '../fact.ts';
+import { addRepositories, lackingPrograms, packageManagerOf, toInstallByHand } from './lacking-programs.ts';
+
+/**
+ * Whether keelson installs the programs of backups on a machine. Red Hat's family has age only in EPEL. A cluster that has asked for no target must not fail
+ * for want of that repository.
+ */
+export function installsBackupPrograms(view: View, on: HostId): boolean {
+  const { software, config } = view.desired;
+  if (software.source !== 'packages') return false;
+  const [machine, files] = [factIfKnown(view.facts, on, 'machine'), factIfKnown(view.facts, on, 'files')];
+  if (machine === undefined || files === undefined || backupTargets(config).length > 0) return true;
+  const needsEpel = packageManagerOf(view, on) === 'dnf' && addRepositories(machine.os, ['age']).length > 0;
+  return !needsEpel || fileExists(files, paths.epelSource);
+}
+
+/** Returns what the user must do before a machine can make backups; null if nothing. A schedule that runs is kept up to date as long as it can encrypt. */
+export function backupObstacle(view: View, on: HostId, isScheduled: boolean): Finding | null {
+  if (!isScheduled && hasOtherRuntime(view, on))
+    return finding('backup.program', 'error', `${on} has no containerd, whose ctr backups need`, {
+      host: on,
+      action: `Move ${on} to containerd. Until then, make backups with keelson backup create.`,
+    });
+  const lacking = installsBackupPrograms(view, on) ? [] : lackingPrograms(view, on, 'backups');
+  const stops = lacking.some(({ program }) => program === 'age' || !isScheduled);
+  return stops ? toInstallByHand('backup.program', view, on, lacking) : null;
+}

@@ -1,0 +1,58 @@
+import { readdirSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { paths } from '../../../src/desired/paths.ts';
+import { hostId } from '../../../src/model/ids.ts';
+import type { SimMachine } from '../../../src/testing/sim/machine.ts';
+import { age } from '../sim/ageing.ts';
+import { encryptKeptBackups } from '../sim/kept-backups.ts';
+import { present } from '../sim/versions.ts';
+import { adding, cluster, README } from './cluster.ts';
+
+const MEMBERS = ['cp-0', 'cp-1', 'cp-2'];
+const SECRET = { apiVersion: 'v1', kind: 'Secret', name: 'password', namespace: 'default' };
+
+async function made(text = README) {
+  const all = await cluster(text, 'My Clusters');
+  const machine = (name: string) => all.sim.machines.get(hostId(name)) as SimMachine;
+  const keelson = async (line: string) => {
+    await encryptKeptBackups(all.sim, `${all.top}/identity.txt`);
+    return all.keelson(line);
+  };
+  return { ...all, machine, keelson };
+}
+
+it('the machines keep backups, from which restore latest brings back a Secret when all data is deleted', async () => {
+  const { sim, keelson, machine, put } = await made();
+  expect(JSON.parse((await keelson('status -o json')).out)).toMatchObject({ healthy: true, backup: { targets: [] } });
+  const { apiVersion, kind, ...metadata } = SECRET;
+  put({ apiVersion, kind, metadata, data: { word: 'c2VzYW1l' } });
+  await age(sim, 2);
+  expect((await keelson('status')).code).toBe(0);
+
+  machine('cp-2').up = false;
+  const { backups, unseen } = JSON.parse((await keelson('backup list -o json')).out);
+  expect(backups[0].targets).toEqual(['cp-0', 'cp-1']);
+  expect(unseen).toMatchObject([{ target: 'cp-2' }]);
+  expect((await keelson('backup fetch')).code).toBe(0);
+  expect(readdirSync('.')).toContain(backups[0].name);
+  machine('cp-2').up = true;
+
+  sim.stopClients();
+  for (const name of MEMBERS) machine(name).remove('/var/lib/etcd/member');
+  sim.etcd.settle();
+  await sim.clock.advance(86_400_000);
+  expect(await keelson('restore latest --yes --confirm lab')).toMatchObject({ code: 0 });
+  expect(present(sim)?.find(SECRET)).toMatchObject({ data: { word: 'c2VzYW1l' } });
+});
+
+it('only backups wait for a program that keelson cannot install, and status names it', async () => {
+  const { keelson, machine, edit, files } = await made(adding('disable: [backups]'));
+  Object.assign(machine('cp-1'), { packageManager: 'dnf' });
+  edit(README);
+  const { said } = await keelson('apply --yes');
+  expect(
+    MEMBERS.map((name) => files(name).has(paths.backupDone)),
+    said,
+  ).toEqual([true, false, true]);
+  expect((await keelson('status')).said).toContain('dnf install -y epel-release && dnf install -y age');
+});
