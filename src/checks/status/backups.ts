@@ -4,8 +4,7 @@ import type { View } from '../../facts/types.ts';
 import { isMap, parseJson } from '../../model/fields.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { factIfKnown, fileExists } from '../../state/fact.ts';
-import { backupObstacle } from '../../state/software/backup-obstacle.ts';
+import { whyUnscheduled } from '../../state/software/backup-obstacle.ts';
 import {
   actionFor,
   fromFuture,
@@ -91,9 +90,7 @@ export function backups({ view, now }: Pick<StatusInput, 'view' | 'now'>): reado
 /** Finds the machines on which `apply` cannot schedule backups. */
 function unscheduled(view: View): readonly Finding[] {
   return view.desired.members.flatMap(({ host }): Finding[] => {
-    const files = factIfKnown(view.facts, host, 'files');
-    if (files === undefined || fileExists(files, paths.backupTimer)) return [];
-    const obstacle = factIfKnown(view.facts, host, 'machine') === undefined ? null : backupObstacle(view, host, false);
+    const obstacle = whyUnscheduled(view, host);
     return obstacle === null ? [] : [{ ...obstacle, severity: 'warning' }];
   });
 }

@@ -20,6 +20,13 @@ export function installsBackupPrograms(view: View, on: HostId): boolean {
   return !needsEpel || fileExists(files, paths.epelSource);
 }
 
+/** Returns what keeps a machine without a backup timer from getting one; null if nothing, or if that is unknown. */
+export function whyUnscheduled(view: View, on: HostId): Finding | null {
+  const [machine, files] = [factIfKnown(view.facts, on, 'machine'), factIfKnown(view.facts, on, 'files')];
+  if (machine === undefined || files === undefined || fileExists(files, paths.backupTimer)) return null;
+  return backupObstacle(view, on, false);
+}
+
 /** Returns what the user must do before a machine can make backups; null if nothing. A schedule that runs is kept up to date as long as it can encrypt. */
 export function backupObstacle(view: View, on: HostId, isScheduled: boolean): Finding | null {
   if (!isScheduled && hasOtherRuntime(view, on))

@@ -49,10 +49,7 @@ it('only backups wait for a program that keelson cannot install, and status name
   const { keelson, machine, edit, files } = await made(adding('disable: [backups]'));
   Object.assign(machine('cp-1'), { packageManager: 'dnf' });
   edit(README);
-  const { said } = await keelson('apply --yes');
-  expect(
-    MEMBERS.map((name) => files(name).has(paths.backupDone)),
-    said,
-  ).toEqual([true, false, true]);
+  expect(await keelson('apply --yes')).toMatchObject({ code: 0 });
+  expect(MEMBERS.map((name) => files(name).has(paths.backupDone))).toEqual([true, false, true]);
   expect((await keelson('status')).said).toContain('dnf install -y epel-release && dnf install -y age');
 });

@@ -4,7 +4,7 @@ import type { View } from '../../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
 import { furtherImage, memberImage, restoresOn } from '../../../../state/etcd/restore-image.ts';
 import { factIfKnown } from '../../../../state/fact.ts';
-import { installsBackupPrograms } from '../../../../state/software/backup-obstacle.ts';
+import { installsBackupPrograms, whyUnscheduled } from '../../../../state/software/backup-obstacle.ts';
 import { backupKey } from '../../../../steps/backup/backup-key.ts';
 import { backupSchedule } from '../../../../steps/backup/backup-schedule.ts';
 import { restoreImage } from '../../../../steps/etcd/restore-image.ts';
@@ -20,6 +20,8 @@ export function scheduleBackups(view: View, after: StepKeys, add: AddStep): void
   for (const { host: on } of members) {
     const fetched = needsPull(view, on) ? [add(restoreImage, on, after, 'etcd’s image has no etcdutl')] : [];
     if (!wanted && !hasTimer(view, on)) continue;
+    // Backups that nobody has asked for must not fail an apply. `status` says what the machine lacks.
+    if (wanted && backupTargets(config).length === 0 && whyUnscheduled(view, on) !== null) continue;
     const installed =
       wanted && installsBackupPrograms(view, on) ? [add(packages, on, after, why, { for: 'backups' })] : after;
     add(backupSchedule, on, [...installed, ...fetched], why);
