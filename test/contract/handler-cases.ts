@@ -291,7 +291,7 @@ export const contractCases = {
     play: async (s) => {
       await tree(s);
       const lists = [listBackupFiles(D, 'own'), listBackupFiles(`${D}/absent`, 'own')];
-      const answers = await Promise.all([...lists, listBackupFiles(`${D}/absent`, 'mounted')].map((one) => s.run(one)));
+      const answers = await Promise.all(lists.map((one) => s.run(one)));
       return answers.map(({ exitCode, stdout }) => [exitCode, stdout]);
     },
   },

@@ -99,7 +99,7 @@ export const backupAccess: Handler = async (session, _args, { replace }) => {
   await session.print(document('BackupAccess', report), () =>
     report.targets.flatMap(({ target, kind, publicKey, accessKeyId }) => {
       if (publicKey !== undefined)
-        return [`${target}: add this line to ~/.ssh/authorized_keys of that user`, publicKey];
+        return [`${target}: add this line to ~/.ssh/authorized_keys of that user`, `restrict ${publicKey}`];
       if (kind === 'folder') return [`${target}: needs nothing, but must be mounted on the machines of etcd`];
       if (kind === 'ssh') return [`${target}: the next keelson apply makes its key`];
       if (accessKeyId === undefined) return [`${target}: the vault has no credentials`];
@@ -107,11 +107,12 @@ export const backupAccess: Handler = async (session, _args, { replace }) => {
       return [`${target}: the vault has the access key ${accessKeyId}${useless}`];
     }),
   );
-  const applied = report.targets.every(({ kind, publicKey }) => kind === 'folder' || publicKey !== undefined);
+  if (report.targets.length === 0) session.tell('spec.backup.to has no targets, so there is no access to give.');
   if (replace === true && report.targets.some(({ publicKey }) => publicKey !== undefined))
     session.tell(
       'The SSH key is new. Add its line, run keelson apply, and then take the old line out of authorized_keys.',
     );
-  if (!applied) session.tell(`next: ${nextCommand(session.options, 'apply')}`);
+  if (report.targets.some(({ kind }) => kind !== 'folder'))
+    session.tell(`next: ${nextCommand(session.options, 'apply')}`);
   return 0;
 };

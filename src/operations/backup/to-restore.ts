@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
+import { pathWord } from '../../model/shell-word.ts';
 import type { OpenOptions } from '../open/context.ts';
 import { identityFileOf } from '../open/identity-file.ts';
 import { contentsOf, fetchWhole } from './copies.ts';
@@ -38,7 +39,7 @@ export async function backupToRestore(
   const doubt = doubtAbout(opened, list);
   if (doubt?.mayBeLater === true && onDoubt === undefined)
     throw new KeelsonError('backup.unseen', doubt.says, {
-      action: `Repair the connection to that target. If that target has no backups, name the backup: keelson restore ${newestIn(list).name}`,
+      action: `Repair the connection to that target. If that target has no backups, name the backup: keelson restore ${pathWord(newestIn(list).name)}`,
     });
   if (doubt !== null) onDoubt?.(doubt.says);
   return await newestOfOurs(opened, list, signal);

@@ -9,9 +9,10 @@ MOST_PERCENT_OF_DISK=10
 
 # Keeps the backup $backup_name. A series of applies displaces the newest backups, so the last ones of earlier days stay as well.
 keep() {
-  # A link gives the name to a whole file at once, and needs no further space.
-  { mkdir -p "$kept" && sync "$work/$backup_name" && ln -f "$work/$backup_name" "$kept/" && sync "$kept"; } 2>"$work/why" ||
-    fail "the backup cannot be stored in $kept: $(why)"
+  # dd flushes the file. A link then gives the name to all of it at once, and needs no further space.
+  {
+    dd if=/dev/null of="$work/$backup_name" conv=notrunc,fsync status=none && mkdir -p "$kept" && ln -f "$work/$backup_name" "$kept/"
+  } 2>"$work/why" || fail "the backup cannot be stored in $kept: $(why)"
   (
     keep_last=4 keep_daily=3 keep_weekly=0
     kept_names | outdated
