@@ -20,7 +20,11 @@ export const imagesOf = (kubernetes: string): string[] => [
   'registry.k8s.io/etcd:3.6.8-0',
 ];
 export const kubeadmImages = imagesOf(version);
-export const flannelImages = [newFlannel.image, 'ghcr.io/flannel-io/flannel:v0.26.7'];
+export const flannelImages = [
+  newFlannel.image,
+  'ghcr.io/flannel-io/flannel:v0.26.7',
+  'docker.io/cloudnativelabs/kube-router:v2.12.1',
+];
 
 /** The text of a small program that stands in for a real one. kubeadm is a script that names the images. */
 export function smallProgram(name: string, architecture: Architecture, kubernetes = version): string {

@@ -100,7 +100,7 @@ describe('a bundle from releases', () => {
         expect(await readFile(join(out, path), 'utf8')).toMatch(new RegExp(`^${name} for amd64\n`));
     }
     expect((await readdir(out)).toSorted()).toEqual(['bundle.json', 'files', 'images']);
-    expect(report).toMatchObject({ directory: out, content: 'cluster', images: { length: 9 } });
+    expect(report).toMatchObject({ directory: out, content: 'cluster', images: { length: 10 } });
     // The layer that all images share is fetched once.
     const blobs = served.requests.filter((line) => line.startsWith('GET /blobs/'));
     expect(new Set(blobs).size).toBe(blobs.length);
@@ -135,7 +135,7 @@ describe('a bundle from releases', () => {
     await create();
     served.requests.length = 0;
     await create({ content: 'cluster' });
-    expect((await manifestOf()).images).toHaveLength(9);
+    expect((await manifestOf()).images).toHaveLength(10);
     expect(served.requests.filter((line) => /\/(?:kubelet|runc|etcd|containerd)/.test(line))).toEqual([]);
   });
 

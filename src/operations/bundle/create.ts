@@ -69,8 +69,8 @@ interface Surroundings {
 
 type Content = Pick<BundleManifest, 'files' | 'images'>;
 
-/** A bundle is made without cluster.yaml, so it has the flannel of each edition of the defaults. */
-const FLANNELS = [defaultImages.flannel, newFlannel.image];
+/** A bundle is made without cluster.yaml, so it has the pod network of each edition of the defaults. */
+const POD_NETWORK = [defaultImages.flannel, newFlannel.image, defaultImages['kube-router']];
 
 const HOSTS = ['dl.k8s.io', 'github.com', 'registry.k8s.io', 'ghcr.io', 'docker.io'];
 
@@ -135,7 +135,7 @@ async function makeBundle(
   const mirrors = mirrorsOf(request);
   const folder = resolve(request.out);
   const releases = releasesFor(kubernetesVersion, architecture, content);
-  const wanted = [...(content === 'cluster' ? FLANNELS : []), ...request.images];
+  const wanted = [...(content === 'cluster' ? POD_NETWORK : []), ...request.images];
   const previous = await previousBundle(folder, request);
   const kept = {
     files: await wholeOnes(folder, previous?.files ?? []),
