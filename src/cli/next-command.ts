@@ -1,4 +1,4 @@
-import { pathWord, word } from '../model/shell-word.ts';
+import { pathArgument, word } from '../model/shell-word.ts';
 
 export const DEFAULT_FILE = './cluster.yaml';
 
@@ -12,15 +12,19 @@ interface ClusterFlags extends Partial<Record<(typeof FLAGS)[number], string>> {
 }
 
 /** Returns a keelson command line to suggest to the user. It includes the flags that select the current cluster. */
-export function nextCommand({ file, isUsualFile, ...options }: ClusterFlags, command: string): string {
-  const flags = [
-    ...(isUsualFile === true || file === DEFAULT_FILE || file === '-' ? [] : ['-f', pathWord(file)]),
+export function nextCommand(options: ClusterFlags, command: string): string {
+  return ['keelson', command, ...clusterArguments(options).map(word)].join(' ');
+}
+
+/** Returns the arguments that select the current cluster, not yet quoted. */
+export function clusterArguments({ file, isUsualFile, ...options }: ClusterFlags): string[] {
+  return [
+    ...(isUsualFile === true || file === DEFAULT_FILE || file === '-' ? [] : ['-f', pathArgument(file)]),
     ...FLAGS.flatMap((name) => {
       const value = options[name];
-      return value === undefined ? [] : [`--${name}`, name === 'context' ? word(value) : pathWord(value)];
+      return value === undefined ? [] : [`--${name}`, name === 'context' ? value : pathArgument(value)];
     }),
   ];
-  return ['keelson', command, ...flags].join(' ');
 }
 
 /** Finds `keelson unlock ID` and `keelson runs show ID` in a text, and appends the flags that select the current cluster. */

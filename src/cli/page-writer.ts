@@ -1,3 +1,4 @@
+import { word } from '../model/shell-word.ts';
 import type { Handler } from './define.ts';
 import type { Session } from './session.ts';
 
@@ -17,6 +18,6 @@ export async function pageWriter(
   return async (draw) => {
     await writePageFile(file, draw(await import('./views/html/index.ts')));
     // `status --watch` rewrites the HTML report at each refresh and controls the screen, so no note is printed.
-    if (watch !== true) session.tell(`The HTML report is written to ${file}.`);
+    if (watch !== true) session.tell(`The HTML report is written to ${word(file)}.`);
   };
 }

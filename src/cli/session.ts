@@ -6,7 +6,7 @@ import type { Io } from './io.ts';
 import { forSameCluster } from './next-command.ts';
 import type { Prompter } from './prompter.ts';
 import { makeStyle, type Style, wantsColour } from './views/human/style.ts';
-import { escapeControls, onlyColours } from './views/human/text.ts';
+import { escapeControls, joinLines, onlyColours } from './views/human/text.ts';
 import { waitingLine } from './waiting-line.ts';
 
 /** The flags of every command. */
@@ -48,7 +48,7 @@ export interface Session {
   columns: number;
   /** The terminal's height in rows; infinite if standard output is not a terminal. */
   rows: number;
-  /** Prepares a line for standard output. Removes control codes that may come from machines. Adds the flags that select this cluster to suggested commands. */
+  /** Prepares a line for standard output. Removes newlines and control codes that may come from machines. Adds the flags that select this cluster to suggested commands. */
   line: (text: string) => string;
   /** Prints the command's result, as text or as a JSON or YAML document. */
   print: (value: Document, lines: () => readonly string[]) => Promise<void>;
@@ -96,7 +96,7 @@ export function makeSession(io: Io, options: GlobalOptions, interruption: Interr
     throw notAsked('keelson cannot ask questions without a terminal', instead);
   }
 
-  const line = (text: string): string => forSameCluster(forOut(text), options);
+  const line = (text: string): string => forSameCluster(forOut(joinLines(text)), options);
 
   return {
     io,

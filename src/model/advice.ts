@@ -3,8 +3,7 @@ import { commandText } from './shell-word.ts';
 
 /** A move is one thing that a user does: a keelson command, an edit of cluster.yaml, or an action on a machine. `called` stands for the machine in the text. */
 export type Move =
-  // `line` is the whole command, if the text also has the flags that select the cluster.
-  | { is: 'run'; args: readonly string[]; line?: string }
+  | { is: 'run'; args: readonly string[] }
   | { is: 'run-again' }
   | { is: 'remove-host'; host: HostId; called: string }
   | { is: 'put-host-back'; host: HostId }
@@ -69,7 +68,7 @@ export const ifDiskLost = (host: HostId): Condition => ({ is: 'disk-lost', host 
 export function wordsFor(part: Move | Condition): string {
   switch (part.is) {
     case 'run':
-      return `run ${part.line ?? commandText('keelson', ...part.args)}`;
+      return `run ${commandText('keelson', ...part.args)}`;
     case 'run-again':
       return 'run the same command again';
     case 'remove-host':

@@ -30,7 +30,12 @@ function escaped(character: string): string {
 /** Returns a path as one word that no program takes for a flag. A leading `~/` still means the home directory. */
 export function pathWord(path: string): string {
   if (/^~\/./s.test(path)) return `~/${word(path.slice(2))}`;
-  return word(/^-./s.test(path) ? `./${path}` : path);
+  return word(pathArgument(path));
+}
+
+/** Returns the path with `./` before a leading dash. A dash alone stands for standard input or output. */
+export function pathArgument(path: string): string {
+  return /^-./s.test(path) ? `./${path}` : path;
 }
 
 /** Returns a name as the last word of a command. The names of RBAC objects and of kubeconfig entries may begin with a dash. */

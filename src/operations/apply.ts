@@ -1,5 +1,6 @@
 import type { RunSignals } from '../engine/types.ts';
 import { KeelsonError } from '../model/errors.ts';
+import { word } from '../model/shell-word.ts';
 import { checkApproved, withoutWaiting } from '../plan/approved.ts';
 import type { Plan } from '../plan/types.ts';
 import { releaseDeadLock } from './lock.ts';
@@ -102,7 +103,7 @@ function applying({
   const late = named.find((name) => !objects.includes(name));
   if (late !== undefined)
     throw new KeelsonError('usage', `the saved plan does not delete ${late}`, {
-      action: `Give --remove ${late} to keelson plan --out.`,
+      action: `Give --remove ${word(late)} to keelson plan --out.`,
     });
   return {
     kind: 'apply',

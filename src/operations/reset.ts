@@ -6,6 +6,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
 import { type HostId, hostId } from '../model/ids.ts';
 import { parseIp } from '../model/ip.ts';
+import { word } from '../model/shell-word.ts';
 import { type Policy, standardPolicy } from '../plan/policy.ts';
 import type { Plan } from '../plan/types.ts';
 import type { ResetIntent } from '../plan/workflows/reset.ts';
@@ -186,7 +187,7 @@ export function withTrust(refusals: readonly Finding[], { hosts }: Pick<ResetReq
   return refusals.map((found) => {
     if (found.code !== 'host.key-unknown' || found.host === undefined) return found;
     const argument = hosts.find((named) => nameIn(named) === found.host) ?? found.host;
-    return { ...found, action: `Compare the fingerprint, then record it: keelson hosts trust ${argument}` };
+    return { ...found, action: `Compare the fingerprint, then record it: keelson hosts trust ${word(argument)}` };
   });
 }
 

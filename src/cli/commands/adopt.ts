@@ -1,4 +1,5 @@
 import { KeelsonError } from '../../model/errors.ts';
+import { word } from '../../model/shell-word.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
 import { openOptions, withTarget } from '../open.ts';
@@ -47,7 +48,7 @@ function finish(session: Session): Promise<number> {
 async function undo(session: Session): Promise<number> {
   const { undoAdoption } = await import('../../operations/unmanaged/end-adoption.ts');
   const removed = await undoAdoption(await openOptions(session, ''), (paths) => {
-    session.tell(['The adoption has written:', ...paths.map((path) => `  ${shortPath(path)}`)].join('\n'));
+    session.tell(['The adoption has written:', ...paths.map((path) => `  ${word(shortPath(path))}`)].join('\n'));
     return session.confirm('Remove them, with your edits and the backup?');
   });
   if (removed === null) return 1;

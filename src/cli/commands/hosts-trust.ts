@@ -1,4 +1,5 @@
 import { KeelsonError } from '../../model/errors.ts';
+import { commandText } from '../../model/shell-word.ts';
 import type { HostKeyScan, ScannedHost, TrustRequest } from '../../operations/machines/trust.ts';
 import type { OpenOptions } from '../../operations/open/context.ts';
 import { document } from '../../operations/reports/document.ts';
@@ -143,7 +144,7 @@ async function mayReplace(
  */
 function nextOf({ hosts }: TrustRequest, replaced: ReadonlySet<string>): string {
   const former = hosts.filter((host) => host.includes('='));
-  if (former.length > 0) return `reset ${former.join(' ')}`;
+  if (former.length > 0) return commandText('reset', ...former);
   return replaced.size > 0 ? 'plan' : 'check';
 }
 

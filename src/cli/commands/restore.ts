@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { KeelsonError } from '../../model/errors.ts';
+import { word } from '../../model/shell-word.ts';
 import { checkRestore, type WhichRestore } from '../../operations/restore/restore-request.ts';
 import type { TargetOptions } from '../../operations/target.ts';
 import { consentsOf } from '../consents.ts';
 import type { Handler } from '../define.ts';
-import { nextCommand } from '../next-command.ts';
+import { clusterArguments, nextCommand } from '../next-command.ts';
 import { openOptions } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
@@ -52,7 +53,7 @@ export const restore: Handler = async (session, [named], options) => {
     },
     skipBackup: options.skipBackup === true,
     onProgress: progressOf(session),
-    commandLine: (command) => nextCommand(session.options, command),
+    clusterArguments: clusterArguments(session.options),
     signals: session.interruption,
   });
   return report === null ? 1 : 0;
@@ -66,7 +67,7 @@ async function localFile(session: Session, open: TargetOptions, named: string, i
   const { backupToRestore } = await import('../../operations/backup/targets.ts');
   const fetching = backupToRestore(open, named, session.interruption.cancel, isAsked ? tellDoubt(session) : undefined);
   const file = await session.during(() => ['the targets of backups'], fetching);
-  if (file !== named) session.tell(`restores ${file}`);
+  if (file !== named) session.tell(`restores ${word(file)}`);
   return file;
 }
 
@@ -104,6 +105,6 @@ async function trustMachines(session: Session, open: TargetOptions, isUnpacked: 
       },
     );
   const { scan, recorded } = await trustHosts(session, open, all, true);
-  session.tell(`${pluralize(recorded.size, 'key')} recorded in ${scan.knownHostsFile}.`);
+  session.tell(`${pluralize(recorded.size, 'key')} recorded in ${word(scan.knownHostsFile)}.`);
   for (const { result } of scan.scanned) if (result.is === 'failed') throw result.error;
 }

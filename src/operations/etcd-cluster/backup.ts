@@ -1,5 +1,6 @@
 import { memberEndpoint } from '../../etcd-cluster/facts/members.ts';
 import { fullName, podNames } from '../../etcd-cluster/render/names.ts';
+import { word } from '../../model/shell-word.ts';
 import { type BackupNote, backupIdentity } from '../../vault/backup.ts';
 import { realFileSystem } from '../../vault/files.ts';
 import { makeIdentity } from '../../vault/identity.ts';
@@ -26,7 +27,9 @@ export async function backUpEtcdCluster(
   // With certificates from cert-manager, etcd needs no vault, so there may be no age identity yet.
   const made = state.is === 'absent' && (await makeIdentity(realFileSystem, identityFile, clock)).made;
   if (made)
-    request.note(`made the age identity ${identityFile}: keep a copy of it, without it the backup cannot be opened`);
+    request.note(
+      `made the age identity ${word(identityFile)}: keep a copy of it, without it the backup cannot be opened`,
+    );
   const recipients = wantedRecipients(await backupIdentity(identityFile), []);
   const { name, status, revision, snapshot, partial } = await begin(context, signal);
   const note: BackupNote = {

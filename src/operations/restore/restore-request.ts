@@ -30,8 +30,8 @@ export interface RestoreTargetRequest
   confirm: (plan: Plan, consequence: string) => Promise<boolean>;
   /** Whether to leave out the backup of the data that the restore replaces. */
   skipBackup?: boolean;
-  /** Builds the full command line for a command such as `restore --undo`, so that error messages can suggest it. */
-  commandLine?: (command: string) => string;
+  /** The arguments that select this cluster, such as `-f` and its path. The commands that errors suggest end with them. */
+  clusterArguments?: readonly string[];
   signals?: RunSignals;
 }
 

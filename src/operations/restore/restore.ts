@@ -3,6 +3,7 @@ import { type Advice, advise, insteadOfAgain, type Move, removeHost, run as runK
 import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import { hostId } from '../../model/ids.ts';
+import { commandText, pathWord, word } from '../../model/shell-word.ts';
 import { joinWords } from '../../model/text.ts';
 import type { PlanResult } from '../../plan/types.ts';
 import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
@@ -19,7 +20,7 @@ import type { MachinesRestorer, PlannedBackup, PlannedRebuild, PlannedRun, Resto
 
 /** A restore request with its defaults filled in, and the cluster or etcd to restore. */
 type Job = RestoreTargetRequest &
-  Required<Pick<RestoreTargetRequest, 'note' | 'reading' | 'signals' | 'commandLine' | 'destroyed'>> & {
+  Required<Pick<RestoreTargetRequest, 'note' | 'reading' | 'signals' | 'clusterArguments' | 'destroyed'>> & {
     target: Target;
   };
 
@@ -33,10 +34,10 @@ export async function restore(target: Target, request: RestoreTargetRequest): Pr
     note = () => {},
     reading = (work) => work,
     signals = UNINTERRUPTED,
-    commandLine = (command) => `keelson ${command}`,
+    clusterArguments = [],
     destroyed = [],
   } = request;
-  const job: Job = { ...request, note, reading, signals, commandLine, destroyed, target };
+  const job: Job = { ...request, note, reading, signals, clusterArguments, destroyed, target };
   const restorer = await target.restorer();
   const { machines } = restorer;
   if (machines !== undefined) {
@@ -54,7 +55,7 @@ export async function restore(target: Target, request: RestoreTargetRequest): Pr
   }
   if (job.file !== undefined) return restoreFile(restorer, job.file, job);
   const file = await restorer.lastSaved();
-  note(`restores ${file}`);
+  note(`restores ${word(file)}`);
   return restoreFile(restorer, file, job);
 }
 
@@ -124,7 +125,7 @@ async function restoreMember(planned: PlannedBackup, job: Job): Promise<RunRepor
     if (!(error instanceof KeelsonError) || !hasBegun) throw error;
     const part = ` If you abandon the restore, delete ${paths.restoreDirectory} on ${copy?.on}: it may hold an unencrypted part of the backup.`;
     const now = isStopped
-      ? `etcd stays stopped until a restore has finished. Run the same command again, or ${job.commandLine('restore --undo')}, which brings back the old data.`
+      ? `etcd stays stopped until a restore has finished. Run the same command again, or ${commandText('keelson', 'restore', '--undo', ...job.clusterArguments)}, which brings back the old data.`
       : `Nothing was stopped: the cluster keeps running.${hasCopied ? part : ''}`;
     throw new KeelsonError(error.code, error.message, { ...error.details, action: `${error.action} ${now}` });
   });
@@ -164,11 +165,7 @@ async function applyRest(
     // `--destroyed` has named these machines. Those that cluster.yaml still lists do not leave.
     const listed = target.layout?.().machines.map(({ name }) => name) ?? [];
     const remove = [...(job.remove ?? []), ...job.destroyed.filter((name) => !listed.includes(name))];
-    const invocation = [
-      ...job.commandLine('apply').split(' ').slice(1),
-      '--yes',
-      ...remove.flatMap((name) => ['--remove', name]),
-    ];
+    const invocation = ['apply', ...job.clusterArguments, '--yes', ...remove.flatMap((name) => ['--remove', name])];
     return await apply(sparingWorkers(target), { ...job, skipBackup: false, ...agreed, remove, invocation });
   } catch (error) {
     if (!(error instanceof KeelsonError)) throw error;
@@ -177,9 +174,8 @@ async function applyRest(
 }
 
 /** Corrects the advice of the `apply` that follows a restore. The restore must not be repeated, and a destroyed machine must never return with its disk. */
-function afterRestore(error: KeelsonError, state: string, { destroyed, commandLine }: Job): KeelsonError {
-  const command = (...words: readonly string[]): Move =>
-    runKeelson(...commandLine(words.join(' ')).split(' ').slice(1));
+function afterRestore(error: KeelsonError, state: string, { destroyed, clusterArguments }: Job): KeelsonError {
+  const command = (...words: readonly string[]): Move => runKeelson(...words, ...clusterArguments);
   const isDestroyed = ({ code, host }: Finding): boolean =>
     code === 'host.unreachable' && destroyed.some((name) => name === host);
   const { findings = [] } = error.details;
@@ -188,8 +184,8 @@ function afterRestore(error: KeelsonError, state: string, { destroyed, commandLi
   const adviceFor = (advice: Advice, isGone: boolean): Advice => {
     if (error.code === 'interrupted') return advise`${state} To continue, ${command('apply')}.`;
     if (!isGone || first === undefined) return advise`${state} ${insteadOfAgain(advice, command('apply'))}`;
-    const removal = command('apply', ...names.map((name) => `--remove ${name}`));
-    return advise`${state} ${removeHost(first, joinWords(names))}, and ${removal}. Kubernetes needs about a minute to notice the loss. To let an empty machine take the same name, run ${commandLine('hosts trust --replace NAME')} instead, and then apply.`;
+    const removal = command('apply', ...names.flatMap((name) => ['--remove', name]));
+    return advise`${state} ${removeHost(first, joinWords(names))}, and ${removal}. Kubernetes needs about a minute to notice the loss. To let an empty machine take the same name, run ${commandText('keelson', 'hosts', 'trust', '--replace', 'NAME', ...clusterArguments)} instead, and then apply.`;
   };
   const advised = findings.map((one) => ({ ...one, ...adviceFor(one, isDestroyed(one)) }));
   return new KeelsonError(error.code, error.message, {
@@ -213,7 +209,9 @@ async function saveServed(save: PlannedBackup['saveFirst'], job: Job): Promise<s
   const { note, reading, signals } = job;
   const saved = await reading(save({ undoes: false, note, ...progressOf(job) }, signals.cancel));
   if (saved === null) throw new KeelsonError('backup.member', 'etcd did not deliver the data that it serves');
-  note(`etcd serves the data from before the last restore. keelson has saved it in ${saved.file}, and restores that.`);
+  note(
+    `etcd serves the data from before the last restore. keelson has saved it in ${word(saved.file)}, and restores that.`,
+  );
   return saved.file;
 }
 
@@ -231,7 +229,7 @@ async function saveSurvivor({ planSurvivors }: MachinesRestorer, job: Job): Prom
   const { save } = await survivors('begin');
   try {
     const { file, member, revision } = await reading(save(progressOf(job), signals.cancel));
-    note(`${file} has the data of ${member}, up to revision ${revision}.`);
+    note(`${word(file)} has the data of ${member}, up to revision ${revision}.`);
     note(
       'Writes that reached only the lost members are missing, and the last writes in the file may never have been acknowledged.',
     );
@@ -256,5 +254,5 @@ function withoutSaving(result: PlanResult): PlanResult {
 
 /** Returns a message that names the backup of the current data, and the command that restores this backup. */
 function savedLine(kind: Target['kind'], { file, isWayBack }: SavedBefore): string {
-  return `The current data of the ${kind} is saved in ${file}: keelson restore ${isWayBack ? '--undo' : file} brings it back.`;
+  return `The current data of the ${kind} is saved in ${word(file)}: keelson restore ${isWayBack ? '--undo' : pathWord(file)} brings it back.`;
 }

@@ -3,6 +3,7 @@ import { flagsOn, type Seen, seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey, SurveyedMember } from '../../facts/survey/types.ts';
 import { hasExpired } from '../../model/authority.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import { word } from '../../model/shell-word.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { flagValue } from '../../render/flags.ts';
 import { manifestVersion } from '../../render/manifest.ts';
@@ -119,7 +120,7 @@ async function recipientsOf({ identityFile, note }: ForeignBackupRequest, clock:
   const known = await readIdentity(realFileSystem, identityFile);
   if (known !== null) return wantedRecipients(known, []);
   const { identity } = await makeIdentity(realFileSystem, identityFile, clock);
-  note?.(`made the age identity ${identityFile}: keep a copy of it, without it the backup cannot be opened`);
+  note?.(`made the age identity ${word(identityFile)}: keep a copy of it, without it the backup cannot be opened`);
   return wantedRecipients(identity, []);
 }
 
