@@ -104,6 +104,8 @@ vi.mock('../operations/run/run.ts', async (original) => ({
 
 // There is no cluster that could be written to.
 vi.mock('../operations/run/write-probe.ts', () => ({ isDisturbing: () => false, startProbe: undefined }));
+// There is no etcd that could give a backup.
+vi.mock('../operations/backup/before-reset.ts', () => ({ saveBeforeReset: async () => null }));
 // There is no load balancer that could be asked.
 vi.mock('../operations/findings/virtual-ip-unique.ts', () => ({ mustBeHeldOnce: async () => undefined }));
 // There is no cluster that could become healthy.

@@ -1,4 +1,5 @@
 import { type Policy, standardPolicy } from '../plan/policy.ts';
+import { saveBeforeReset } from './backup/before-reset.ts';
 import { lastSaved, saveBefore } from './backup/before-restore.ts';
 import { saveBeforeUpgrade } from './backup/before-upgrade.ts';
 import { backupFromMember } from './backup/from-member.ts';
@@ -19,6 +20,7 @@ export interface OperationDeps {
   readonly testAfterRun: typeof testAfterRun;
   readonly awaitHealthy: typeof awaitHealthy;
   readonly saveBeforeUpgrade: typeof saveBeforeUpgrade;
+  readonly saveBeforeReset: typeof saveBeforeReset;
   readonly saveBeforeRestore: typeof saveBefore;
   readonly backupFromMember: typeof backupFromMember;
   readonly lastSaved: typeof lastSaved;
@@ -32,6 +34,7 @@ export const standardDeps: OperationDeps = {
   testAfterRun,
   awaitHealthy,
   saveBeforeUpgrade,
+  saveBeforeReset,
   saveBeforeRestore: saveBefore,
   backupFromMember,
   lastSaved,

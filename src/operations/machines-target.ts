@@ -22,7 +22,7 @@ import { planRelease } from './release/plan.ts';
 import { changesSinceApply } from './reports/field-changes.ts';
 import { layoutOf } from './reports/layout.ts';
 import { planReport } from './reports/plan-report.ts';
-import { planReset, resetLocks, runReset } from './reset.ts';
+import { planReset, resetLocks, resetPorts, runReset } from './reset.ts';
 import { machinesRestorer } from './restore/machines-restorer.ts';
 import { leftBy } from './revocation.ts';
 import { testsAfterRun } from './run/after-run.ts';
@@ -210,15 +210,18 @@ function toReboot({ subject }: Context, wanted: Extract<Wanted, { kind: 'reboot'
 
 async function planToReset(
   context: Context,
-  { policy }: OperationDeps,
+  { policy, saveBeforeReset }: OperationDeps,
   wanted: Extract<Wanted, { kind: 'reset' }>,
   { signal }: PlanRequest,
 ): Promise<Planned> {
   const { subject, ports } = context;
-  const { result, intent } = await planReset(subject, ports, wanted, signal, policy);
+  const { result, view, intent } = await planReset(subject, ports, wanted, signal, policy);
+  const saveFirst = (asked: AbortSignal) =>
+    saveBeforeReset({ ...context, ports: resetPorts(ports, intent) }, view, { configuration: context.text }, asked);
   return {
     report: planReport(context, intent, result),
     locked: resetLocks(subject, ports, intent),
+    ...(intent.scope === 'cluster' && { saveFirst }),
     unfit: async () => [],
     run: (approved) => (operator, request) =>
       runReset(subject, ports, operator, { ...request, intent, approved }, policy),

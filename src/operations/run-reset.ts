@@ -10,6 +10,8 @@ export interface ResetTargetRequest extends Tells {
   hosts?: readonly string[];
   /** Machines that the reset does not change. */
   except?: readonly string[];
+  /** Whether to delete a cluster of machines without saving a backup beside cluster.yaml first. */
+  skipBackup?: boolean;
   /** Asks whether to run this plan, which removes software and data permanently. */
   confirm: (plan: Plan) => Promise<boolean>;
   signals?: RunRequest['signals'];
@@ -21,6 +23,7 @@ export function reset(target: Target, request: ResetTargetRequest): Promise<RunR
   const command: Command = {
     name: 'reset',
     plan: (asked) => target.plan({ kind: 'reset', hosts, except }, asked),
+    saves: { purpose: 'for keelson restore', needless: 'the cluster is half made or half deleted' },
     idle: ({ report }) => request.plan?.(report),
   };
   return runCommand(target, command, request);

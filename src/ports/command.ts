@@ -106,6 +106,7 @@ export type BuilderName =
   | 'listen-for-routers'
   | 'end-static-pod'
   | 'clear-data'
+  | 'encrypt-aside'
   | 'end-component'
   | 'put-aside'
   | 'put-back'

@@ -678,6 +678,7 @@ export const contractCases = {
   dnf: { heldBy: 'test/distributions/red-hat.release.e2e.test.ts' },
   'end-static-pod': { heldBy: 'test/e2e/restart-founding.release.e2e.test.ts' },
   'clear-data': { heldBy: 'test/contract/reset-commands.test.ts' },
+  'encrypt-aside': { heldBy: 'test/contract/reset-commands.test.ts' },
   'put-aside': { heldBy: 'test/contract/reset-commands.test.ts' },
   'put-back': { play: async (s) => (await s.run(putBack('/var/lib/no-such-folder', 'c1'))).exitCode },
   'end-component': { heldBy: 'test/journeys/maintenance.release.e2e.test.ts' },

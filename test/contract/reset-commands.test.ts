@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
+  chmodSync,
   copyFileSync,
   existsSync,
   mkdirSync,
@@ -13,13 +14,19 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { artefactsProbe } from '../../src/facts/files.ts';
 import { hostId } from '../../src/model/ids.ts';
 import type { ReadCommand, WriteCommand } from '../../src/ports/command.ts';
 import { putAside, putBack } from '../../src/ports/commands/etcd/restore.ts';
 import { inspectArtefacts } from '../../src/ports/commands/files/files.ts';
-import { clearData, forgetMachine, removeArtefacts, sweepFolders } from '../../src/ports/commands/reset/reset.ts';
+import {
+  clearData,
+  encryptAside,
+  forgetMachine,
+  removeArtefacts,
+  sweepFolders,
+} from '../../src/ports/commands/reset/reset.ts';
 import { nodesView, stackedConfig } from '../../src/testing/views/stacked.ts';
 
 // Runs the scripts themselves with this computer's shell, on folders of their own. Commands that need a kubelet are tested on lab machines.
@@ -47,6 +54,29 @@ function put(path: string, content = 'x'): string {
 function left(path = ''): string[] {
   return readdirSync(join(folder, path), { recursive: true, encoding: 'utf8' }).sort();
 }
+
+describe.runIf(linux)('encrypt-aside', () => {
+  /** Runs the command with this script in the place of age. */
+  function encrypt(age: string) {
+    chmodSync(put('bin/age', `#!/bin/sh\n${age}\n`), 0o755);
+    vi.stubEnv('PATH', `${folder}/bin:${process.env.PATH}`);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    for (const name of ['.etcd-before-c1', '.etcd-before-removed']) put(`etcd/${name}/member/wal/0.wal`);
+    return run(encryptAside(join(folder, 'etcd'), join(folder, 'backups/old.tar.age'), ['age1one', 'age1two']));
+  }
+
+  it('moves all that a restore has put aside into one archive, for all recipients', () => {
+    const archive = join(folder, 'backups/old.tar.age');
+    expect(encrypt('[ "$*" = "-r age1one -r age1two" ] && cat')).toMatchObject({ exitCode: 0, stdout: `${archive}\n` });
+    expect([left('etcd'), left('backups')]).toEqual([[], ['old.tar.age']]);
+    expect(spawnSync('tar', ['-tf', archive], { encoding: 'utf8' }).stdout.match(/0\.wal/g)).toHaveLength(2);
+  });
+
+  it('deletes nothing when age fails', () => {
+    expect(encrypt('head -c 100; exit 1').exitCode).toBe(1);
+    expect([left('etcd').filter((path) => path.endsWith('.wal')).length, left('backups')]).toEqual([2, []]);
+  });
+});
 
 describe.runIf(linux)('clear-data', () => {
   function data(): string {

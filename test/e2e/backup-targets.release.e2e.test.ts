@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { backupsOnTargets } from './backups-on-targets.ts';
 import { type ClusterYaml, createTestCluster, type TestCluster } from './harness.ts';
 import { compileS3, serveS3 } from './s3-server.ts';
 
@@ -78,9 +79,9 @@ it('backups go on while machines go off and on, and each one that is listed is w
   timeout: ROUNDS * 200_000,
 }, async () => {
   const newest = async (): Promise<string> => {
-    const { backups } = await cluster.document(0, ['backup', 'list']);
-    expect(backups.length).toBeLessThanOrEqual(5);
-    return backups[0]?.name ?? '';
+    const names = await backupsOnTargets(cluster);
+    expect(names.length).toBeLessThanOrEqual(5);
+    return names[0] ?? '';
   };
   for (let round = 0; round < ROUNDS; round += 1) {
     const name = MEMBERS[round % MEMBERS.length] ?? '';

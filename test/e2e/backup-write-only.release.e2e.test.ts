@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { backupsOnTargets } from './backups-on-targets.ts';
 import { type ClusterYaml, createTestCluster, type TestCluster } from './harness.ts';
 
 const KEYS = '/etc/ssh/keeper.keys';
@@ -38,8 +39,7 @@ async function keyLine(): Promise<string> {
 }
 
 const backUp = () => cluster.keelsonEnds(0, ['backup', 'create', '--to-targets']);
-const listed = async (): Promise<string[]> =>
-  (await cluster.document(0, ['backup', 'list'])).backups.map(({ name }: ClusterYaml) => name);
+const listed = () => backupsOnTargets(cluster);
 
 it('a machine cannot remove the backups that its target has taken over', { timeout: 200_000 }, async () => {
   await backUp();
@@ -68,7 +68,7 @@ it('a target with another host key gets nothing until somebody says that it is r
   const refused = await cluster.keelson(['backup', 'create', '--to-targets']);
   expect(refused.exitCode).toBe(1);
   expect(`${refused.stdout}${refused.stderr}`).toContain('Host key verification failed');
-  const { unseen } = await cluster.document(1, ['backup', 'list']);
+  const { unseen } = await cluster.document(0, ['backup', 'list']);
   expect(unseen).toMatchObject([{ why: expect.stringContaining('Host key verification failed') }]);
 
   const old = await keyLine();

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { backupsOnTargets } from '../e2e/backups-on-targets.ts';
 import { type ClusterYaml, hostsOf, specOf, type TestCluster } from '../e2e/harness.ts';
 import { ofAll } from '../e2e/machine-state.ts';
 import { codesOf, createUpkeepCluster, giveAccess, mountFolder, timersFire } from '../e2e/upkeep-cluster.ts';
@@ -42,11 +43,10 @@ etcdJourney(create, [
       await giveAccess(cluster);
       await timersFire(hostsOf(cluster));
       const { backup, etcd } = await cluster.document(0, ['status']);
-      const { backups } = await cluster.document(0, ['backup', 'list']);
-      expect(backups.map(({ name }: ClusterYaml) => name)).toEqual([backup.name]);
+      expect((await backupsOnTargets(cluster))[0]).toBe(backup.name);
       // The leader has most to do.
       expect(backup.member).not.toBe(etcd.leader);
-      await cluster.keelsonEnds(0, ['backup', 'fetch', '--out', 'fetched']);
+      await cluster.keelsonEnds(0, ['backup', 'fetch', backup.name, '--out', 'fetched']);
       const verified = await cluster.document(0, ['backup', 'verify', join(cluster.folder, 'fetched')]);
       expect(verified).toMatchObject({ cluster: 'lab', member: backup.member, revision: backup.revision });
 
@@ -92,15 +92,12 @@ etcdJourney(create, [
       const others = hostsOf(cluster).filter(({ name }) => name !== before.member);
       const next = async (): Promise<string[]> => {
         await timersFire(others);
-        const { backups } = await cluster.document(0, ['backup', 'list']);
-        return backups.map(({ name }: ClusterYaml) => name);
+        return backupsOnTargets(cluster);
       };
       await expect.poll(next, PATIENTLY).not.toContain(before.name);
       const { backup } = await cluster.document(3, ['status']);
       expect(backup.member).not.toBe(before.member);
-      const { backups } = await cluster.document(0, ['backup', 'list']);
-      expect(backups).toHaveLength(2);
-      expect(backups[0].name).toBe(backup.name);
+      expect(await backupsOnTargets(cluster)).toEqual([backup.name, expect.any(String)]);
       await off.boot();
       await mountFolder(off);
       await becomesHealthy(cluster);

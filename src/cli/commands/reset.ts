@@ -16,6 +16,7 @@ export const reset: Handler = async (session, [named], options) => {
       await operations.reset(target, {
         ...shownBy(session, { diff: options.diff }),
         hosts,
+        skipBackup: options.skipBackup === true,
         except: (options.except ?? []) as readonly string[],
         confirm: async () => {
           if (confirmed === null) await askName(session, target.name);

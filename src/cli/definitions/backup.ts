@@ -46,7 +46,7 @@ export const backupCommand: CommandSpec = {
       name: 'list',
       summary: 'List the backups that the machines have made by themselves',
       details:
-        'keelson reads the targets of spec.backup directly from this computer, so this works even when all machines are lost.',
+        'keelson reads the backups that the machines of etcd keep over SSH, and a folder that only they mount as well. It reads the other targets directly from this computer, so these are listed even when all machines are lost.',
       examples: [
         { says: 'What could be restored', line: 'keelson backup list' },
         { says: 'The newest one', line: `keelson backup list -o json | jq -r '.backups[0].name'` },
@@ -55,7 +55,7 @@ export const backupCommand: CommandSpec = {
     },
     {
       name: 'fetch',
-      summary: 'Copy a backup from its target to this computer',
+      summary: 'Copy a backup from a target or a machine to this computer',
       arguments: [{ name: '[NAME]', description: 'as keelson backup list shows it (default: latest)' }],
       options: [
         {

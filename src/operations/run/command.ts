@@ -35,6 +35,8 @@ export interface Command {
   idle?: (planned: Runnable) => void | Promise<void>;
   /** Shows the plan and asks about it, in place of the usual question. */
   agree?: (report: PlanReport) => Promise<boolean>;
+  /** The words for the backup before the run: what it is for, and when the run may go without it. By default those of an upgrade. */
+  saves?: { purpose: string; needless: string };
   /** Called between the confirmation and the run. */
   begin?: () => Promise<void>;
   /** Whether another plan follows this one. */
@@ -143,13 +145,17 @@ async function isWanted({ report, locked, unfit }: Runnable, job: Job): Promise<
 }
 
 /** Backs up etcd if the plan needs it, and returns whether it does. */
-async function saveFirst(planned: Runnable, { target, note, reading, signal }: Job): Promise<boolean> {
+async function saveFirst(planned: Runnable, { target, command, note, reading, signal }: Job): Promise<boolean> {
   if (planned.saveFirst === undefined) return false;
   const saved = await reading(planned.saveFirst(signal, note));
+  const { purpose, needless } = command.saves ?? {
+    purpose: 'for a rollback',
+    needless: 'the upgrade has already begun',
+  };
   note(
     saved === null
-      ? 'No new backup was made: the upgrade has already begun, and no etcd member answers.'
-      : `The data of ${target.name} is saved in ${saved.file}, for a rollback.`,
+      ? `No new backup was made: ${needless}, and no etcd member answers.`
+      : `The data of ${target.name} is saved in ${saved.file}, ${purpose}.`,
   );
   return true;
 }

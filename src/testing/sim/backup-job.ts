@@ -86,6 +86,18 @@ export const backupHandlers = {
     const line = (path: string): string => `${path.slice(folder.length + 1)} ${m.files.get(path)?.content.length}`;
     return ok(text(backupsIn(m, folder).map(line)));
   },
+  // The archive is a directory here, so that the simulation still finds the writes in it.
+  'encrypt-aside': (m, c) => {
+    const [directory = '', archive = ''] = args(c);
+    if (m.program('age') === null) return fail(1, 'sh: age: not found');
+    const folders = m
+      .children(directory)
+      .filter((path) => /^\/\.etcd-before-[^/]+$/.test(path.slice(directory.length)));
+    if (folders.length === 0) return ok();
+    m.makeDirectory(archive, '700', 0);
+    for (const [n, folder] of folders.entries()) m.move(folder, `${archive}/${n}`);
+    return ok(`${archive}\n`);
+  },
   'read-backup': (m, c) => {
     const [path = '', size, piece] = args(c);
     const from = Number(size) * Number(piece);

@@ -24,6 +24,7 @@ async function made(text = README) {
 it('the machines keep backups, from which restore latest brings back a Secret when all data is deleted', async () => {
   const { sim, keelson, machine, put } = await made();
   expect(JSON.parse((await keelson('status -o json')).out)).toMatchObject({ healthy: true, backup: { targets: [] } });
+  expect((await keelson('production')).said).toContain('only on etcd’s own machines');
   const { apiVersion, kind, ...metadata } = SECRET;
   put({ apiVersion, kind, metadata, data: { word: 'c2VzYW1l' } });
   await age(sim, 2);
@@ -43,6 +44,37 @@ it('the machines keep backups, from which restore latest brings back a Secret wh
   await sim.clock.advance(86_400_000);
   expect(await keelson('restore latest --yes --confirm lab')).toMatchObject({ code: 0 });
   expect(present(sim)?.find(SECRET)).toMatchObject({ data: { word: 'c2VzYW1l' } });
+});
+
+it('reset saves a backup first, and refuses to delete data that it cannot save', async () => {
+  const { sim, keelson, machine, files } = await made();
+  const saved = () => readdirSync('.').filter((name) => name.endsWith('.backup'));
+  sim.stopClients();
+  sim.ending = true;
+  for (const name of MEMBERS) machine(name).remove('/var/lib/etcd/member');
+  sim.etcd.settle();
+  expect(await keelson('reset --confirm lab')).toMatchObject({
+    code: 1,
+    said: expect.stringContaining('--skip-backup'),
+  });
+  expect([saved(), files('cp-0').has(paths.keptBackups)]).toEqual([[], true]);
+  expect(await keelson('reset --confirm lab --skip-backup')).toMatchObject({ code: 0 });
+
+  sim.refounding = true;
+  expect(await keelson('apply --yes')).toMatchObject({ code: 0 });
+  expect(await keelson('reset --confirm lab')).toMatchObject({ code: 0 });
+  expect(saved()).toEqual([expect.stringMatching(/^lab-before-reset-/)]);
+});
+
+it('a machine that leaves after a restore keeps the old data only encrypted', async () => {
+  const { sim, edit, keelson, files } = await made();
+  expect(await keelson('restore latest --yes --confirm lab')).toMatchObject({ code: 0 });
+  await sim.clock.advance(30_000);
+  edit(README.replace('cp-2, address: 10.77.0.22', 'cp-3, address: 10.77.0.23'));
+  expect(await keelson('apply --yes --remove cp-2')).toMatchObject({ code: 0 });
+  expect([...files('cp-2').keys()].filter((path) => /\.etcd-before|\.age$/.test(path))).toEqual([
+    expect.stringMatching(/^\/var\/backups\/lab-etcd-\d+\.tar\.age$/),
+  ]);
 });
 
 it('only backups wait for a program that keelson cannot install, and status names it', async () => {

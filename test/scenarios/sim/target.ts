@@ -49,6 +49,7 @@ const simulatedMeans: OperationDeps = {
   awaitHealthy: async () => [],
   saveBeforeUpgrade: async () => null,
   rehearse: async () => null,
+  saveBeforeReset: async () => null,
   saveBeforeRestore: async () => null,
   lastSaved: () => Promise.reject(new KeelsonError('restore.no-way-back', 'no earlier restore has saved anything')),
 };

@@ -25,6 +25,12 @@ export function clearData(dataDir: string, folder: 'keep' | 'remove'): WriteComm
   return writeCommand('clear-data', script(text, [dataDir, folder]), { mayBeLong: true, timeoutMs: 120_000 });
 }
 
+/** Moves the data that a restore has set aside into `archive`, a tar file that age encrypts. Prints the archive's path if there was such data. */
+export function encryptAside(dataDir: string, archive: string, recipients: readonly string[]): WriteCommand {
+  const argv = script(shellFile(import.meta.url, './encrypt-aside.sh'), [dataDir, archive, ...recipients]);
+  return writeCommand('encrypt-aside', argv, { mayBeLong: true, timeoutMs: 1_800_000 });
+}
+
 /** The pods that a reset stops. `etcd`: only etcd's static pod, on a dedicated etcd machine. `all`: every pod of a node. */
 export type WhosePods = 'etcd' | 'all';
 
