@@ -1,6 +1,7 @@
 import { rm, statfs } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { KeelsonError } from '../../model/errors.ts';
+import { word } from '../../model/shell-word.ts';
 import { plainText, size } from '../../model/text.ts';
 import { contentsOf } from '../backup/copies.ts';
 import { type BackupList, isNameOnTarget, listOf, newestIn, type StoredBackup } from '../backup/list.ts';
@@ -43,7 +44,7 @@ export async function fetchForDrill(context: Context, options: OpenOptions, requ
       action: 'Name a backup’s file: keelson backup drill FILE. keelson backup create makes one.',
     });
   if (named !== 'latest' && !(hasTargets && isNameOnTarget(named) && !(await isHere(named)))) {
-    note(`verifying ${named}`);
+    note(`verifying ${word(named)}`);
     return onThisComputer(await verifyBackup(named, context.identityFile));
   }
   await using opened = await openTargets(options, context);
