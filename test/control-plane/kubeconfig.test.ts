@@ -17,6 +17,7 @@ const sources: GroupSources = {
   config: configOf({ members: 1, source: 'bundle', nodes: { topology: 'stacked', controlPlanes: 1, workers: 0 } }),
   identity: { etcd: { phase: 'handed-over', clusterId: 'cdf818194e3a8c32' } },
   kube: api,
+  connect: async () => {},
   random: { uuid: randomUUID, hex: (bytes) => randomBytes(bytes).toString('hex') },
 };
 

@@ -2,9 +2,10 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import type { Ports } from '../../engine/types.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { grantsIn } from '../../model/rbac.ts';
-import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
 import type { ClusterIdentity } from '../../ports/vault.ts';
 import {
   currentGroup,
@@ -17,6 +18,8 @@ import {
 export interface GroupSources extends Pick<Ports, 'kube' | 'random'> {
   config: ClusterConfig;
   identity: Pick<ClusterIdentity, 'etcd' | 'seed'>;
+  /** Logs in to a machine. A request would do that too, but its timeout leaves no time for typing a password. */
+  connect: (host: HostId, signal: AbortSignal) => Promise<unknown>;
 }
 
 /** Each further attempt follows a change by somebody else, or keelson's own deletion of the binding. */
@@ -27,14 +30,15 @@ const ATTEMPTS = 4;
  * earlier certificates. Only the cluster knows the group, so an old copy of the vault cannot bring a revoked one back.
  */
 export async function administratorsGroup(
-  { config, identity, kube, random }: GroupSources,
+  sources: GroupSources,
   revoke: boolean,
   signal: AbortSignal,
 ): Promise<string> {
+  const { identity, kube, random } = sources;
   const clusterId = identity.etcd.clusterId ?? null;
   const isRestoring = identity.etcd.restoredOn !== undefined || identity.seed !== undefined;
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
-    const { call, binding } = await readBinding(config, kube, signal);
+    const { call, binding } = await readBinding(sources, signal);
     if (binding === null) {
       const group = `${groupPrefix(clusterId)}${random.hex(8)}`;
       const made = await kube.create(call, kubeconfigBinding(group));
@@ -58,15 +62,16 @@ export async function administratorsGroup(
 
 /** Asks all API servers at once, because some may be down, and returns the first answer. */
 async function readBinding(
-  config: ClusterConfig,
-  kube: KubeApi,
+  { config, kube, connect }: GroupSources,
   signal: AbortSignal,
 ): Promise<{ call: KubeCall; binding: KubeObject | null }> {
   const answered = new AbortController();
+  const needed = AbortSignal.any([signal, answered.signal]);
   const asked = nodesOf(config)
     .filter(({ role }) => role === 'control-plane')
     .map(async ({ host: on }) => {
-      const got = await kube.get({ on, signal: AbortSignal.any([signal, answered.signal]) }, KUBECONFIG_BINDING);
+      await connect(on, needed);
+      const got = await kube.get({ on, signal: needed }, KUBECONFIG_BINDING);
       if (got.is !== 'ok' && got.is !== 'absent') throw new KeelsonError('kube.refused', `${on}: ${got.message}`);
       return { call: { on, signal }, binding: got.is === 'ok' ? got.object : null };
     });

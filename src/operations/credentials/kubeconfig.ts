@@ -108,10 +108,11 @@ export async function openKubeconfig(
 
 async function groupInCluster(options: OpenOptions, revoke: boolean, signal: AbortSignal): Promise<string> {
   await using context = await openContext({ ...options, software: 'unread', lenient: true, offline: true });
-  const { config, ports } = context;
+  const { config, ports, machines } = context;
   const state = await ports.vault.read();
   if (state.is !== 'open') throw new Error('the vault that has given the CA is not open');
-  return await administratorsGroup({ ...ports, config, identity: state.identity }, revoke, signal);
+  const sources = { ...ports, config, identity: state.identity, connect: machines.connect };
+  return await administratorsGroup(sources, revoke, signal);
 }
 
 /** Whether the API server refuses the vault's Kubernetes CA. Asks with a short-lived certificate that has no permissions. */
