@@ -8,6 +8,7 @@ import { undoAdoption } from '../../../src/operations/unmanaged/end-adoption.ts'
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { age, endedCertificates } from '../sim/ageing.ts';
 import { releaseOnce } from '../sim/release.ts';
+import { storeOf } from '../sim/tuned.ts';
 import { shapeOf } from '../sim/world.ts';
 import { adopted, adoptIn, applyIn, finishIn, newFile, planIn, subjectIn } from './adopting.ts';
 import {
@@ -22,7 +23,7 @@ import {
   usualEdits,
   usualShapes,
 } from './by-hand.ts';
-import { editObject, editSpec } from './owner.ts';
+import { type Edited, editObject, editSpec } from './owner.ts';
 
 const byHand = (shape = 'stacked-1+1') => madeByHand(shapeOf(shape, 'preinstalled'));
 const textOn = (sim: SimCluster, host: string, path: string) => machineIn(sim, host).files.get(path)?.content ?? '';
@@ -214,6 +215,24 @@ describe('keelson adopt', () => {
     expect(endedCertificates(sim)).toEqual([]);
     expect(await planIn(sim, file)).toMatchObject({ plan: { steps: [] } });
   });
+
+  it.each([[[]], [['node-role.kubernetes.io/control-plane:NoSchedule']]])(
+    'does not guess whether the control plane of an expired cluster runs workloads: taints %j',
+    async (taints) => {
+      const sim = await byHand();
+      editObject(sim, 'Node', 'cp-0', ({ spec }) => delete spec.taints);
+      const present = () =>
+        (storeOf(sim).find({ apiVersion: 'v1', kind: 'Node', name: 'cp-0' }) as Edited).spec.taints ?? [];
+      await age(sim, 400);
+      const file = await adopted(sim, ['cp-0', 'worker-0']);
+      const end = await applyIn(sim, file);
+      expect([endedCertificates(sim), present()]).toEqual([[], []]);
+      expect(end).toMatch(/^adopt\.hold: cp-0 takes ordinary pods/);
+      editSpec(file, ({ hosts }) => Object.assign(hosts[0], { taints }));
+      expect([await applyIn(sim, file), present().length]).toEqual(['done', taints.length]);
+      expect(await planIn(sim, file)).toMatchObject({ plan: { steps: [] } });
+    },
+  );
 
   it('names the machine of an expired cluster whose data directory cannot be read', async () => {
     const sim = await byHand();

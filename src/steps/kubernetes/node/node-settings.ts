@@ -1,8 +1,10 @@
 import { CONTROL_PLANE_TAINT, type Node } from '../../../desired/nodes.ts';
 import type { KubeNodeFact, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import type { StepContext } from '../../../ports/step-context.ts';
+import { isAdopted } from '../../../state/adoption/adopted.ts';
 import { desiredNode, liveCluster, liveNodeNamed, nodeVanished } from '../../../state/cluster-view.ts';
 import { CONTROL_PLANE_LABEL, lostMark } from '../../../state/control-plane/control-plane.ts';
 import { AWAITED } from '../../../state/nodes/awaited-pods.ts';
@@ -44,6 +46,7 @@ export const nodeSettings = defineStep({
     // The Node does not exist yet. An earlier step creates it, and this step is then checked again.
     if (fact === undefined)
       return verdictFor([...roleChanges(view, node), ...given(node).map((summary) => ({ summary }))]);
+    if (runsPodsUnsaid(view, node, fact)) return { is: 'blocked', finding: undecidedTaint(on), waits: 'alone' };
     const changes = [
       ...roleChanges(view, node),
       ...labelChanges(node, fact),
@@ -111,6 +114,26 @@ export async function setNode(
     spec: { taints, ...(stays && uncordons(fact) ? { unschedulable: null } : {}) },
   });
   if (patched.is !== 'ok') throw refused(on, patched.is === 'absent' ? 'it is gone' : patched.message);
+}
+
+/**
+ * Whether an adopted control plane takes ordinary pods, although cluster.yaml does not say so: `adopt` cannot read taints while the certificates are expired.
+ * A Node that has registered again lacks the taint too, but also kubeadm's label.
+ */
+function runsPodsUnsaid(view: View, { host, taints }: Node, fact: KubeNodeFact): boolean {
+  const isUntouched = isAdopted(view) && fact.annotations[OUR_TAINTS] === undefined && !lostMark(view, host);
+  // A taint that cluster.yaml lists is another object than the default.
+  return (
+    isUntouched &&
+    taints.includes(CONTROL_PLANE_TAINT) &&
+    !fact.taints.some(({ key }) => key === CONTROL_PLANE_TAINT.key)
+  );
+}
+
+function undecidedTaint(host: HostId): Finding {
+  const message = `${host} takes ordinary pods, but cluster.yaml would give it the default taint of a control plane, which keeps new pods away`;
+  const action = `Give the host ${host} taints: [] in cluster.yaml to keep it as it is, or taints: [${textOf(CONTROL_PLANE_TAINT)}]. Then run keelson apply.`;
+  return { ...refusal('adopt.hold', message, host), action };
 }
 
 function given(node: Node): string[] {
