@@ -9,8 +9,7 @@ import { wasCleared } from '../../state/control-plane/control-plane.ts';
 import { holdsData } from '../../state/etcd/new-member.ts';
 import { givenUpBy, tokenInstead } from '../../state/etcd/replaced-cluster-id.ts';
 import { factIfKnown } from '../../state/fact.ts';
-import { returnsToOwnKeys, stolenAfter } from '../../state/keys/backup-keys.ts';
-import { switchedOff } from '../../state/keys/encryption.ts';
+import { encryptionForRebuild, stolenAfter } from '../../state/keys/backup-keys.ts';
 import { isKnownMachine } from '../../state/nodes/known-machine.ts';
 import { revisionBump } from '../../steps/etcd/bring-data.ts';
 import { type MadePlan, makePlan, refused } from '../run/run.ts';
@@ -70,7 +69,7 @@ export async function planRebirth(
   const seed = { file: path, sha256, sizeBytes, createdAt, revision, etcdVersion, bump };
   const former = vault.identity.etcd.clusterId ?? givenUpBy(vault.identity.clusterToken);
   const token = tokenInstead(`${name}-${ports.random.hex(8)}`, former);
-  const off = vault.encryption !== undefined && returnsToOwnKeys(view, backup) ? switchedOff(vault.encryption) : null;
+  const off = encryptionForRebuild(view, backup);
   const state = off === null ? vault : { ...vault, encryption: { ...off, sha256: '' } };
   const plan = await makePlan(subject, withVault(ports, reborn(state, seed, token)), { kind: 'apply' }, signal);
   const hosts = vault.inventory?.hosts ?? [];

@@ -2,9 +2,10 @@ import { encryptionFile } from '../../desired/encryption.ts';
 import { replacedAt } from '../../desired/key-rotation.ts';
 import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
+import type { EncryptionState } from '../../ports/encryption.ts';
 import { type BackupKeys, isStolen, type KeyId, nameOfKey, withTheft } from '../../ports/history.ts';
 import { historyOf, keysInUse, namesOf } from '../history.ts';
-import { hasOwnKeys } from './encryption.ts';
+import { hasOwnKeys, switchedOff } from './encryption.ts';
 
 export function backupKeysOf(view: View): BackupKeys {
   const { desired } = view;
@@ -57,4 +58,14 @@ export function stolenAfter(view: View, { createdAt, keys }: Backup): readonly K
 /** Whether the restore of this backup switches the cluster back from the vault's encryption keys to the user's own. */
 export function returnsToOwnKeys({ desired }: View, { keys }: Backup): boolean {
   return keys?.encryption === 'own' && hasOwnKeys(desired) && encryptionFile(desired.encryption) !== null;
+}
+
+/**
+ * Returns the encryption state that the vault needs before a rebuild from this backup; null if the present one fits. A vault that has never known encryption
+ * gets an empty state, because only then does the plan look for keys in the restored etcd.
+ */
+export function encryptionForRebuild(view: View, backup: Backup): EncryptionState | null {
+  const { encryption } = view.desired;
+  const lacksState = encryption === undefined && backup.keys?.encryption === 'vault';
+  return lacksState || returnsToOwnKeys(view, backup) ? switchedOff(encryption) : null;
 }

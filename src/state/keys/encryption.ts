@@ -174,6 +174,6 @@ export function awaitsRestoredData(view: View): boolean {
  * Returns the state that switches keelson's encryption at rest off: API servers get none of the vault's keys. The vault still keeps the keys, because backups
  * may need them later.
  */
-export function switchedOff({ serial }: EncryptionState): EncryptionState {
+export function switchedOff({ serial }: EncryptionState = NONE): EncryptionState {
   return { ...NONE, serial: serial + 1, since: serial + 1 };
 }

@@ -278,6 +278,7 @@ describe('a restore on new machines', () => {
   it.each([
     ['stacked-3', 'kept'],
     ['external-1+2+1', 'kept'],
+    ['stacked-1', 'recovered'],
   ])('reads a backup from before encryption was switched off: %s, vault %s', async (text, vault) => {
     const off = shapeOf(text, 'preinstalled');
     const on = encrypting(off, 'secrets');
