@@ -121,7 +121,7 @@ export const changeCodes = {
     exit: 5,
     when: 'cluster.yaml switches from your own encryption-provider-config to spec.encryption, or the other way round. API servers could not read the existing objects afterwards.',
     action:
-      'Keep your file. Or first decrypt all objects, as the Kubernetes page “Decrypt Confidential Data that is Already Encrypted at Rest” says, and run keelson apply without the argument. Add spec.encryption afterwards.',
+      'Keep your file. Or first decrypt all objects, as the Kubernetes page “Decrypt Confidential Data that is Already Encrypted at Rest” says, and run keelson apply without the argument, and with encryption in spec.disable. Add spec.encryption afterwards.',
   },
   'change.security-flag': {
     exit: 5,

@@ -42,7 +42,7 @@ const otherEncryption: RestoreRefusal = ({ desired }, { backup: { file, keys } }
   if (keys?.encryption === 'vault' && hasOwnKeys(desired))
     return refuse(
       `the objects in ${file} are encrypted with the vault’s keys, which the file in ${ENCRYPTION_FLAG} does not have`,
-      `Remove the argument ${ENCRYPTION_FLAG} from cluster.yaml, and run the same command again. Add spec.encryption only after the restore.`,
+      `Remove the argument ${ENCRYPTION_FLAG} from cluster.yaml, add encryption to spec.disable, and run the same command again. Add spec.encryption only after the restore.`,
     );
   return [];
 };

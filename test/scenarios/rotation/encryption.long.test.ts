@@ -264,6 +264,7 @@ describe('spec.encryption', () => {
     const spec = { ...config.spec, controlPlane: { ...controlPlane, apiServer } };
     const own = { ...rest, config: { ...config, spec } };
     const sim = await withSecrets(alone);
+    const backups = await backedUp(sim, alone);
     expect(await keep(sim, off, {}, own)).toMatch(/^change\.encryption: objects are encrypted with the vault/);
     expect(await keep(sim, off)).toBe('done');
     sim.machines.get(hostId('cp-0'))?.putFile('/etc/kubernetes/pki/own.yaml', 'resources: []\n', '600', 0);
@@ -271,6 +272,16 @@ describe('spec.encryption', () => {
     expect(await keep(sim, alone)).toMatch(
       /^change\.encryption: the API server on cp-0 encrypts with keys of your own/,
     );
+    const refusal = async (subject: Subject) => {
+      const ran = await sim.clock.drive(backups.run(sim.process(), off, policy, [], { subject }), HOURS);
+      return ran.is === 'failed' ? `${ran.error.code}: ${ran.error.action}` : ran.is;
+    };
+    // Without its argument, a new cluster has spec.encryption by default.
+    expect(await refusal(subjectOf(alone))).toMatch(/^change\.encryption: .* encryption in spec\.disable/);
+    expect(await refusal(own)).toMatch(/^change\.encryption: .* add encryption to spec\.disable/);
+    await restored(sim, off, backups);
+    expect(await keep(sim, alone)).toBe('done');
+    await expectSettled(sim, alone);
   });
 });
 
