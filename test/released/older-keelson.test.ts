@@ -25,9 +25,13 @@ async function opened() {
 
 it('only a change records the version, and it is written once', async () => {
   const { stored, file } = await opened();
-  await applyStored(stored, 'cluster.yaml');
+  await planStored(stored, 'changed.yaml');
   expect(existsSync(file)).toBe(false);
   expect(describeApplied(await applyStored(stored, 'changed.yaml'))).toBe('done');
+  rmSync(file);
+  expect(describeApplied(await applyStored(stored, 'changed.yaml'))).toBe('nothing-to-do');
+  expect(existsSync(file)).toBe(false);
+  expect(describeApplied(await applyStored(stored, 'cluster.yaml'))).toBe('done');
   expect(readFileSync(file, 'utf8')).toBe(`${KEELSON_VERSION}\n`);
   const { ino } = statSync(file);
   await using context = await stored.open('cluster.yaml');

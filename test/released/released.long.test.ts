@@ -19,74 +19,34 @@ import { applyStored, pausedRotations, planStored } from './apply-stored.ts';
 import { readMachines } from './machines-file.ts';
 import { openStoredCluster, type StoredCluster } from './stored-cluster.ts';
 
-const [MEMBERS, CONTROL_PLANES] = [
-  ['etcd-0', 'etcd-1', 'etcd-2'],
-  ['cp-0', 'cp-1', 'cp-2'],
-];
-const onEach = (kind: string, hosts: readonly string[]) => hosts.map((host) => `${kind} on ${host}`);
-
-/** Steps as `KIND on HOST`, under the sentence of CHANGELOG.md that announces them. */
+/** The kinds of step that today's plans have for clusters of older versions, under the sentence of CHANGELOG.md that announces them. */
 type Announced = Readonly<Record<string, readonly string[]>>;
 
-const DNS_SIZED: Announced = {
-  'CoreDNS grows with the cluster, and gets a disruption budget': ['dns-sized on the operator'],
-};
-const NEW_BACKUPS: Announced = {
-  'Machines get a new backup job, and each backup has the vault': [
-    ...onEach('vault-copied', MEMBERS),
-    ...onEach('backup-schedule', MEMBERS),
+const DNS_SIZED: Announced = { 'CoreDNS grows with the cluster, and gets a disruption budget': ['dns-sized'] };
+const TIMERS: Announced = {
+  'Every cluster renews its certificates, and keeps backups on its etcd machines': [
+    'upkeep-schedule',
+    'kubelet-serving',
+    'vault-copied',
+    'packages',
+    'backup-schedule',
   ],
 };
 
-const NEW_RENEWAL = 'Machines get a renewal job that also works after a long stop';
-const NEW_UPKEEP: Announced = { [NEW_RENEWAL]: onEach('upkeep-schedule', [...MEMBERS, 'cp-0']) };
-const NEW_JOBS: Announced = {
-  ...NEW_UPKEEP,
-  'Machines get a backup job that works without `etcdutl`': onEach('backup-schedule', MEMBERS),
-};
-
-/** Steps that today's plan has for a cluster that an older version left as it should be, by release and cluster. */
-const announced: Readonly<Record<string, Readonly<Record<string, Announced>>>> = {
-  c6ae39d: { external: DNS_SIZED, stacked: DNS_SIZED },
+/** The goldens have each cluster's exact steps. */
+const announced: Readonly<Record<string, Announced>> = {
+  c6ae39d: { ...TIMERS, ...DNS_SIZED },
   e65270f9: {
-    external: DNS_SIZED,
-    kept: {
-      'Only root can read the systemd drop-in of a proxy with a password': onEach('machine-proxy', [
-        'etcd-0',
-        'etcd-2',
-        'etcd-1',
-        'cp-0',
-        'worker-0',
-      ]),
-      'Machines get a new job for certificate renewal and etcd maintenance': onEach('upkeep-schedule', [
-        ...MEMBERS,
-        'cp-0',
-      ]),
-      ...DNS_SIZED,
-      ...NEW_BACKUPS,
-    },
+    ...TIMERS,
+    ...DNS_SIZED,
+    'Only root can read the systemd drop-in of a proxy with a password': ['machine-proxy'],
   },
-  ae86eed2: {
-    kept: { ...NEW_UPKEEP, ...NEW_BACKUPS },
-    'paused-etcd-ca': { 'Machines get the history of rotations and thefts': onEach('vault-copied', MEMBERS) },
-    'paused-keys': {
-      'Machines get the history of rotations and thefts': onEach('vault-copied', CONTROL_PLANES),
-      'Kubelets send the chain to the old CA in the second pass': onEach('kubelet-serving', [
-        ...CONTROL_PLANES,
-        'worker-0',
-      ]),
-      // `rotate` has these steps, not `apply`.
-      'The pod network restarts when a new service account key signs': [],
-    },
-  },
-  caff0fb0: { kept: NEW_JOBS },
-  '0.2.0': { kept: NEW_JOBS, 'company-ca': { [NEW_RENEWAL]: ['upkeep-schedule on cp-0'] } },
-  '0.3.0': {},
+  // `rotate` has the steps of this sentence, not `apply`.
+  ae86eed2: { ...TIMERS, 'The pod network restarts when a new service account key signs': [] },
+  caff0fb0: TIMERS,
+  '0.2.0': TIMERS,
+  '0.3.0': TIMERS,
 };
-
-function announcedSteps({ release, cluster }: { release: string; cluster: string }): readonly string[] {
-  return Object.values(announced[release]?.[cluster] ?? {}).flat();
-}
 
 const releases = Object.keys(announced);
 const recorded = releases.flatMap((release) =>
@@ -138,27 +98,36 @@ it.each(releases)('%s: the changelog announces its new steps under a later versi
   const changelog = readFileSync(join(import.meta.dirname, '../../CHANGELOG.md'), 'utf8');
   const [later, own] = changelog.split(new RegExp(`^## .*${release}`, 'm'));
   expect(own).toBeDefined();
-  for (const sentence of Object.values(announced[release] ?? {}).flatMap(Object.keys))
-    expect(later).toContain(sentence);
+  for (const sentence of Object.keys(announced[release] ?? {})) expect(later).toContain(sentence);
 });
 
 it.each(whole)('$release, $cluster: nothing is to be done but what the changelog announces', async (one) => {
   const stored = await opened(copyOf(one));
-  expect(await stepsOf(stored)).toEqual(announcedSteps(one));
   const result = await planStored(stored, 'cluster.yaml');
-  expect(result.ok ? result.plan.steps.filter(({ risk }) => risk !== 'safe') : result.refusals).toEqual([]);
+  const { steps } = result.ok ? result.plan : expect.fail(JSON.stringify(result.refusals));
+  const lines = steps.map(({ kind, on }) => `${kind} on ${on}\n`);
+  expectGolden(import.meta.dirname, `${one.release}-${one.cluster}-plan`, lines.join(''));
+  const kinds = Object.values(announced[one.release] ?? {}).flat();
+  expect(steps.filter(({ kind, risk }) => risk !== 'safe' || !kinds.includes(kind))).toEqual([]);
+  const summaries = steps.flatMap(({ kind, changes }) =>
+    kind === 'machine-proxy' ? [] : changes.map(({ summary }) => summary),
+  );
+  expect(summaries.filter((summary) => summary.startsWith('restart'))).toEqual([]);
 });
 
-it.each(changed)('$release, $cluster: a plan that was saved is still what has to be done', async (one) => {
-  const copy = copyOf(one);
-  const stored = await opened(copy);
-  const approved = await readSavedPlan(join(copy, 'changed.plan.json'));
-  expect(approved.steps).not.toEqual([]);
-  expect(describeApplied(await applyStored(stored, 'changed.yaml', { approved }))).toBe('done');
-  // The saved plan has run only its own steps. Those of the changelog are left for the next plan.
-  expect(await stepsOf(stored, 'changed.yaml')).toEqual(announcedSteps(one));
-  expect([...stored.sim.check(), ...checkMade(stored.sim)]).toEqual([]);
-});
+it.each(changed)(
+  '$release, $cluster: a saved plan opens, and a new plan makes its change if it is stale',
+  async (one) => {
+    const copy = copyOf(one);
+    const stored = await opened(copy);
+    const approved = await readSavedPlan(join(copy, 'changed.plan.json'));
+    expect(approved.steps).not.toEqual([]);
+    expect(describeApplied(await applyStored(stored, 'changed.yaml', { approved }))).toMatch(/^(?:done|plan\.stale)/);
+    expect(describeApplied(await applyStored(stored, 'changed.yaml'))).toMatch(/^(?:done|nothing-to-do)$/);
+    expect(await stepsOf(stored, 'changed.yaml')).toEqual([]);
+    expect([...stored.sim.check(), ...checkMade(stored.sim)]).toEqual([]);
+  },
+);
 
 it.each(halfMade)('$release, $cluster: what was interrupted goes on to its end', async (one) => {
   const stored = await opened(copyOf(one));

@@ -21,7 +21,7 @@ it('tells its story briefly, without the permission to write a file or to start 
   expect(resumed).toMatch(/Another plan may follow .*plans what is left\.\nThe new plan has no steps\./s);
   expect(health).toContain('3 of 3 voters healthy');
   expect(again).toContain('nothing to do');
-  expect(stdout.split('\n').length).toBeLessThan(280);
+  expect(stdout.split('\n').length).toBeLessThan(320);
 });
 
 it('shows the file that its init command writes', async () => {

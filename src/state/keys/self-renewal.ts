@@ -1,12 +1,13 @@
+import { KUBELET_SERVING, signsKubelets } from '../../desired/kubelet-serving.ts';
 import { certificatesOfVault, dutiesOf, successorOf } from '../../desired/upkeep.ts';
 import type { View } from '../../facts/types.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
-import { factIfKnown } from '../fact.ts';
+import { factIfKnown, textOn } from '../fact.ts';
 
 /**
- * Returns the time (ISO 8601) until which the machines can renew their certificates without an apply. That is the earliest expiry of the Kubernetes CA, or of a
- * replacement certificate that keelson has put on a machine in advance. Returns null when the machines do not renew certificates themselves, or when this is
- * unknown.
+ * Returns the time (ISO 8601) until which the machines can renew their certificates without an apply. That is the earliest expiry of the Kubernetes CA, of a
+ * kubelet's signed certificate, or of a replacement certificate that keelson has put on a machine in advance. Returns null when the machines do not renew
+ * certificates themselves, or when this is unknown.
  */
 export function renewedUntil(view: View): string | null {
   const { desired, facts } = view;
@@ -22,6 +23,10 @@ export function renewedUntil(view: View): string | null {
       ? tryParseCertificate(desired.clusterKeys.get('kubernetes-ca') ?? '')
       : null;
     if (ca !== null) ends.push(ca.notAfter);
+  }
+  for (const { host } of ends.length > 0 && signsKubelets(desired.config) ? desired.nodes : []) {
+    const serving = tryParseCertificate(textOn(view, host, KUBELET_SERVING.certPath) ?? '');
+    if (serving !== null) ends.push(serving.notAfter);
   }
   const first = ends.toSorted()[0] ?? '';
   return first === '' ? null : first;

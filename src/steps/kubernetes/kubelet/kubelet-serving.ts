@@ -1,3 +1,4 @@
+import { asWritten } from '../../../config/defaults.ts';
 import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { CERTIFICATE_MODE, KEY_MODE } from '../../../desired/certificates.ts';
 import { chainOf, signerOf } from '../../../desired/key-rotation.ts';
@@ -124,6 +125,8 @@ function problemOf(view: View, on: HostId): string | null {
   const caEnd = Date.parse(tryParseCertificate(ca)?.notAfter ?? '');
   const { autoRenew, caValidity } = view.desired.config.spec.pki;
   const lasts = Math.min(caEnd, Date.parse(certificate.notBefore) + goDurationSeconds(caValidity) * 1000);
+  // A default restarts nothing. Such a kubelet gets its lasting certificate when the present one is due.
+  if (needsRestart(view, on) && asWritten(view.desired.config).spec.pki.autoRenew !== true) return null;
   return autoRenew === true && Date.parse(certificate.notAfter) < lasts - DAY_MS ? 'no machine can renew it' : null;
 }
 
