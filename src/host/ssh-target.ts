@@ -61,7 +61,9 @@ export function jumpsOf(target: SshTarget): JumpHost[] {
   return target.proxyJump.split(',').map((text) => {
     const groups = JUMP.exec(text)?.groups;
     if (groups?.host === undefined)
-      throw new KeelsonError('internal', `${target.id} has a jump host that is unsafe to pass to ssh`);
+      throw new KeelsonError('usage', `${word(text)} is not a jump host`, {
+        action: 'Write [user@]host[:port], and put commas between several.',
+      });
     const { user, host, port } = groups;
     return { user, host: host.replace(/^\[|\]$/g, ''), port: Number(port ?? 22) };
   });

@@ -72,7 +72,8 @@ export async function cluster(first = README, directory = 'work') {
     const unsealed = line.startsWith('backup create') ? { sealedCopy: async () => undefined as never } : {};
     now.ports = { ...own.ports, vault: { ...own.ports.vault, ...unsealed } };
     now.machines = contextOf(own, subject).machines;
-    const ran = await drive(sim, run([...line.split(' '), ...more], { env, now: () => sim.clock.now() }));
+    const io = { env: { ...env, PATH: process.env.PATH }, now: () => sim.clock.now() };
+    const ran = await drive(sim, run([...line.split(' '), ...more], io));
     own.exit();
     return { code: ran.code, out: ran.out, said: ran.out + ran.err };
   };
