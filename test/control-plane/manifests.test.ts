@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { stamped } from '../../src/desired/network.ts';
-import { OPERATOR } from '../../src/model/ids.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import { FREE_TEXT } from '../../src/steps/lib/types.ts';
 import { addonsApplied } from '../../src/steps/objects/addons-applied.ts';
@@ -99,15 +98,20 @@ describe('a namespace for editors', () => {
     expect([await hostPod('earlier'), await hostPod('theirs')]).toEqual(['refused', 'refused']);
   });
 
+  it('does not lose its level with its podSecurity line', async () => {
+    await spaces({ name: 'strict', editors, podSecurity: 'restricted' }).apply();
+    expect(await spaces({ name: 'strict', editors }).plan()).toEqual([
+      'access.editor-root: ci could become root on a node through the namespace strict: it would lose the level restricted',
+    ]);
+  });
+
   it('gets no editors without podSecurity if its pods need more than baseline', async () => {
     await plane.create(namespace('agents'));
     const spec = { ...podWith('tool:1'), hostNetwork: true };
     await plane.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'agent', namespace: 'agents' }, spec });
-    const view = await spaces({ name: 'agents', editors }).view();
-    expect(rightsGiven.bind({}, OPERATOR).judge(view)).toMatchObject({
-      is: 'blocked',
-      finding: { code: 'access.editor-root', message: expect.stringContaining('agent: host namespaces') },
-    });
+    expect(await spaces({ name: 'agents', editors }).plan()).toEqual([
+      expect.stringMatching(/^access\.editor-root: ci could become root .* agent: host namespaces/),
+    ]);
   });
 });
 
