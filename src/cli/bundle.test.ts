@@ -33,11 +33,11 @@ it('tells each program and image as it comes, then the whole', async () => {
   const { code, out: said, err } = await create();
   expect(code).toBe(0);
   const lines = err.trimEnd().split('\n');
-  expect(lines).toHaveLength(12);
+  expect(lines).toHaveLength(13);
   expect(lines).toContain('kubelet v1.36.3 (87.9 KiB)');
   expect(lines).toContainEqual(expect.stringMatching(/^registry\.k8s\.io\/etcd:3\.6\.8-0 \(\d/));
   expect(said).toMatch(
-    /bundle is whole: Kubernetes v1\.36\.3 for machines of etcd on amd64, 10 programs and 2 images, .* KiB\nnext: keelson init --bundle /,
+    /bundle is whole: Kubernetes v1\.36\.3 for machines of etcd on amd64, 11 programs and 2 images, .* KiB\nnext: keelson init --bundle /,
   );
   expect(await create()).toMatchObject({ code: 0, out: expect.stringContaining('is whole already'), err: '' });
 });
@@ -78,7 +78,7 @@ it('as JSON is a document, and an error has its code', async () => {
     kind: 'BundleReport',
     directory: out,
     kubernetesVersion: 'v1.36.3',
-    files: { length: 10 },
+    files: { length: 11 },
     images: [{ name: 'registry.k8s.io/etcd:3.6.8-0', version: '3.6.8' }, { name: 'registry.k8s.io/pause:3.10.2' }],
   });
   const refused = await create('-o', 'json', '--kubernetes', 'v1.30.0');
