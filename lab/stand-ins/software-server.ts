@@ -17,13 +17,17 @@ import { kubernetesPath } from './stand-in.ts';
 type PublishPackages = (server: FileServer, bundles: readonly [ReadyBundle, ReadyBundle]) => Promise<void>;
 
 /** Starts the server that stands in for the internet. It has all packages and images of the older and the default version of Kubernetes. */
-export async function serveSoftware(lab: Lab, publishPackages: PublishPackages): Promise<FileServer> {
+export async function serveSoftware(
+  lab: Lab,
+  publishPackages: PublishPackages,
+  { metricsServer = false } = {},
+): Promise<FileServer> {
   const bundleOf = (kubernetesVersion: string) => ensureBundleWithoutStore({ content: 'cluster', kubernetesVersion });
   const bundles = [await bundleOf(olderKubernetesVersion), await bundleOf(defaultKubernetesVersion)] as const;
   const server = await startFileServer(lab.name, lab.gateway);
   await publishPackages(server, bundles);
   await publishBundles(server, bundles);
-  await addToRegistry(server, await metricsServerImage(defaultImages['metrics-server']));
+  if (metricsServer) await addToRegistry(server, await metricsServerImage(defaultImages['metrics-server']));
   for (const image of await imagesOfDefaults(bundles[1])) await addToRegistry(server, image);
   return server;
 }

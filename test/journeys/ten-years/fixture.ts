@@ -27,7 +27,7 @@ export function createServer(): Promise<TestCluster> {
 }
 
 async function fileOfInit(lab: Lab): Promise<ClusterYaml> {
-  const { url } = await serveSoftware(lab, forDebian13);
+  const { url } = await serveSoftware(lab, forDebian13, { metricsServer: true });
   const flags = ['--name=lab', '--user=admin', `--control-plane=cp-0=${lab.machine('cp-0').address}`];
   const init = startKeelson(['init', '-f', '-', ...flags, `--kubernetes-version=${olderKubernetesVersion}`], {
     cwd: lab.directory,
