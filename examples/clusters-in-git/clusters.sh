@@ -3,7 +3,8 @@
 #
 #   clusters.sh plan [NAME...]    shows each plan, and saves it in plans/
 #   clusters.sh apply [NAME...]   runs the saved plans, and pushes the vaults to $BRANCH; $REMOVE names the machines that may leave,
-#                                 and $ALLOW_DOWNTIME the nodes whose drain may leave pods without a node
+#                                 $ALLOW_DOWNTIME the nodes whose drain may leave pods without a node, and $ALLOW_ROOT
+#                                 the new names in access.editors
 #   clusters.sh drift [NAME...]   exits with 2 if a cluster differs from its files
 #   clusters.sh drill [NAME...]   drills the latest backups, and pushes the results to $BRANCH; exits with 3 if one fails
 #
@@ -26,6 +27,7 @@ apply() {
   set --
   for machine in ${REMOVE:-}; do set -- "$@" --remove "$machine"; done
   for node in ${ALLOW_DOWNTIME:-}; do set -- "$@" --allow-downtime "$node"; done
+  for name in ${ALLOW_ROOT:-}; do set -- "$@" --allow-root "$name"; done
   keelson apply "plans/$name.plan" -f "$config" --yes "$@"
   applied=$?
   # The vault is pushed after a failure too, because it may have new keys, and the next run needs them.

@@ -10,6 +10,7 @@ const PURPOSES: Readonly<Record<Consent['risk'], string>> = {
   machine: 'to take that machine out of the cluster permanently',
   network: 'to replace that pod network, with an outage',
   downtime: 'to drain that node although no other node takes its pods',
+  root: 'to let that editor become root on every node',
   rehearsal: 'to upgrade although the rehearsal has failed',
   'host-key': 'to trust that key',
 };
@@ -25,7 +26,7 @@ function invocationOf({ options: { argv = [], yes } }: Session): readonly string
 
 /** Returns the risks that the flags accept. A person at a terminal is asked to type the names of the others. */
 export function consentsOf(session: Session, options: Options): Named & Pick<Questions, 'consent'> {
-  const { remove = [], allowDowntime = [], ignoreRehearsal } = options as Named;
+  const { remove = [], allowDowntime = [], allowRoot = [], ignoreRehearsal } = options as Named;
   const consent = async ({ risk, name }: Consent): Promise<true> => {
     if (await isTyped(session.ask('--yes'), `Type ${name} to apply this plan, and ${PURPOSES[risk]}`, name))
       return true;
@@ -34,6 +35,7 @@ export function consentsOf(session: Session, options: Options): Named & Pick<Que
   return {
     remove,
     allowDowntime,
+    allowRoot,
     ...(ignoreRehearsal !== undefined && { ignoreRehearsal }),
     invocation: invocationOf(session),
     ...(isAsked(session) && { consent }),

@@ -7,6 +7,7 @@ const RISKS = {
   machine: { flag: '--remove', code: 'leave.unnamed', ifRight: 'If it is meant to leave' },
   network: { flag: '--remove', code: 'leave.unnamed', ifRight: 'To accept that outage' },
   downtime: { flag: '--allow-downtime', code: 'drain.no-node', ifRight: 'To accept that downtime' },
+  root: { flag: '--allow-root', code: 'access.editor-root', ifRight: 'If that is meant' },
   rehearsal: { flag: '--ignore-rehearsal', code: 'upgrade.rehearsal-failed', ifRight: 'To upgrade anyway' },
   'host-key': {
     flag: '--fingerprint',
@@ -18,7 +19,7 @@ const RISKS = {
 /** One thing that the user must accept by its name. */
 export interface Consent {
   risk: keyof typeof RISKS;
-  /** The value of the flag: a machine, a pod network, a version, or `HOST=FINGERPRINT`. */
+  /** The value of the flag: a machine, a pod network, an editor, a version, or `HOST=FINGERPRINT`. */
   name: string;
   /** What would happen, as a clause. */
   what: string;

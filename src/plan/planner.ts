@@ -18,6 +18,7 @@ import { plannedView } from './left-out-workers.ts';
 import { plannedStep, sealPlan } from './make-plan.ts';
 import { withoutMinority } from './minority.ts';
 import type { Policy } from './policy.ts';
+import { rootEditors } from './root-editors.ts';
 import { endsMember } from './rules/ends-member.ts';
 import { forgottenIn, leavingHostOf } from './rules/member-removal.ts';
 import { renewsWithoutMinority } from './rules/renews-only.ts';
@@ -96,6 +97,7 @@ function planFor(
     ...leftOut,
     ...untestedVersion(view.desired.config),
     ...endpointPause(steps, view),
+    ...rootEditors(steps, view),
     ...(workflow.warnings?.(view, intent) ?? []),
   ];
   // A further plan would build on the steps that wait.

@@ -52,6 +52,11 @@ export const applyCommand: CommandSpec = {
     },
     allowDowntime,
     {
+      flags: '--allow-root <NAME>',
+      description: 'accept this new name in spec.access.editors, which can become root on every node; repeatable',
+      parse: collect,
+    },
+    {
       flags: '--ignore-rehearsal <VERSION>',
       description: 'upgrade although keelson prepare’s rehearsal of this version has failed',
     },

@@ -216,7 +216,7 @@ export const changeCodes = {
   },
   'access.editor-root': {
     exit: 5,
-    when: 'A new editor or admin of a namespace could become root on a node, and keelson cannot set the Pod Security level baseline by itself. No new permissions are granted until cluster.yaml decides.',
+    when: 'A new editor or admin of a namespace could become root on a node, and keelson cannot set the Pod Security level baseline by itself. No new permissions are granted until cluster.yaml decides. A new name in spec.access.editors always can, and needs --allow-root NAME.',
     action:
       'Write podSecurity into the entry in spec.namespaces: baseline keeps its editors off the nodes, and privileged accepts that they can become root.',
   },

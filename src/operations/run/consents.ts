@@ -25,6 +25,8 @@ export interface Named {
   remove?: readonly string[];
   /** The nodes that may be drained although no other node takes their pods. */
   allowDowntime?: readonly string[];
+  /** The new names in `spec.access.editors`, who can become root on every node. */
+  allowRoot?: readonly string[];
   /** The version whose failed rehearsal does not stop the upgrade. */
   ignoreRehearsal?: string;
   /** The arguments of the running command. The advice of a refusal repeats them with the missing flags. */
@@ -62,10 +64,16 @@ export function agreement(
   };
 }
 
-function namedIn({ remove = [], allowDowntime = [], ignoreRehearsal }: Named): Pick<Consent, 'risk' | 'name'>[] {
+function namedIn({
+  remove = [],
+  allowDowntime = [],
+  allowRoot = [],
+  ignoreRehearsal,
+}: Named): Pick<Consent, 'risk' | 'name'>[] {
   return [
     ...remove.flatMap((name) => (['machine', 'network'] as const).map((risk) => ({ risk, name }))),
     ...allowDowntime.map((name) => ({ risk: 'downtime' as const, name })),
+    ...allowRoot.map((name) => ({ risk: 'root' as const, name })),
     ...(ignoreRehearsal === undefined ? [] : [{ risk: 'rehearsal' as const, name: ignoreRehearsal }]),
   ];
 }

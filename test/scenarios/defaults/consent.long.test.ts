@@ -93,3 +93,13 @@ it('a deleted line does not take the level from a namespace with editors', async
   edit(adding('namespaces: [{ name: shop, editors: [bob] }]'));
   expect([(await keelson('apply --yes')).code, levelOf(sim, 'shop')]).toEqual([5, 'restricted']);
 });
+
+it('a new editor of the whole cluster needs its name once', async () => {
+  const { edit, keelson } = await cluster();
+  edit(adding('access: { admins: [ann], editors: [ann, bob] }'));
+  const refused = await keelson('apply --yes');
+  expect([refused.code, advised(refused.said)]).toEqual([5, 'apply --yes --allow-root bob']);
+  expect((await keelson(advised(refused.said))).code).toBe(0);
+  edit(adding('access: { admins: [ann], editors: [ann, bob], viewers: [eve] }'));
+  expect((await keelson('apply --yes')).code).toBe(0);
+});
