@@ -127,18 +127,25 @@ const table: readonly Default[] = [
   },
 ];
 
-/** Returns the configuration with the defaults of an edition, except those in `spec.disable` and in `without`. The user's own values always stay. */
+interface Exceptions {
+  /** Defaults of later editions that the cluster has already. */
+  kept?: readonly DefaultName[];
+  /** Defaults that do not suit the running cluster. */
+  without?: readonly DefaultName[];
+}
+
+/** Returns the configuration with the defaults of an edition, except those in `spec.disable`. The user's own values always stay. */
 export function withDefaults(
   config: ClusterConfig,
   edition: number,
-  without: readonly DefaultName[] = [],
+  { kept = config.defaults?.kept ?? [], without = [] }: Exceptions = {},
 ): ClusterConfig {
   const written = asWritten(config);
   const off = new Set<string | null>([...(written.spec.disable ?? []), ...without]);
   const spec = lacking(written.spec)
-    .filter((row) => row.edition <= edition && !off.has(row.name))
+    .filter((row) => (row.edition <= edition || kept.some((name) => name === row.name)) && !off.has(row.name))
     .reduce<unknown>((all, { fields }) => filled(all, parsed(fields)), written.spec) as Spec;
-  return { ...written, spec, defaults: { edition, written } };
+  return { ...written, spec, defaults: { edition, kept, written } };
 }
 
 /** Returns the configuration as cluster.yaml has it, without what {@link withDefaults} has added. */

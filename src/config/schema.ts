@@ -5,7 +5,7 @@ import { Addons } from './fields/addons.ts';
 import { Backup } from './fields/backup.ts';
 import { Audit } from './fields/component-files.ts';
 import { ControlPlane } from './fields/control-plane.ts';
-import { Disable } from './fields/disable.ts';
+import { type DefaultName, Disable } from './fields/disable.ts';
 import { Encryption } from './fields/encryption.ts';
 import { extraArgsOf, HostExtraArgs } from './fields/extra-args.ts';
 import {
@@ -621,8 +621,8 @@ export const ClusterFile = z
 /** The configuration for all other code, with the schema's defaults filled in. Opening a cluster adds those of defaults.ts. */
 export const ClusterConfig = ClusterFile.transform((file) => ({ ...file, spec: complete(file.spec) }));
 export type ClusterConfig = z.output<typeof ClusterConfig> & {
-  /** The edition of the defaults that were added, and the configuration without them. */
-  defaults?: { edition: number; written: ClusterConfig };
+  /** The defaults that were added, and the configuration without them. */
+  defaults?: { edition: number; kept: readonly DefaultName[]; written: ClusterConfig };
 };
 
 function complete(spec: z.output<typeof Spec>) {

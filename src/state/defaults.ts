@@ -18,7 +18,7 @@ export function withSuitableDefaults(view: View): ClusterConfig | null {
   const unsuitable = unsuitableTimers(view);
   return edition === config.defaults.edition && unsuitable.length === 0
     ? null
-    : withDefaults(config, edition, unsuitable);
+    : withDefaults(config, edition, { without: unsuitable });
 }
 
 /** Returns the edition in the machines' records, unless the vault knows the running cluster. */

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
-import { withDefaults } from '../../config/defaults.ts';
 import { configDigest } from '../../config/digest.ts';
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { type HostsFile, withHostsInline } from '../../config/hosts-file.ts';
@@ -9,7 +8,7 @@ import { patienceOf } from '../../config/patience.ts';
 import { newClusterMistakes } from '../../config/rules/new-cluster.ts';
 import { type ClusterConfig, completeSsh } from '../../config/schema.ts';
 import { configInvalid } from '../../config/yaml/problem.ts';
-import { editionOf } from '../../desired/edition.ts';
+import { withDefaultsOf } from '../../desired/edition.ts';
 import type { Unusable } from '../../desired/operator-files.ts';
 import type { Renewal, Software } from '../../desired/types.ts';
 import type { Ports } from '../../engine/types.ts';
@@ -173,7 +172,7 @@ export async function locate(options: OpenOptions): Promise<Located> {
 /** A vault that cannot be read is reported by the command that needs it. */
 async function withItsDefaults(located: Located, vault: Vault, { edition }: OpenOptions): Promise<Located> {
   const state = await vault.read().catch(() => null);
-  return { ...located, config: withDefaults(located.config, edition ?? editionOf(state)) };
+  return { ...located, config: withDefaultsOf(located.config, state, edition) };
 }
 
 async function locateAsWritten(options: OpenOptions): Promise<Located> {

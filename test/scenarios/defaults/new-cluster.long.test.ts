@@ -33,6 +33,13 @@ async function missing({ keelson }: Cluster): Promise<{ id: string; next: string
   return demands.filter(({ is, id }: { is: string; id: string }) => is === 'missing' && !USERS_OWN.includes(id));
 }
 
+const fileWith = (spec: object): string =>
+  adding(
+    Object.entries(spec)
+      .map(([key, value]) => `${key}: ${JSON.stringify(value)}`)
+      .join('\n  '),
+  );
+
 const planned = async ({ keelson }: Cluster) => (await keelson('plan')).said;
 
 /** Makes a cluster as 0.3.0 did from the README's file. */
@@ -107,15 +114,15 @@ it('an older cluster gets renewal and backups without a restart, and the rest by
   const lines = (await missing(made)).map(({ next }) => parse(next));
   expect(lines).toHaveLength(9);
   const spec = lines.reduce(merge, { kubeProxy: { mode: 'iptables' } });
-  edit(
-    adding(
-      Object.entries(spec)
-        .map(([key, value]) => `${key}: ${JSON.stringify(value)}`)
-        .join('\n  '),
-    ),
-  );
+  edit(fileWith(spec));
   expect(await keelson('apply --yes')).toMatchObject({ code: 0 });
   expect(await missing(made)).toEqual([]);
+
+  const { encryption: _line, ...others } = spec;
+  edit(fileWith(others));
+  expect(await planned(made)).not.toContain('encryption: change');
+  edit(fileWith({ ...others, disable: ['encryption'] }));
+  expect(await planned(made)).toContain('encryption: change');
 });
 
 it.each([
