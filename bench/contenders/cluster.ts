@@ -5,7 +5,7 @@ import { stringify } from 'yaml';
 import type { MeasuredCommand } from '../lib/measured.ts';
 import { memberNames, type Site } from '../lib/site.ts';
 import { writeProcedureFiles } from './files.ts';
-import { type Keelson, keelsonCommand, keelsons, trustHosts } from './keelson.ts';
+import { type Keelson, keelsonCommand, keelsons, trustHosts, writeClusterFile } from './keelson.ts';
 import { cleanEnvironment } from './types.ts';
 
 export type Topology = 'stacked' | 'external';
@@ -55,7 +55,7 @@ export function keelsonCluster({ name, version, program }: Keelson, kubernetesVe
     name: `${name}-cluster`,
     description: `keelson ${version}: \`apply --yes\`, with planning, vault, hardening and verification from every node`,
     prepare: (site, topology) => {
-      writeFileSync(join(site.folder, 'cluster.yaml'), stringify(configOf(site, topology, kubernetesVersion)));
+      writeClusterFile(site, configOf(site, topology, kubernetesVersion), program);
       trustHosts(site, program);
       return keelsonCommand(site, ['apply', '--yes'], program);
     },
@@ -68,7 +68,7 @@ export function writeNodesConfig(site: Site, kubernetesVersion: string): void {
     name === 'cp-0' ? { name, address, roles: ['control-plane'], taints: [] } : { name, address, roles: ['worker'] },
   );
   const config = withSpec(site, kubernetesVersion, { etcd: { topology: 'stacked' }, hosts });
-  writeFileSync(join(site.folder, 'cluster.yaml'), stringify(config));
+  writeClusterFile(site, config);
 }
 
 /** Returns a configuration with what every cluster of lab machines needs. */

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
+import { defaultNames } from '../../src/config/fields/disable.ts';
 import type { MeasuredCommand } from '../lib/measured.ts';
 import type { Site } from '../lib/site.ts';
 import { PREVIOUS, programOf } from './baseline.ts';
@@ -34,7 +35,7 @@ export function keelsonContender({ name, version, program }: Keelson, kubernetes
     name,
     description: `keelson ${version}: \`apply --yes\` from the build in dist/, with planning, vault, hardening and verification`,
     prepare: async (site) => {
-      writeConfig(site, kubernetesVersion);
+      writeConfig(site, kubernetesVersion, {}, [], program);
       trustHosts(site, program);
       return keelsonCommand(site, ['apply', '--yes'], program);
     },
@@ -64,6 +65,7 @@ export function writeConfig(
   kubernetesVersion: string,
   etcd: object = {},
   addresses: readonly string[] = [],
+  program = PROGRAM,
 ): void {
   const fleet = addresses.map((address, n) => ({
     name: `host-${n}`,
@@ -90,5 +92,11 @@ export function writeConfig(
           }),
     },
   };
-  writeFileSync(join(site.folder, 'cluster.yaml'), stringify(config));
+  writeClusterFile(site, config, program);
+}
+
+/** Today's keelson goes without its defaults, so that all contenders make the same cluster. */
+export function writeClusterFile(site: Pick<Site, 'folder'>, config: { spec: object }, program = PROGRAM): void {
+  const spec = program === PROGRAM ? { ...config.spec, disable: defaultNames } : config.spec;
+  writeFileSync(join(site.folder, 'cluster.yaml'), stringify({ ...config, spec }));
 }

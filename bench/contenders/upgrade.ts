@@ -1,10 +1,8 @@
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { stringify } from 'yaml';
 import type { MeasuredCommand } from '../lib/measured.ts';
 import type { Site } from '../lib/site.ts';
 import { configOf, parts, shellCluster } from './cluster.ts';
-import { keelsonCommand, trustHosts } from './keelson.ts';
+import { keelsonCommand, trustHosts, writeClusterFile } from './keelson.ts';
 import { cleanEnvironment } from './types.ts';
 
 /** A version of Kubernetes, and the bundle that has it. */
@@ -69,5 +67,5 @@ function shellUpgrade(site: Site, { version, bundle }: Release, part: 'prepare' 
 }
 
 function writeConfig(site: Site, { version, bundle }: Release): void {
-  writeFileSync(join(site.folder, 'cluster.yaml'), stringify(configOf(site, topology, version, bundle)));
+  writeClusterFile(site, configOf(site, topology, version, bundle));
 }

@@ -1,9 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { stringify } from 'yaml';
 import { installBaseline } from '../contenders/baseline.ts';
 import { configOf, machinesOf } from '../contenders/cluster.ts';
-import { keelsonCommand } from '../contenders/keelson.ts';
+import { keelsonCommand, writeClusterFile } from '../contenders/keelson.ts';
 import { cleanEnvironment } from '../contenders/types.ts';
 import { type MeasuredCommand, measure, mustSucceed } from '../lib/measured.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
@@ -34,7 +33,7 @@ export const farSuite: Suite = {
     await using _link = await slowLink(site);
     const { spec, ...head } = configOf(site, 'stacked', bench.kubernetesVersion);
     const config = { ...head, spec: { ...spec, ...PRODUCTION, ssh: { ...spec.ssh, port: SLOW_PORT } } };
-    writeFileSync(join(site.folder, 'cluster.yaml'), stringify(config));
+    writeClusterFile(site, config);
     for (const machine of site.machines)
       await machine.exec(['sh', '-ec', 'mkdir -p /srv/backups; mount -t tmpfs none /srv/backups']);
     const limits = { name: 'apply', signal: bench.signal, timeoutMs: 900_000 };

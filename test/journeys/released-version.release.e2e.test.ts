@@ -68,6 +68,8 @@ describe.each([
       machines: machines.map((name) => ({ name })),
       config: (file, lab) => {
         withVirtualIp(file, lab);
+        // The released versions do not know this field.
+        delete file.spec.disable;
       },
     });
 
