@@ -54,9 +54,16 @@ const next = subjectOf({ ...old, version: 'v1.36.3' });
 async function prepared(sim: SimCluster, passed?: boolean): Promise<void> {
   const unread = passed ? [] : [{ resource: 'secrets', cause: 'other', why: 'they cannot be decoded' } as const];
   const drill: DrillReport = {
-    ...{ cluster: 'lab', at: sim.clock.now().toISOString(), backup: { name: 'rehearsal.backup' }, targets: [] },
-    ...{ objects: 1, counts: {}, notTested: [], seconds: { fetch: 1, restore: 1, read: 1, total: 3 } },
-    ...{ passed: passed === true, unread },
+    cluster: 'lab',
+    at: sim.clock.now().toISOString(),
+    backup: { name: 'rehearsal.backup' },
+    targets: [],
+    objects: 1,
+    counts: {},
+    notTested: [],
+    seconds: { fetch: 1, restore: 1, read: 1, total: 3 },
+    passed: passed === true,
+    unread,
   };
   const deps = { rehearse: async () => ({ version: 'v1.36.3', ...(passed !== undefined && { drill }) }) };
   sim.reconfigure(next.config, next.software);
