@@ -29,6 +29,7 @@ const areas: Readonly<Record<string, string>> = {
   'load-balancer': 'The load balancer',
   endpoint: 'The endpoint of the control planes',
   kubeconfig: 'Kubeconfigs',
+  access: 'Permissions',
   drain: 'Nodes that are drained',
   leave: 'Machines that leave the cluster',
   reset: 'Reset',

@@ -1,5 +1,6 @@
 import { memoize } from '../../model/memoize.ts';
 import { withoutSecretValues } from '../../model/redact.ts';
+import { withHiddenPatches } from '../../render/patches.ts';
 
 /** Unchanged lines shown around a difference. */
 const CONTEXT = 2;
@@ -42,7 +43,7 @@ export function diffLines(before: string, after: string): string[] {
   return shorten(full);
 }
 
-const shown = memoize((text) => split(withoutSecretValues(text)));
+const shown = memoize((text) => split(withoutSecretValues(withHiddenPatches(text))));
 
 function split(text: string): string[] {
   if (text === '') return [];
