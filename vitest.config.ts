@@ -9,9 +9,6 @@ const endToEnd = '**/*.e2e.test.ts';
 /** Try thousands of cases, and are for `make test-long`. */
 const long = '**/*.long.test.ts';
 
-/** Run the real commands on simulated machines, and replace modules for it. */
-const commands = 'test/scenarios/defaults/*.long.test.ts';
-
 /** Need a real control plane, but no machines. */
 const controlPlane = 'test/control-plane/**/*.test.ts';
 const ofRelease = 'test/control-plane/**/*.release.test.ts';
@@ -26,9 +23,15 @@ const slow = [
 ];
 
 /** Those that put others in the place of modules: whoever has loaded a module before would keep the one that it got. */
-const replacing = globSync(tests, { cwd: import.meta.dirname })
-  .filter((file) => !/\.(?:e2e|long)\.test\.ts$/.test(file))
-  .filter((file) => readFileSync(new URL(file, import.meta.url), 'utf8').includes('vi.mock('));
+const mocking = globSync(tests, { cwd: import.meta.dirname }).filter((file) =>
+  readFileSync(new URL(file, import.meta.url), 'utf8').includes('vi.mock('),
+);
+const replacing = mocking.filter((file) => !/\.(?:e2e|long)\.test\.ts$/.test(file));
+/** The long ones among them. Those in test/scenarios/defaults replace modules through their shared fixture. */
+const longReplacing = [
+  ...mocking.filter((file) => file.endsWith('.long.test.ts')),
+  'test/scenarios/defaults/*.long.test.ts',
+];
 
 const needLinux = process.platform === 'linux' ? [] : [...linuxOnly];
 
@@ -71,13 +74,13 @@ export default defineConfig({
           ...fast,
           name: 'long',
           include: [long],
-          exclude: ['**/node_modules/**', commands],
+          exclude: ['**/node_modules/**', ...longReplacing],
           isolate: false,
           testTimeout: 1_200_000,
           hookTimeout: 1_200_000,
         },
       },
-      { test: { ...fast, name: 'commands', include: [commands], testTimeout: 1_200_000 } },
+      { test: { ...fast, name: 'long-alone', include: longReplacing, testTimeout: 1_200_000, hookTimeout: 1_200_000 } },
       { test: { ...onControlPlane, name: 'control-plane', include: [controlPlane], exclude: [ofRelease, ofMatrix] } },
       { test: { ...onControlPlane, name: 'control-plane-release', include: [ofRelease] } },
       { test: { ...onControlPlane, name: 'control-plane-matrix', include: [ofMatrix] } },

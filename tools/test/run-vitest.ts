@@ -12,7 +12,7 @@ export interface VitestRun {
     | 'fast*'
     | 'slow'
     | 'long'
-    | 'commands'
+    | 'long-alone'
     | 'control-plane'
     | `control-plane-${'release' | 'matrix'}`
     | 'e2e'

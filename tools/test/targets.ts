@@ -75,7 +75,7 @@ const long: Part = {
   name: 'long tests',
   needs: ['linux'],
   run: async () =>
-    sum([await runStage(build), await runProjects('long tests', { projects: ['slow', 'long', 'commands'] })]),
+    sum([await runStage(build), await runProjects('long tests', { projects: ['slow', 'long', 'long-alone'] })]),
 };
 
 function onControlPlane(projects: VitestRun['projects'], name = 'tests on a control plane'): Part {

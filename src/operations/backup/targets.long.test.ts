@@ -95,7 +95,13 @@ describe('the backups on targets', () => {
       ),
     });
     expect(readFileSync(out, 'utf8')).toBe('mine');
-    expect(readdirSync(folder).toSorted()).toEqual(['.keelson', 'cluster.yaml', 'fetched', 'identity.txt']);
+    expect(readdirSync(folder).toSorted()).toEqual([
+      '.gitignore',
+      '.keelson',
+      'cluster.yaml',
+      'fetched',
+      'identity.txt',
+    ]);
   });
 
   it('are not looked for when a restore names a file', async () => {

@@ -12,7 +12,7 @@ import { bareMachines, drive, subjectIn } from '../../../tools/tour/simulation.t
 import { contextOf } from '../sim/target.ts';
 import { present } from '../sim/versions.ts';
 
-// Runs the real commands in a directory with a cluster.yaml, on simulated machines. A test file that imports this one must be in the project `commands`.
+// Runs the real commands in a directory with a cluster.yaml, on simulated machines. A test file that imports this one must be in the project `long-alone`.
 
 const now = vi.hoisted(() => ({}) as Pick<Context, 'ports' | 'machines'>);
 vi.mock('../../../src/operations/open/ports.ts', async (original) => ({
