@@ -156,6 +156,9 @@ async function siteWith(changes: readonly Change[], { isNew = false } = {}) {
   for (const change of changes) await change.machines?.(sim);
   sim.stopClients();
   sim.reconfigure(config);
+  // The simulation notices a lost node only when it is asked, and when etcd has a leader again.
+  await sim.clock.advance(15_000);
+  sim.kube.settle();
   await sim.clock.advance(120_000);
   return {
     sim,
