@@ -15,6 +15,7 @@ journey(createFromReadme, [
     needed: true,
     run: async (cluster) => {
       await cluster.install();
+      await sh(cluster, 'apt-get -q -y install kubectl');
       const { demands } = JSON.parse((await cluster.keelson(['production', '-o', 'json'])).stdout);
       const open = demands.filter(({ is }: ClusterYaml) => is === 'missing' || is === 'unknown');
       // The lab's version may be older than the README's, and out of support.
