@@ -1,6 +1,7 @@
 import { minorOf } from '../../../model/version.ts';
 import type { MadeBackup } from '../../../operations/report-types.ts';
 import { supportedUntil } from '../../../operations/reports/layout.ts';
+import { placesText } from '../human/backup.ts';
 import { SOON_DAYS } from '../human/status-certificates.ts';
 import { bytes, pluralize } from '../human/text.ts';
 import { type Content, type Html, html } from './html.ts';
@@ -101,7 +102,6 @@ export function backupRow(backup: MadeBackup | null | undefined, isFaulty: boole
   if (backup === undefined) return { ...row, at: null, detail: 'No backups are scheduled' };
   if (backup === null) return { ...row, at: null, detail: 'None is known', tone: isFaulty ? 'bad' : 'warn' };
   const { at, member, sizeBytes, targets } = backup;
-  const reached = targets.filter(({ ok }) => ok).length;
-  const detail = `${utc(at)}, ${bytes(sizeBytes)} from ${member}, on ${reached} of ${pluralize(targets.length, 'target')}`;
-  return { ...row, at, detail, tone: isFaulty || reached < targets.length ? 'bad' : 'good' };
+  const detail = `${utc(at)}, ${bytes(sizeBytes)} from ${member}, ${placesText(targets)}`;
+  return { ...row, at, detail, tone: isFaulty || targets.some(({ ok }) => !ok) ? 'bad' : 'good' };
 }
