@@ -16,12 +16,12 @@ const RISKS = {
   },
 } as const satisfies Record<string, { flag: string; code: ErrorCode; ifRight: string }>;
 
-/** One thing that the user must accept by its name. */
+/** A risk that the user must accept by its name. */
 export interface Consent {
   risk: keyof typeof RISKS;
   /** The value of the flag: a machine, a pod network, an editor, a version, or `HOST=FINGERPRINT`. */
   name: string;
-  /** What would happen, as a clause. */
+  /** The consequence, as a clause. */
   what: string;
 }
 

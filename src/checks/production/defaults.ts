@@ -7,7 +7,7 @@ import type { DemandCheck } from './types.ts';
 interface Words extends Required<Omit<DemandCheck, 'judge'>> {
   met: string;
   missing: string;
-  /** What the user must know or do besides adding the line. */
+  /** A remark for the line: its effect, or a further step. */
   remark: string;
 }
 
