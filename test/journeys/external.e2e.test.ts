@@ -8,6 +8,7 @@ import { ofAll, processesOf } from '../e2e/machine-state.ts';
 import { createNodes } from '../e2e/nodes.ts';
 import { expectNewest } from '../e2e/upgrade-cases.ts';
 import { expectWorkload } from '../e2e/workload.ts';
+import { ctl } from './commands.ts';
 import { journey } from './journey.ts';
 
 // Three nodes have their etcd on three further machines. The control plane takes pods, so that each member of an EtcdCluster gets a node.
@@ -52,6 +53,10 @@ journey(create, [
         quorum: { members: 3, ready: 3, needed: 2 },
         members: Array(3).fill({ etcd: { version: defaultEtcdVersion, errors: [] } }),
       });
+      // This cluster's flannel does not enforce the EtcdCluster's NetworkPolicy.
+      const { findings } = await cluster.document(3, ['status']);
+      expect(findings).toContainEqual(expect.objectContaining({ code: 'status.policies-ignored' }));
+      await ctl(cluster, 'delete', 'networkpolicy', '--all');
     },
   },
 ]);
