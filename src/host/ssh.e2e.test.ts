@@ -323,7 +323,8 @@ describe('failures to connect', () => {
       { identityFile: evil },
       { address: `$(touch ${canary})` },
     ]) {
-      await expect(open([target(a, more)])).rejects.toMatchObject({ code: 'internal' });
+      const code = 'proxyJump' in more ? 'usage' : 'internal';
+      await expect(open([target(a, more)])).rejects.toMatchObject({ code });
     }
     expect(existsSync(canary)).toBe(false);
   });
