@@ -16,7 +16,7 @@ export function awkward(seed: number, withControls: boolean): string {
   return `-awkward${seed}${shuffled.join('')}z`;
 }
 
-/** One place on the command line that takes free text. */
+/** An argument or flag that takes free text. */
 export interface Input {
   /** Such as `plan --out` or `apply PLANFILE`. A flag of every command has no command. */
   name: string;

@@ -276,7 +276,7 @@ describe('spec.encryption', () => {
       const ran = await sim.clock.drive(backups.run(sim.process(), off, policy, [], { subject }), HOURS);
       return ran.is === 'failed' ? `${ran.error.code}: ${ran.error.action}` : ran.is;
     };
-    // Without its argument, a new cluster has spec.encryption by default.
+    // A new cluster without that argument has spec.encryption by default.
     expect(await refusal(subjectOf(alone))).toMatch(/^change\.encryption: .* encryption in spec\.disable/);
     expect(await refusal(own)).toMatch(/^change\.encryption: .* add encryption to spec\.disable/);
     await restored(sim, off, backups);
