@@ -4,6 +4,8 @@
 #
 # Those that end soon are renewed: with the CA's key if kubeadm has left one here, otherwise by successors that `keelson apply` has placed in advance.
 
+. ../../ports/commands/lib/flush.sh
+
 renewal() {
   renewed=
   # Each entry is the time from which on a successor counts, and the path of the certificate without its extension.
@@ -24,7 +26,8 @@ renew_by_kubeadm() {
   kubeadm certs check-expiration -o json --config "$here/kubeadm.yaml" >"$work/certificates" 2>"$work/why" ||
     fail "kubeadm does not tell when certificates end: $(why)"
   for name in $(ending_soon); do
-    alone kubeadm certs renew "$name" --config "$here/kubeadm.yaml" || not_renewed $? "$name"
+    configure "$name" || continue
+    alone renew "$name" || not_renewed $? "$name"
     renewed="$renewed $name"
     case $name in
       # These three read the file only when they start.
@@ -33,6 +36,41 @@ renew_by_kubeadm() {
     esac
   done
 }
+
+# NAME. Puts the path of kubeadm's configuration for this certificate into $config.
+configure() {
+  config=$here/kubeadm.yaml
+}
+
+# NAME. kubeadm drops the chain that follows the API server's certificate: a cross-signed CA during a rotation, or the chain to a company's root.
+renew() {
+  if [ "$1" = apiserver ] && [ "$(grep -c -e '-BEGIN CERTIFICATE-' /etc/kubernetes/pki/apiserver.crt)" -gt 1 ]; then
+    renew_with_chain
+  else
+    kubeadm certs renew "$1" --config "$config"
+  fi
+}
+
+# Renews a copy of the API server's certificate, so that the server never reads it without its chain. The certificate is replaced last: after a power cut it
+# still expires soon, and the next run does all of this again.
+renew_with_chain() (
+  live=/etc/kubernetes/pki
+  copy=$work/pki
+  new=$live/.keelson-tmp-renewal
+  trap 'rm -rf "$copy"' EXIT
+  mkdir -m 700 "$copy" &&
+    ln -s "$live/ca.crt" "$live/ca.key" "$copy/" &&
+    cp "$live/apiserver.crt" "$copy/" &&
+    sed "/^kind: ClusterConfiguration\$/a certificatesDir: $copy" "$config" >"$copy/kubeadm.yaml" &&
+    kubeadm certs renew apiserver --config "$copy/kubeadm.yaml" &&
+    sed '1,/^-----END CERTIFICATE-----$/d' "$live/apiserver.crt" >>"$copy/apiserver.crt" &&
+    install -m 600 "$copy/apiserver.key" "$new.key" &&
+    install -m 644 "$copy/apiserver.crt" "$new.crt" &&
+    flush "$new.key" "$new.crt" &&
+    mv -f "$new.key" "$live/apiserver.key" &&
+    mv -f "$new.crt" "$live/apiserver.crt" &&
+    flush "$live"
+)
 
 # Prints kubeadm's names of the certificates that end soon, and that a CA on this machine can renew.
 ending_soon() {

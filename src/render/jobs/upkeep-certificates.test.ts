@@ -140,30 +140,47 @@ esac`,
     expect(stdout + stderr).toMatch(/kube-scheduler cannot be restarted .*: ctr: connection refused/);
   });
 
-  it('keep the chain to a company’s root, and expire with its CA', () => {
-    const { run, read, at } = machine(scratch(), {}, true);
-    const block = (text: string) => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`;
-    const listed = (days: Record<string, number>) =>
-      Object.entries(days).map(([name, left]) => ({
+  const pem = (...blocks: readonly string[]) =>
+    blocks.map((text) => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`).join('');
+
+  /** A control plane whose API server sends a chain. Its kubeadm writes only the leaf, with the validity as its text. */
+  function withChain(chain: readonly string[], days: Record<string, number>, hasCompanyCa = false) {
+    const made = machine(scratch(), {}, hasCompanyCa);
+    const { at } = made;
+    const listed = (all: Record<string, number>) =>
+      Object.entries(all).map(([name, left]) => ({
         name,
         residualTime: left * DAY,
         externallyManaged: false,
         missing: false,
       }));
-    const certificates = listed({ apiserver: 3, 'front-proxy-client': 20 });
     const certificateAuthorities = listed({ ca: 100, 'front-proxy-ca': 20 });
-    writeFileSync(at('told'), JSON.stringify({ certificates, certificateAuthorities }, null, 4));
+    writeFileSync(at('told'), JSON.stringify({ certificates: listed(days), certificateAuthorities }, null, 4));
     writeFileSync(at('etc/kubeadm.yaml'), 'kind: ClusterConfiguration\ncertificateValidityPeriod: 31536000s\n');
-    writeFileSync(at('kubernetes/pki/apiserver.crt'), ['old', 'ca', 'root'].map(block).join(''));
+    writeFileSync(at('kubernetes/pki/apiserver.crt'), pem('old', ...chain));
     standIn(
       at('bin/kubeadm'),
       `[ "$2" = renew ] || exec cat ${at('told')}
-cd "$(sed -n 's/^certificatesDir: //p' "$5")/" && [ -e apiserver.crt ] && echo key >apiserver.key &&
-  printf %s "${block('$(grep Validity "$5")')}" >apiserver.crt`,
+pki=$(sed -n 's/^certificatesDir: //p' "$5")
+cd "\${pki:-${at('kubernetes/pki')}}" && [ -e apiserver.crt ] && echo key >apiserver.key &&
+  printf %s "${pem('$(grep Validity "$5")')}" >apiserver.crt`,
     );
+    return made;
+  }
+
+  it('keep the cross-signed CA while a rotation rests in pass 2', () => {
+    const { run, read } = withChain(['cross-signed'], { apiserver: 3 });
+    expect(run('renewal')).toMatchObject({ status: 0, stdout: 'renewed: apiserver\n', stderr: '' });
+    expect(read('kubernetes/pki/apiserver.crt')).toBe(pem('certificateValidityPeriod: 31536000s', 'cross-signed'));
+    expect(read('kubernetes/pki/apiserver.key')).toBe('key\n');
+    expect(read('etc/kubeadm.yaml')).not.toContain('certificatesDir');
+  });
+
+  it('keep the chain to a company’s root, and expire with its CA', () => {
+    const { run, read } = withChain(['ca', 'root'], { apiserver: 3, 'front-proxy-client': 20 }, true);
     expect(run('renewal')).toMatchObject({ status: 0, stdout: 'renewed: apiserver\n', stderr: '' });
     const leaf = `certificateValidityPeriod: ${100 * DAY - 600}s`;
-    expect(read('kubernetes/pki/apiserver.crt')).toBe([leaf, 'ca', 'root'].map(block).join(''));
+    expect(read('kubernetes/pki/apiserver.crt')).toBe(pem(leaf, 'ca', 'root'));
   });
 
   it('stay as they are while none ends soon', () => {

@@ -24,11 +24,17 @@ const programs = {
   sftp: unreached,
   curl: unreached,
   sleep: '#!/bin/sh\n',
+  // kubeadm drops the chain that follows the API server's certificate. The caller renews the leaf afterwards.
   kubeadm: `#!/bin/sh
 case "$2" in
   check-expiration) cat "$STAND/expiration" ;;
   renew) echo "$3" >>"$STAND/renewed" ;;
 esac
+[ "$2 $3" = 'renew apiserver' ] || exit 0
+live=$STAND${paths.pkiDirectory}
+pki=$(sed -n 's/^certificatesDir: //p' "$5")
+[ -z "$pki" ] || cp "$live/apiserver.key" "$pki/"
+sed -i '/^-----END CERTIFICATE-----$/q' "\${pki:-$live}/apiserver.crt"
 `,
   // A container gets another id each time that it is ended.
   ctr: `#!/bin/sh

@@ -1,4 +1,5 @@
 import { paths } from '../../../src/desired/paths.ts';
+import { certificatesIn } from '../../../src/model/trusted.ts';
 import { tryParseCertificate } from '../../../src/model/x509.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimMachine } from '../../../src/testing/sim/machine.ts';
@@ -9,6 +10,7 @@ import { FILE_SERVER, type JobEnd, type JobStart, runJob } from './job-machine.t
 
 const DAY_MS = 86_400_000;
 const RECORD = 'keelson/backup';
+const SERVED = `${paths.pkiDirectory}/apiserver.crt`;
 
 /** The timers of a cluster's machines, and the file server to which they send backups. */
 export class Timers {
@@ -38,7 +40,10 @@ export class Timers {
     const sim = this.#sim;
     for (const machine of this.#having('renewal')) {
       const { renewed, said } = this.#run(machine, [paths.upkeepJob, 'renewal']);
+      const chain = certificatesIn(machine.files.get(SERVED)?.content ?? '').slice(1);
       for (const name of renewed) await kubeadmRenews(sim, machine, name);
+      if (renewed.includes('apiserver'))
+        machine.alter(SERVED, { content: [machine.files.get(SERVED)?.content, ...chain].join('') });
       const now = sim.clock.wallMs() + machine.clockSkewMs;
       // A wrong clock can make an old lock look new.
       if (Math.abs(now - Date.parse(machine.holder?.since ?? '')) < DAY_MS) continue;
