@@ -1,7 +1,9 @@
+import type { ClusterConfig } from '../config/schema.ts';
 import { digestOf } from '../model/canonical-json.ts';
 import { type EncryptionState, placedPart } from '../ports/encryption.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
 import { paths } from './paths.ts';
+import { secretKeysFile } from './secret-keys.ts';
 
 /**
  * The etcd key under which keelson records the encryption keys in use, with an encrypted copy of those keys. So each backup contains the keys for its data.
@@ -26,10 +28,20 @@ export function serialOf(path: string): number | null {
   return serial === undefined ? null : Number(serial);
 }
 
-export function withEncryption<T extends { extraArgs: readonly NameValue[] }>(
-  server: T,
-  state: EncryptionState | undefined,
-): T {
-  const value = encryptionFile(state);
+interface Encrypting {
+  config: ClusterConfig;
+  encryption?: EncryptionState | undefined;
+}
+
+/**
+ * Returns the file of keelson that API servers must use; null for none. The user's own file takes its place as soon as cluster.yaml names it. The vault
+ * records that only after all API servers have switched.
+ */
+export function servedFile({ config, encryption }: Encrypting): string | null {
+  return secretKeysFile(config) === null ? encryptionFile(encryption) : null;
+}
+
+export function withEncryption<T extends { extraArgs: readonly NameValue[] }>(server: T, desired: Encrypting): T {
+  const value = servedFile(desired);
   return value === null ? server : { ...server, extraArgs: [...server.extraArgs, { name: ENCRYPTION_FLAG, value }] };
 }

@@ -70,7 +70,7 @@ export function kubeadmClusterOf(
     extraVolumes: controlPlane?.[of].extraVolumes ?? [],
   });
   const delays = drains && !entriesOf(config, 'apiServer', host).some(({ name }) => name === DELAY);
-  const server = withDelay(withEncryption(component('apiServer'), state.encryption), delays);
+  const server = withDelay(withEncryption(component('apiServer'), { ...state, config }), delays);
   const manager = component('controllerManager');
   const cluster: KubeadmCluster = {
     kubernetesVersion: spec.kubernetesVersion,

@@ -165,9 +165,9 @@ function secretKeysPaths({
   encryption,
 }: Pick<Desired, 'encryption'> & { config: Parameters<typeof secretKeysFile>[0] }): ManagedPaths {
   const own = encryptionFile(encryption);
-  if (own !== null) return { text: [], plain: [], keys: [], folders: [own] };
   const path = secretKeysFile(config);
-  return { text: [], plain: [], keys: [], folders: path === null ? [] : [path, posix.dirname(path)] };
+  const folders = [...(own === null ? [] : [own]), ...(path === null ? [] : [path, posix.dirname(path)])];
+  return { text: [], plain: [], keys: [], folders };
 }
 
 /**

@@ -119,9 +119,9 @@ export const changeCodes = {
   },
   'change.encryption': {
     exit: 5,
-    when: 'cluster.yaml switches from your own encryption-provider-config to spec.encryption, or the other way round. API servers could not read the existing objects afterwards.',
+    when: 'cluster.yaml switches from your own encryption-provider-config to spec.encryption, or to a file that is no copy of keelson’s. API servers could not read the existing objects afterwards.',
     action:
-      'Keep your file. Or first decrypt all objects, as the Kubernetes page “Decrypt Confidential Data that is Already Encrypted at Rest” says, and run keelson apply without the argument, and with encryption in spec.disable. Add spec.encryption afterwards.',
+      'To switch to your own file, copy keelson’s as the message says. To switch to spec.encryption, first decrypt all objects, as the Kubernetes page “Decrypt Confidential Data that is Already Encrypted at Rest” says, and run keelson apply without the argument, and with encryption in spec.disable. Add spec.encryption afterwards.',
   },
   'change.security-flag': {
     exit: 5,

@@ -1,10 +1,9 @@
-import { ENCRYPTION_FLAG } from '../../desired/encryption.ts';
+import { ENCRYPTION_FLAG, serialOf } from '../../desired/encryption.ts';
 import { SEALED_FILES } from '../../desired/operator-files.ts';
 import { parseNote } from '../../facts/encryption.ts';
 import type { Secret } from '../../model/secret.ts';
 import { runRead } from '../../ports/answer.ts';
 import { wholeFiles } from '../../ports/commands/files/files.ts';
-import { ENCRYPTION_MARK } from '../../ports/encryption.ts';
 import { flagsIn, hostPathIn, manifestCommand } from '../../render/manifest.ts';
 import { backupTexts, FILES, unsealFiles } from '../../vault/backup.ts';
 import type { Context } from '../open/context.ts';
@@ -41,8 +40,8 @@ export async function keysFor(
   const carried = [...texts.values(), ...Object.values(plain), ...secret.map(([, content]) => content.toString())];
   const live = await liveConfiguration(place, signal);
   const known = providersIn(carried);
-  const isForeign =
-    !live.text.startsWith(ENCRYPTION_MARK) && providersIn([live.text]).some((one) => !known.includes(one));
+  // Only the path tells keelson's file from the user's, which may have begun as a copy.
+  const isForeign = serialOf(live.path ?? '') === null && providersIn([live.text]).some((one) => !known.includes(one));
   const files = [...carried, live.text];
   return {
     configuration: readingWith(keys, files),

@@ -1,5 +1,5 @@
 import { componentManifests, nextManifest } from '../../desired/components.ts';
-import { ENCRYPTION_FLAG, encryptionFile, serialOf } from '../../desired/encryption.ts';
+import { ENCRYPTION_FLAG, serialOf, servedFile } from '../../desired/encryption.ts';
 import { paths } from '../../desired/paths.ts';
 import type { FilesFact, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -16,10 +16,10 @@ export function encryptionFilesIn({ entries }: FilesFact): readonly string[] {
 }
 
 /** Whether the machine has the EncryptionConfiguration for the vault's current encryption state, with the right content. */
-export function hasEncryptionFile({ desired: { encryption } }: View, files: FilesFact): boolean {
-  const path = encryptionFile(encryption);
+export function hasEncryptionFile({ desired }: View, files: FilesFact): boolean {
+  const path = servedFile(desired);
   const fact = path === null ? undefined : files.at.get(path);
-  return path === null || (fact?.is === 'file' && fact.sha256 === encryption?.sha256);
+  return path === null || (fact?.is === 'file' && fact.sha256 === desired.encryption?.sha256);
 }
 
 /**
@@ -37,9 +37,9 @@ export function namedFiles({ text }: FilesFact): readonly (string | null)[] {
 }
 
 /** Whether a manifest of the machine's API server refers to an EncryptionConfiguration that does not match the vault's encryption state. */
-export function namesOtherFile({ desired: { encryption } }: View, files: FilesFact): boolean {
+export function namesOtherFile({ desired }: View, files: FilesFact): boolean {
   const own = (path: string | null): string | null => (path !== null && serialOf(path) !== null ? path : null);
-  return encryption !== undefined && namedFiles(files).some((path) => own(path) !== encryptionFile(encryption));
+  return desired.encryption !== undefined && namedFiles(files).some((path) => own(path) !== servedFile(desired));
 }
 
 /** Returns the machines on which an API server runs or may start. Machines whose state is unknown are included. */

@@ -1,5 +1,5 @@
 import { KEY_MODE } from '../../desired/certificates.ts';
-import { encryptionFile } from '../../desired/encryption.ts';
+import { encryptionFile, servedFile } from '../../desired/encryption.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -52,6 +52,6 @@ export const encryptionFilesRemoved = defineStep({
 });
 
 function formerFiles(view: View, on: HostId): readonly string[] {
-  const present = encryptionFile(view.desired.encryption);
+  const present = servedFile(view.desired);
   return encryptionFilesIn(factOf(view, on, 'files')).filter((path) => path !== present);
 }

@@ -123,13 +123,13 @@ export const encryptionRotated = defineStep({
 });
 
 /**
- * Switches the cluster from the vault's encryption keys back to the user's own keys. A restore needs this step when the backup's objects are encrypted with the
- * user's keys. No API server runs during the step.
+ * Records that the user's own keys have replaced the vault's. `apply` does so when all API servers use the user's file. A restore does so when the backup's
+ * objects are encrypted with the user's keys.
  */
 export const encryptionGivenUp = defineStep({
   kind: 'encryption-given-up',
   risk: 'safe',
-  title: () => 'encryption: return to your own keys',
+  title: () => 'encryption: hand over to your own keys',
   reads: () => ['vault'],
   judge: (_params, { desired }) =>
     verdictFor(

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { encryptionFile, serialOf } from '../../../src/desired/encryption.ts';
+import { paths } from '../../../src/desired/paths.ts';
 import type { Encryptable } from '../../../src/model/encryptable.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { reveal } from '../../../src/model/reveal.ts';
@@ -118,6 +120,22 @@ function replaceAll(sim: SimCluster): void {
     sim.replace(host);
     sim.powerOn(host);
   }
+}
+
+const OWN = '/etc/kubernetes/pki/own.yaml';
+
+function withOwnFile(shape: Shape): Subject {
+  const { config, ...rest } = subjectOf(shape);
+  const { controlPlane } = config.spec;
+  if (controlPlane === undefined) throw new Error('there is no control plane');
+  const apiServer = { ...controlPlane.apiServer, extraArgs: [{ name: 'encryption-provider-config', value: OWN }] };
+  return { ...rest, config: { ...config, spec: { ...config.spec, controlPlane: { ...controlPlane, apiServer } } } };
+}
+
+function copyKeys(sim: SimCluster, host: string): void {
+  const machine = sim.machines.get(hostId(host));
+  const file = machine?.files.get(encryptionFile(sim.vault.encryption?.state) ?? '');
+  machine?.putFile(OWN, file?.content ?? '', '600', 0);
 }
 
 /** Returns calls that are spread over a whole run. */
@@ -254,20 +272,51 @@ describe('spec.encryption', () => {
     await expectSettled(sim, alone);
   });
 
-  it('is not exchanged for a file of the user’s own, nor the other way round', async () => {
+  it('is handed over to a copy of its file, and no Secret is stored in clear', async () => {
+    const own = withOwnFile(plain);
+    const sim = await withSecrets(stacked);
+    const [key, forms] = [keyOf(sim), formsOf(sim, 'Secret')];
+    const advice = async () => {
+      const ran = await sim.clock.drive(apply(sim.process(), plain, { subject: own }), HOURS);
+      return ran.is === 'failed' ? `${ran.error.code}: ${ran.error.action}` : ran.is;
+    };
+    copyKeys(sim, 'cp-0');
+    sim.machines.get(hostId('cp-1'))?.putFile(OWN, 'resources: []\n', '600', 0);
+    expect(await advice()).toMatch(
+      /^change\.encryption: As root on cp-1 and cp-2, copy it: install -b -D -m 600 \S+\/encryption-\S+ \S+\/own\.yaml /,
+    );
+    for (const host of ['cp-1', 'cp-2']) copyKeys(sim, host);
+    const hasSwitched = () =>
+      sim.machines.get(hostId('cp-1'))?.files.get(paths.apiServerManifest)?.content.includes(OWN);
+    expect(await keep(sim, plain, { onCall: () => hasSwitched() && sim.killOperators() }, own)).not.toBe('done');
+    await sim.rest();
+    expect(keyOf(sim)).toBe(key);
+    expect(await keep(sim, plain, {}, own)).toBe('done');
+    present(sim)?.create({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'later' } });
+    expect(formsOf(sim, 'Secret')).toEqual(forms);
+    const left = [...sim.machines.values()].flatMap(({ files }) => [...files.keys()].filter(serialOf));
+    expect([left, sim.vault.encryption?.state.reads, sim.vault.encryption?.keys.has(key)]).toEqual([[], [], true]);
+    expect(sim.check()).toEqual([]);
+    await sim.clock.advance(20_000);
+    expect(await keep(sim, plain, {}, own)).toBe('nothing-to-do');
+  });
+
+  it('is not handed over during a rotation', async () => {
     const { encryption: _resources, ...off } = alone;
-    const { config, ...rest } = subjectOf(off);
-    const { controlPlane } = config.spec;
-    if (controlPlane === undefined) throw new Error('there is no control plane');
-    const extraArgs = [{ name: 'encryption-provider-config', value: '/etc/kubernetes/pki/own.yaml' }];
-    const apiServer = { ...controlPlane.apiServer, extraArgs };
-    const spec = { ...config.spec, controlPlane: { ...controlPlane, apiServer } };
-    const own = { ...rest, config: { ...config, spec } };
+    const sim = await withSecrets(alone);
+    expect(await pass(sim, alone)).toBe('done');
+    copyKeys(sim, 'cp-0');
+    expect(await keep(sim, off, {}, withOwnFile(off))).toMatch(/^change\.encryption/);
+  });
+
+  it('is not exchanged for another file of the user’s own, nor the other way round', async () => {
+    const { encryption: _resources, ...off } = alone;
+    const own = withOwnFile(off);
     const sim = await withSecrets(alone);
     const backups = await backedUp(sim, alone);
     expect(await keep(sim, off, {}, own)).toMatch(/^change\.encryption: objects are encrypted with the vault/);
     expect(await keep(sim, off)).toBe('done');
-    sim.machines.get(hostId('cp-0'))?.putFile('/etc/kubernetes/pki/own.yaml', 'resources: []\n', '600', 0);
+    sim.machines.get(hostId('cp-0'))?.putFile(OWN, 'resources: []\n', '600', 0);
     expect(await keep(sim, off, {}, own)).toBe('done');
     expect(await keep(sim, alone)).toMatch(
       /^change\.encryption: the API server on cp-0 encrypts with keys of your own/,

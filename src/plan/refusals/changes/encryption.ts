@@ -1,10 +1,14 @@
 import { ENCRYPTION_FLAG, encryptionFile, serialOf } from '../../../desired/encryption.ts';
+import { secretKeysFile } from '../../../desired/secret-keys.ts';
 import { appliedInventory } from '../../../facts/inventory.ts';
 import type { FilesFact, View } from '../../../facts/types.ts';
 import { type Finding, finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { pathWord } from '../../../model/shell-word.ts';
+import { joinWords } from '../../../model/text.ts';
 import { liveCluster } from '../../../state/cluster-view.ts';
 import { factIfKnown } from '../../../state/fact.ts';
+import { historyOf, namesOf, stolenInUse } from '../../../state/history.ts';
 import { encryptionFilesIn, hasEncryptionFile, namedFiles } from '../../../state/keys/encrypting-servers.ts';
 import { hasOwnKeys, noteIn } from '../../../state/keys/encryption.ts';
 import { versionChangeOf } from '../../../state/software/upgrade.ts';
@@ -37,18 +41,55 @@ export function oldEncryption(view: View): Finding[] {
   return [refusal('safety.vault-old', message, first.host)];
 }
 
+function isOfUser(path: string | null): boolean {
+  return path !== null && serialOf(path) === null;
+}
+
+/**
+ * Refuses the switch from keelson's file `present` to the user's own, unless that is an exact copy. API servers restart one at a time, and only with a copy do
+ * they all read and write alike. So nothing has to be decrypted for the switch.
+ */
+function unsafeHandOver(view: View, present: string): Finding[] {
+  const { desired } = view;
+  const message = `objects are encrypted with the vault’s keys, and the file in ${ENCRYPTION_FLAG} must begin as a copy of keelson’s`;
+  const refuse = (action: string) => [finding('change.encryption', 'error', message, { action })];
+  const own = secretKeysFile(desired.config);
+  if (own === null || !isOfUser(own))
+    return refuse('Give your file a name of its own, and mount its directory with extraVolumes.');
+  const machines = [...desired.controlPlanes.keys()].flatMap((host) => {
+    const files = factIfKnown(view.facts, host, 'files');
+    return files === undefined ? [] : [{ host, named: namedFiles(files), file: files.at.get(own) }];
+  });
+  const named = machines.flatMap((one) => one.named);
+  if (
+    named.length === 0 ||
+    named.some((path) => path !== present && !isOfUser(path)) ||
+    desired.encryption?.rotation !== undefined ||
+    namesOf(stolenInUse(historyOf(view), desired)).includes('encryption-key')
+  )
+    return refuse(
+      'Put spec.encryption back in place of the argument, and run keelson apply. Replace a stolen encryption key too. Switch afterwards.',
+    );
+  // A machine that has yet to join gets the file from the others.
+  const lacking = machines.filter(({ named: used, file }) => {
+    if (file?.is === 'file' && file.sha256 === desired.encryption?.sha256) return false;
+    return used.length === 0 ? file?.is === 'file' : !used.every(isOfUser);
+  });
+  if (lacking.length === 0) return [];
+  const copy = `install -b -D -m 600 ${pathWord(present)} ${pathWord(own)}`;
+  const hosts = joinWords(lacking.map(({ host }) => host));
+  return refuse(
+    `As root on ${hosts}, copy it: ${copy} (a file of that name is kept with a ~). Then run keelson apply, and add your own keys afterwards.`,
+  );
+}
+
 /** Refuses changes to cluster.yaml after which API servers would lack the keys to decrypt stored objects. */
 export const encryptionChanges: PlanRefusal = (view) => {
   const { desired } = view;
-  if (hasOwnKeys(desired) && encryptionFile(desired.encryption) !== null) {
-    const message = `objects are encrypted with the vault’s keys, but the API server argument ${ENCRYPTION_FLAG} names a file of your own, which does not have these keys`;
-    const action = `To switch to your own keys, first remove spec.encryption and the argument ${ENCRYPTION_FLAG} from cluster.yaml, add encryption to spec.disable, and run keelson apply, which decrypts all objects. Then put the argument back, and run keelson apply again.`;
-    return [finding('change.encryption', 'error', message, { action })];
-  }
+  const present = encryptionFile(desired.encryption);
+  if (hasOwnKeys(desired) && present !== null) return unsafeHandOver(view, present);
   const servers = filesOfServers(view);
-  const foreign = servers.find(({ files }) =>
-    namedFiles(files).some((path) => path !== null && serialOf(path) === null),
-  );
+  const foreign = servers.find(({ files }) => namedFiles(files).some(isOfUser));
   if (desired.config.spec.encryption !== undefined && foreign !== undefined) {
     const message = `the API server on ${foreign.host} encrypts with keys of your own, which spec.encryption would take away`;
     return [refusal('change.encryption', message, foreign.host)];

@@ -1,3 +1,4 @@
+import { encryptionFile } from '../../../../desired/encryption.ts';
 import type { View } from '../../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
 import type { EncryptionState } from '../../../../ports/encryption.ts';
@@ -14,7 +15,12 @@ import { situationOf } from '../../../../state/situation.ts';
 import { joinedControlPlanes } from '../../../../state/software/upgrade.ts';
 import { encryptionFilePlaced, encryptionFilesRemoved } from '../../../../steps/encryption/encryption-file.ts';
 import { encryptionKept } from '../../../../steps/encryption/encryption-kept.ts';
-import { encryptionInUse, encryptionMoved, encryptionRotated } from '../../../../steps/encryption/encryption-moved.ts';
+import {
+  encryptionGivenUp,
+  encryptionInUse,
+  encryptionMoved,
+  encryptionRotated,
+} from '../../../../steps/encryption/encryption-moved.ts';
 import { formerValuesCleared, objectsRewritten } from '../../../../steps/encryption/objects-rewritten.ts';
 import type { AddStep, StepKey, StepKeys } from '../../../candidate.ts';
 
@@ -80,19 +86,21 @@ function movePass(view: View, state: EncryptionState, after: StepKeys, add: AddS
 }
 
 /**
- * Lists the steps that complete the current pass (`read`, `write` or `drop`) of an encryption change. They must follow the step that updates the inventory.
- * Until then the inventory still lists removed control planes, which had other encryption keys.
+ * Lists the steps that complete the current pass (`read`, `write` or `drop`) of an encryption change, or the switch to the user's own file. They must
+ * follow the step that updates the inventory. Until then the inventory still lists removed control planes, which had other encryption keys.
  */
 export function completePass(view: View, after: StepKeys, add: AddStep): void {
   const { desired } = view;
-  const state = stateOf(view);
+  const handsOver = hasOwnKeys(desired) && encryptionFile(desired.encryption) !== null;
+  const state = handsOver ? desired.encryption : stateOf(view);
   const { goal, etcd, api } = situationOf(view);
   if (state === undefined || noteIn(view) === undefined || etcd === 'stopped' || api === 'silent') return;
   const used = add(encryptionInUse, OPERATOR, after, 'the following steps rely on it', { hosts: hostsOf(view) });
   const removed = [...desired.controlPlanes.keys()].map((on) =>
     add(encryptionFilesRemoved, on, [used], 'no API server reads them any more'),
   );
-  if (!writesAsWanted(desired, state)) return;
+  if (handsOver) add(encryptionGivenUp, OPERATOR, [used, ...removed], 'all API servers use your file');
+  if (handsOver || !writesAsWanted(desired, state)) return;
   const hasHistory = state.writes !== null && (goal !== 'bootstrap' || desired.cluster.seed !== null);
   const why = 'API servers encrypt an object only when they write it';
   let last = add(objectsRewritten, OPERATOR, [used], why, { history: hasHistory ? 'clear' : 'keep' });
