@@ -50,7 +50,7 @@ export function setContenders(version: string): readonly SetContender[] {
         return withKubectl(keelsonCommand(site, ['apply', '--yes', '-f', 'etcd.yaml']), kubectl);
       },
       remove: (site, kubectl) =>
-        withKubectl(keelsonCommand(site, ['reset', '--confirm', 'etcd', '-f', 'etcd.yaml']), kubectl),
+        withKubectl(keelsonCommand(site, ['reset', '--skip-backup', '--confirm', 'etcd', '-f', 'etcd.yaml']), kubectl),
     },
   ];
 }

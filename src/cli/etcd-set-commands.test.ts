@@ -41,5 +41,8 @@ it('an etcd on Kubernetes is planned, changed, looked at and removed by the comm
   expect((await keelson('release', '--yes')).err).toContain('has no machines to hand back');
   expect((await keelson('reset', 'etcd-0')).err).toContain('is removed as a whole');
   expect((await keelson('reset', '--confirm', 'lab')).err).toContain('the cluster is called etcd');
-  expect(await keelson('reset', '--confirm', 'etcd')).toMatchObject({ code: 0, out: expect.stringMatching(/^done/) });
+  expect(await keelson('reset', '--confirm', 'etcd', '--skip-backup')).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/^done/),
+  });
 });

@@ -10,7 +10,7 @@ export interface ResetTargetRequest extends Tells {
   hosts?: readonly string[];
   /** Machines that the reset does not change. */
   except?: readonly string[];
-  /** Whether to delete a cluster of machines without saving a backup beside cluster.yaml first. */
+  /** Whether to delete the cluster without saving a backup beside its configuration file first. */
   skipBackup?: boolean;
   /** Asks whether to run this plan, which removes software and data permanently. */
   confirm: (plan: Plan) => Promise<boolean>;

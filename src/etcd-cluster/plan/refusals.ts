@@ -68,7 +68,7 @@ const nodesGone: Refusal = (view) => {
   const members = claims.filter(({ metadata }) => metadata.name.startsWith('etcd-data-')).length;
   if (members - stranded.length >= (view.desired.founded ? 1 : quorumOf(members))) return [];
   const message = `the volumes of ${stranded.join(' and ')} are on nodes that the cluster no longer has`;
-  const reset = 'run keelson reset, then keelson apply';
+  const reset = 'run keelson reset --skip-backup, then keelson apply';
   const [code, otherwise] =
     stranded.length === members
       ? (['set.volumes-gone', `${reset}. If this etcd had data, restore a backup, and give its name`] as const)

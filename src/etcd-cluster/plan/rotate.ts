@@ -107,6 +107,6 @@ function withoutCa(view: EtcdClusterView, now: string): readonly Finding[] {
   if (ca === null) return [refusal('vault.absent', 'no vault here has the CA of this etcd')];
   if (rotation !== null || !hasExpired(ca, new Date(now))) return [];
   const action =
-    'First make sure that you have a backup that keelson backup verify accepts. Then run keelson reset and keelson apply, and restore it.';
+    'First make sure that you have a backup that keelson backup verify accepts. Then run keelson reset --skip-backup and keelson apply, and restore it.';
   return [notNow('etcd’s CA has expired: a member that restarts could not reconnect to the others', action)];
 }

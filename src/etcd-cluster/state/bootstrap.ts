@@ -35,6 +35,12 @@ export function bootstrapEndsNow(view: EtcdClusterView): boolean {
   return haveAllStarted(view) || (etcdClusterFacts(view).stranded ?? []).length > 0 || isOutdated(view);
 }
 
+/** Whether a bootstrap has begun and not ended. Volumes without either ConfigMap do not count, because they may be those of an etcd that was in use. */
+export function isBootstrapping(view: EtcdClusterView): boolean {
+  const { founded, config } = view.desired;
+  return !founded && (objectFact(view, `ConfigMap ${objectNames(config).bootstrap}`)?.live ?? null) !== null;
+}
+
 /** Whether the StatefulSet or its pods differ from etcd.yaml. */
 function isOutdated(view: EtcdClusterView): boolean {
   const { live } = statefulSetIn(view);
@@ -94,6 +100,6 @@ function neverHadQuorum(claims: readonly KubeObject[]): boolean {
   return areTogether && data.filter(hasVolume).length <= data.length / 2;
 }
 
-function hasVolume({ spec }: KubeObject): boolean {
+export function hasVolume({ spec }: KubeObject): boolean {
   return (spec as { volumeName?: string } | undefined)?.volumeName !== undefined;
 }

@@ -1,10 +1,14 @@
 import { memberEndpoint } from '../../etcd-cluster/facts/members.ts';
+import type { EtcdClusterView } from '../../etcd-cluster/facts/view.ts';
 import { fullName, podNames } from '../../etcd-cluster/render/names.ts';
+import { isBootstrapping } from '../../etcd-cluster/state/bootstrap.ts';
+import { objectFact } from '../../etcd-cluster/state/set.ts';
 import { word } from '../../model/shell-word.ts';
 import { type BackupNote, backupIdentity } from '../../vault/backup.ts';
 import { realFileSystem } from '../../vault/files.ts';
 import { makeIdentity } from '../../vault/identity.ts';
 import { wantedRecipients } from '../../vault/recipients.ts';
+import { saveOrRefuse } from '../backup/before-reset.ts';
 import { nameBeforeUpgrade, verifiedBackup } from '../backup/before-upgrade.ts';
 import { type Candidate, snapshotOfBest } from '../backup/best-member.ts';
 import { type BackupReport, type BackupRequest, placeFor, writeBackup } from '../backup/create.ts';
@@ -57,6 +61,31 @@ export function saveBeforeUpgrade(
   const { config, clock, identityFile } = context;
   const out = nameBeforeUpgrade(fullName(config), config.spec.version, clock.now());
   return verifiedBackup(backUpEtcdCluster(context, { out, force: false, note }, signal), identityFile);
+}
+
+/** Runs {@link saveOrRefuse} for an etcd on Kubernetes. */
+export function saveBeforeReset(
+  context: EtcdClusterContext,
+  view: EtcdClusterView,
+  note: SetBackupRequest['note'],
+  signal: AbortSignal,
+): Promise<BackupReport | null> {
+  const { config, configFolder: folder, clock, identityFile } = context;
+  // Not every EtcdCluster has a vault. Each has a Service, which a reset removes only after the volumes.
+  const service = objectFact(view, `Service ${config.metadata.name}`)?.live;
+  return saveOrRefuse(
+    {
+      name: fullName(config),
+      uid: service?.metadata.uid,
+      folder,
+      identityFile,
+      now: clock.now(),
+      isHalfMade: isBootstrapping(view),
+      older: 'Check that you have an older backup, if you need the data.',
+      backUp: (out) => backUpEtcdCluster(context, { out, force: true, note }, signal),
+    },
+    signal,
+  );
 }
 
 async function begin({ config, etcd }: EtcdClusterContext, signal: AbortSignal) {

@@ -13,6 +13,10 @@ export interface Place {
 export function journalFolder({ config, file, vault }: Place): string {
   if (vault !== undefined) return resolvePath(vault, process.cwd());
   const { name, namespace } = config.metadata;
-  const folder = file === '-' ? process.cwd() : dirname(resolve(file));
-  return join(folder, '.keelson', `${namespace}.${name}`);
+  return join(configFolder(file), '.keelson', `${namespace}.${name}`);
+}
+
+/** Returns the directory of the configuration file. */
+export function configFolder(file: Place['file']): string {
+  return file === '-' ? process.cwd() : dirname(resolve(file));
 }

@@ -27,7 +27,7 @@ import { createRunStore } from '../../vault/run-store.ts';
 import { identityFileOf } from '../open/identity-file.ts';
 import { deadOwner, operatorName, systemClock, systemRandom, thisOperator } from '../open/local.ts';
 import type { Operator } from '../run/locked-run.ts';
-import { journalFolder } from './folder.ts';
+import { configFolder, journalFolder } from './folder.ts';
 import { mustHaveKubeconfig } from './kubeconfig-there.ts';
 import { openSetVault } from './vault.ts';
 
@@ -50,6 +50,8 @@ export interface EtcdClusterContext extends AsyncDisposable {
   identityFile: string;
   /** The directory of the vault and the journals. */
   folder: string;
+  /** The directory of the configuration file. */
+  configFolder: string;
   kube: KubeApi;
   etcd: EtcdAdmin;
   /** An etcd client that authenticates to the members with a peer certificate instead of a client certificate. */
@@ -99,6 +101,7 @@ export async function openEtcdCluster(options: OpenEtcdClusterOptions): Promise<
     text,
     identityFile,
     folder: journalFolder(options),
+    configFolder: configFolder(options.file),
     configDigest: digestOf(config),
     kube,
     etcd,

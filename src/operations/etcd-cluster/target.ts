@@ -1,3 +1,4 @@
+import { hasVolume } from '../../etcd-cluster/state/bootstrap.ts';
 import { etcdClusterFacts } from '../../etcd-cluster/state/set.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { minorOf } from '../../model/version.ts';
@@ -99,13 +100,16 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
   const wantedMinor = minorOf(context.config.spec.version);
   const isUpgrade =
     intent === 'apply' && etcdClusterFacts(view).versions.some((version) => minorOf(version) < wantedMinor);
-  const saveFirst: Planned['saveFirst'] = async (asked, note) =>
-    (await import('./backup.ts')).saveBeforeUpgrade(context, note, asked);
+  const deletesData = intent === 'reset' && etcdClusterFacts(view).claims.some(hasVolume);
+  const saveFirst: Planned['saveFirst'] = async (asked, note) => {
+    const { saveBeforeReset, saveBeforeUpgrade } = await import('./backup.ts');
+    return deletesData ? saveBeforeReset(context, view, note, asked) : saveBeforeUpgrade(context, note, asked);
+  };
   return {
     report: { ...setPlanReport(context, result), ...(wanted.kind === 'rotate' ? { intent: wanted } : {}) },
     locked: machinesOf(context),
     unfit: async () => [],
-    ...(isUpgrade ? { saveFirst } : {}),
+    ...(isUpgrade || deletesData ? { saveFirst } : {}),
     run: (approved) => (operator, request) => applyEtcdCluster(context, operator, { ...request, approved }, intent),
     leftOut: () => [],
     verify: async () => {},

@@ -80,7 +80,8 @@ export async function withSet(
 ): Promise<void> {
   await freeUnclaimedVolumes(cluster);
   const set = await createSet(cluster, name, spec);
-  const reset = ['reset', '--confirm', name];
+  // A case may leave an etcd that gives no backup.
+  const reset = ['reset', '--skip-backup', '--confirm', name];
   try {
     await run(set);
   } catch (error) {

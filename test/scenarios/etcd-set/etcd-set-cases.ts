@@ -82,6 +82,7 @@ export function contextOf(
     text,
     identityFile: '/nonexistent',
     folder: '/nonexistent',
+    configFolder: '/nonexistent',
     configDigest: digestOf(config),
     kube,
     etcd,
