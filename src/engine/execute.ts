@@ -5,7 +5,7 @@ import { mayStartAfterFailure } from '../plan/workers.ts';
 import { type EventLog, eventLog } from './event-log.ts';
 import { lockKept } from './lock-kept.ts';
 import { hostGates, machineOf, type RunContext } from './run-context.ts';
-import { runStep } from './run-step.ts';
+import { FINAL, runStep } from './run-step.ts';
 import { assertRunnable, nextToStart } from './schedule.ts';
 import { newStepRun, type StepRun, withStepAndHost } from './step-run.ts';
 import { turns } from './turns.ts';
@@ -56,8 +56,7 @@ export async function executePlan<V>(plan: Plan, deps: EngineDeps<V>, signals: R
   signals.stop.addEventListener('abort', onStop, { once: true });
   try {
     await recordStart(plan, deps, log);
-    const ends = await runAll(plan, steps, ctx, ended);
-    return await finish(plan, ends, ctx, ended.by);
+    return await finish(plan, await runAll(plan, steps, ctx, ended), ctx, ended.by);
   } finally {
     signals.stop.removeEventListener('abort', onStop);
     await log.close();
@@ -97,17 +96,25 @@ async function recordStart(plan: Plan, deps: Pick<EngineDeps, 'holder' | 'cluste
 
 type Ended = { by?: KeelsonError; step?: StepId };
 
+interface Results {
+  ends: ReadonlyMap<StepId, StepEnd>;
+  /** The optional steps that have failed, or that need one that has. The run succeeds without them. */
+  givenUp: ReadonlySet<StepId>;
+}
+
 async function runAll<V>(
   plan: Plan,
   steps: ReadonlyMap<StepId, StepRun<V>>,
   ctx: RunContext<V>,
   ended: Ended,
-): Promise<ReadonlyMap<StepId, StepEnd>> {
+): Promise<Results> {
   const ends = new Map<StepId, StepEnd>();
   const left = [...plan.steps];
   const done = new Set<StepId>();
   const running = new Map<StepId, { planned: PlannedStep; end: Promise<void> }>();
   const failed: PlannedStep[] = [];
+  const givenUp = new Set<StepId>();
+  const isOptional = (step: PlannedStep): boolean => ctx.deps.views.isOptional(step, ctx.store.current());
   const { question } = ctx.deps;
   const inUse = ctx.deps.views.inUse(ctx.deps.view);
   const isWorker = (host: HostId): boolean => ctx.deps.machines.get(host)?.lock.counts === false;
@@ -115,7 +122,9 @@ async function runAll<V>(
   async function runOne(step: StepRun<V>): Promise<void> {
     const end = await endOf(step, ctx, ended);
     ends.set(step.planned.id, end);
-    if (end.outcome === 'failed' || end.outcome === 'unknown') failed.push(step.planned);
+    if (end.outcome === 'failed' && !FINAL.has(end.error.code) && isOptional(step.planned))
+      givenUp.add(step.planned.id);
+    if ('error' in end && !givenUp.has(step.planned.id)) failed.push(step.planned);
     else done.add(step.planned.id);
     ctx.turns.ended(step.planned.id, done.has(step.planned.id));
     await recordEnd(step, end, ctx.log);
@@ -134,12 +143,17 @@ async function runAll<V>(
       const step = planned === undefined ? undefined : steps.get(planned.id);
       if (planned === undefined || step === undefined) break;
       // A step that needs confirmation is unsafe, and so runs alone. Waiting for the user's answer therefore delays no other step.
-      if (planned.id === question?.before && !(await isConfirmed(question, ctx))) return ends;
+      if (planned.id === question?.before && !(await isConfirmed(question, ctx))) return { ends, givenUp };
       left.splice(left.indexOf(planned), 1);
+      if (planned.needs.some((id) => givenUp.has(id)) && isOptional(planned)) {
+        givenUp.add(planned.id);
+        done.add(planned.id);
+        continue;
+      }
       step.horizon = horizonOf(planned, steps);
       running.set(planned.id, { planned, end: runOne(step) });
     }
-    if (running.size === 0) return ends;
+    if (running.size === 0) return { ends, givenUp };
     await Promise.race([...running.values()].map((r) => r.end));
   }
 }
@@ -184,12 +198,12 @@ async function recordEnd<V>({ planned }: StepRun<V>, end: StepEnd, log: EventLog
 
 async function finish<V>(
   plan: Plan,
-  steps: ReadonlyMap<StepId, StepEnd>,
+  { ends: steps, givenUp }: Results,
   ctx: RunContext<V>,
   by: KeelsonError | undefined,
 ): Promise<RunOutcome<V>> {
-  const errors = [...steps.values()].flatMap((end) => ('error' in end ? [end.error] : []));
-  const left = steps.size < plan.steps.length;
+  const errors = [...steps].flatMap(([id, end]) => ('error' in end && !givenUp.has(id) ? [end.error] : []));
+  const left = plan.steps.some(({ id }) => !steps.has(id) && !givenUp.has(id));
   const error =
     by ??
     errors.find((e) => e.code !== 'interrupted') ??

@@ -15,7 +15,7 @@ const GRACE_PAUSE_MS = 2000;
  * Errors after which a step is not retried. Each has one of these causes: another run holds the lock, the host key is wrong, a timeout has expired, a person
  * has to decide, or a retry would have the same result.
  */
-const FINAL: ReadonlySet<ErrorCode> = new Set([
+export const FINAL: ReadonlySet<ErrorCode> = new Set([
   'lock.lost',
   'host.key-changed',
   'host.key-unknown',

@@ -17,4 +17,5 @@ export const setViews: Views<EtcdClusterView> = {
   isBootstrapping: (first) => !first.desired.founded,
   isRebooted: () => false,
   seesCluster: ({ facts }) => facts.kube.is === 'known',
+  isOptional: () => false,
 };

@@ -2,11 +2,13 @@ import type { ClusterFacts, FactRef, HostFacts, View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { factProblem } from '../plan/facts.ts';
+import type { PlannedStep } from '../plan/types.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { liveCluster } from '../state/cluster-view.ts';
 import { isControlPlane } from '../state/control-plane/control-plane.ts';
 import { factIfKnown } from '../state/fact.ts';
 import { downMinority } from '../state/minority.ts';
+import { isOptional } from '../steps/registry.ts';
 import { maybeUnreachable } from './connection.ts';
 
 /** The engine's operations on a view (desired state and facts). There is one implementation for clusters on machines, and one for an etcd on Kubernetes. */
@@ -28,6 +30,8 @@ export interface Views<V> {
   readonly isRebooted: (first: V, now: V) => boolean;
   /** Whether an API server has reported the state of the cluster. */
   readonly seesCluster: (view: V) => boolean;
+  /** Whether the run succeeds without this step. */
+  readonly isOptional: (step: PlannedStep, view: V) => boolean;
 }
 
 export const machineViews: Views<View> = {
@@ -52,6 +56,7 @@ export const machineViews: Views<View> = {
       return machine.is === 'known' && fact !== undefined && fact.bootId !== machine.value.bootId;
     }),
   seesCluster: (view) => liveCluster(view) !== null,
+  isOptional,
 };
 
 /**

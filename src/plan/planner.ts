@@ -8,7 +8,7 @@ import { hasRepairableCertificates } from '../state/keys/certificates.ts';
 import { isUnreachable } from '../state/nodes/leaving-machine.ts';
 import { etcdCertificates } from '../steps/etcd/etcd-certificates.ts';
 import type { BoundStep, Step, StepVerdict } from '../steps/lib/types.ts';
-import { traitsOf } from '../steps/registry.ts';
+import { isOptional, traitsOf } from '../steps/registry.ts';
 import { budgetOf } from './budget.ts';
 import type { Candidate, StepKey, StepKeys } from './candidate.ts';
 import { endpointPause } from './endpoint-pause.ts';
@@ -100,8 +100,10 @@ function planFor(
     ...rootEditors(steps, view),
     ...(workflow.warnings?.(view, intent) ?? []),
   ];
-  // A further plan would build on the steps that wait.
-  const later = steps.length < ordered.length ? undefined : followUpOf(steps, view, intent, workflow.followUps?.(view));
+  // A further plan would build on the steps that wait. An optional step may fail in every plan, so it is no reason for another one.
+  const required = steps.filter((step) => !isOptional(step, view));
+  const later =
+    steps.length < ordered.length ? undefined : followUpOf(required, view, intent, workflow.followUps?.(view));
   const besides = { leaving: leavingIn(steps, view), later };
   return { ok: true, plan: sealPlan(intent, { config, at: now }, steps, besides), warnings };
 }

@@ -336,6 +336,11 @@ export function traitsOf({ kind }: { kind: string }): StepTraits {
   return known.get(kind)?.traits ?? {};
 }
 
+/** Whether the step has the trait `optional` in this situation. */
+export function isOptional(step: { kind: string; params: unknown; on: HostId }, view: View): boolean {
+  return traitsOf(step).optional?.(view, step.on, step.params) === true;
+}
+
 /** Returns the services that a planned step stops on its machine. */
 export function stoppedBy(step: { kind: string; params: unknown; on: HostId }, view: View): readonly Service[] {
   return known.get(step.kind)?.bind(step.params, step.on).stops(view) ?? [];

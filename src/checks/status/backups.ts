@@ -4,7 +4,8 @@ import type { View } from '../../facts/types.ts';
 import { isMap, parseJson } from '../../model/fields.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { whyUnscheduled } from '../../state/software/backup-obstacle.ts';
+import { appliedLast } from '../../state/last-applied.ts';
+import { awaitsDefaultPackages, unscheduledBackups } from '../../state/software/backup-obstacle.ts';
 import {
   actionFor,
   fromFuture,
@@ -87,12 +88,10 @@ export function backups({ view, now }: Pick<StatusInput, 'view' | 'now'>): reado
   ];
 }
 
-/** Finds the machines on which `apply` cannot schedule backups. */
+/** Finds the machines on which `apply` cannot schedule backups. A machine that has yet to be set up lacks all packages, so it is not named for these. */
 function unscheduled(view: View): readonly Finding[] {
-  return view.desired.members.flatMap(({ host }): Finding[] => {
-    const obstacle = whyUnscheduled(view, host);
-    return obstacle === null ? [] : [{ ...obstacle, severity: 'warning' }];
-  });
+  const isNew = (on: HostId): boolean => appliedLast(view)?.includes(on) !== true && awaitsDefaultPackages(view, on);
+  return unscheduledBackups(view).filter(({ host }) => host === undefined || !isNew(host));
 }
 
 /** Returns when the first machine got its backup timer, in milliseconds; null when this is unknown. */

@@ -3,6 +3,8 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Intent } from '../../plan/types.ts';
 import { versionToRehearse } from '../../plan/workflows/prepare.ts';
+import { unscheduledBackups } from '../../state/software/backup-obstacle.ts';
+import { backupSchedule } from '../../steps/backup/backup-schedule.ts';
 import type { OperationDeps } from '../deps.ts';
 import { failureIn } from '../drill/report.ts';
 import { isAfterTheft } from '../findings/before-run.ts';
@@ -48,6 +50,9 @@ export function testsAfterRun(
       });
     },
     awaitHealthy: async (report, note, signal) => {
+      const scheduled = changesIn(report).flatMap(({ kind, on }) => (kind === backupSchedule.kind ? [on] : []));
+      for (const { host, message, action } of isApply ? unscheduledBackups(view) : [])
+        if (!scheduled.some((on) => on === host)) note(`Backups are not scheduled: ${message}. ${action}`);
       const isIdle = report.outcome === 'nothing-to-do' && (report.earlier ?? []).length === 0;
       return isNeeded(report) && isWhole() ? deps.awaitHealthy(context, note, signal, isIdle ? view : undefined) : [];
     },

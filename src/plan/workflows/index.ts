@@ -42,7 +42,7 @@ import { adoptCandidates } from './adopt.ts';
 import { applyCandidates } from './apply/index.ts';
 import { modeOf } from './apply/modes.ts';
 import { applyRefusals } from './apply/refusals.ts';
-import { withoutRestoreImage } from './apply/tasks/backups.ts';
+import { withoutDownloads } from './apply/tasks/backups.ts';
 import { atNextPass } from './apply/tasks/encryption.ts';
 import { revocationCandidates } from './apply/tasks/revocation.ts';
 import { backUpCandidates, checkBackUpUsage } from './back-up.ts';
@@ -161,7 +161,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       ),
     ],
     stages: (view, intent) =>
-      afterTheft(view, intent, (known) => rotationOf(intent).stages(known, intent)).map(withoutRestoreImage),
+      withoutDownloads(afterTheft(view, intent, (known) => rotationOf(intent).stages(known, intent))),
     warnings: etcdOutageWarning,
   },
   'discard-old': {
@@ -179,7 +179,8 @@ function applyStages(view: View, intent: IntentOf<'apply'>): readonly Stage[] {
   const candidates = applyCandidates(view, [], excludedNodes(view, intent)).map((one) =>
     remove !== undefined && traitsOf(one).appliesManifests === true ? { ...one, params: { remove } } : one,
   );
-  return [view.desired.renewal === undefined ? { view, candidates } : withoutRestoreImage({ view, candidates })];
+  const stages = [{ view, candidates }];
+  return view.desired.renewal === undefined ? stages : withoutDownloads(stages);
 }
 
 function rotationOf({ keys, encryption }: IntentOf<'rotate'>) {

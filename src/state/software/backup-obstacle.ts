@@ -1,3 +1,4 @@
+import { asWritten } from '../../config/defaults.ts';
 import { backupTargets } from '../../desired/backup.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
@@ -25,6 +26,32 @@ export function whyUnscheduled(view: View, on: HostId): Finding | null {
   const [machine, files] = [factIfKnown(view.facts, on, 'machine'), factIfKnown(view.facts, on, 'files')];
   if (machine === undefined || files === undefined || fileExists(files, paths.backupTimer)) return null;
   return backupObstacle(view, on, false);
+}
+
+/** Whether a machine's first backups wait for packages that keelson installs, and only the defaults ask for backups. The machine may be unable to get them. */
+export function awaitsDefaultPackages(view: View, on: HostId): boolean {
+  const [machine, files] = [factIfKnown(view.facts, on, 'machine'), factIfKnown(view.facts, on, 'files')];
+  if (machine === undefined || files === undefined || fileExists(files, paths.backupTimer)) return false;
+  const isDefault = asWritten(view.desired.config).spec.backup === undefined;
+  return isDefault && installsBackupPrograms(view, on) && lackingPrograms(view, on, 'backups').length > 0;
+}
+
+/** Returns a warning for each machine that has no backup timer because it lacks a program. */
+export function unscheduledBackups(view: View): readonly Finding[] {
+  if (view.desired.config.spec.backup === undefined) return [];
+  return view.desired.members.flatMap(({ host }): Finding[] => {
+    const found = whyUnscheduled(view, host) ?? whyNotInstalled(view, host);
+    return found === null ? [] : [{ ...found, severity: 'warning' }];
+  });
+}
+
+function whyNotInstalled(view: View, on: HostId): Finding | null {
+  if (!awaitsDefaultPackages(view, on)) return null;
+  const found = toInstallByHand('backup.program', view, on, lackingPrograms(view, on, 'backups'));
+  return {
+    ...found,
+    action: `Each keelson apply tries the installation. You can also do it yourself. ${found.action}`,
+  };
 }
 
 /** Returns what the user must do before a machine can make backups; null if nothing. A schedule that runs is kept up to date as long as it can encrypt. */

@@ -19,7 +19,7 @@ import { backupSettings } from '../../render/backup-files.ts';
 import { BACKUP_JOB } from '../../render/backup-job.ts';
 import { jobService, jobTimer } from '../../render/timer.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
-import { backupObstacle } from '../../state/software/backup-obstacle.ts';
+import { awaitsDefaultPackages, backupObstacle } from '../../state/software/backup-obstacle.ts';
 import { fileChanges, verdictFor } from '../lib/compare.ts';
 import { endTimers } from '../lib/end-timers.ts';
 import { placeFiles } from '../lib/place-files.ts';
@@ -42,7 +42,7 @@ const STATE_FILES = [
 /** Enables or disables scheduled backups on a machine with an etcd member. */
 export const backupSchedule = defineStep({
   kind: 'backup-schedule',
-  traits: { besideEtcd: true, mayWait: true },
+  traits: { besideEtcd: true, mayWait: true, optional: awaitsDefaultPackages },
   risk: 'safe',
   attempts: 2,
   settleMs: 5_000,

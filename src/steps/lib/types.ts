@@ -75,6 +75,8 @@ export interface StepTraits {
   seenByApi?: true;
   /** The step is an improvement that no other step needs. If a saved plan lacks it, that plan still runs, and the step is left for the next plan. */
   mayWait?: true;
+  /** Whether the step only brings a default that nobody has asked for. Its failure then fails no run, and holds up only other such steps. */
+  optional?: (view: View, on: HostId, params: unknown) => boolean;
   /** The step only waits, and changes nothing. */
   onlyWaits?: true;
 }

@@ -11,6 +11,7 @@ import { systemctl } from '../../ports/commands/services.ts';
 import type { PackageTrial } from '../../ports/commands/software/package-trial.ts';
 import { proxyVariables } from '../../render/proxy.ts';
 import { factOf } from '../../state/fact.ts';
+import { awaitsDefaultPackages } from '../../state/software/backup-obstacle.ts';
 import { isSomebodysConfig } from '../../state/software/containerd-owner.ts';
 import { lackingPrograms, packageManagerOf } from '../../state/software/lacking-programs.ts';
 import { ownDnfSource, sourceFiles } from '../../state/software/package-source.ts';
@@ -36,7 +37,10 @@ interface Params {
  */
 export const packages = defineStep<Params, { for?: keyof typeof PARTS }>({
   kind: 'packages',
-  traits: { sparesEtcd: true },
+  traits: {
+    sparesEtcd: true,
+    optional: (view, on, params) => Object(params).for === 'backups' && awaitsDefaultPackages(view, on),
+  },
   risk: 'safe',
   attempts: 2,
   settleMs: 5_000,

@@ -77,11 +77,26 @@ it('a machine that leaves after a restore keeps the old data only encrypted', as
   ]);
 });
 
-it('only backups wait for a program that keelson cannot install, and status names it', async () => {
+it('only the default backups wait for a program that keelson cannot install, and apply and status name it', async () => {
   const { keelson, machine, edit, files } = await made(adding('disable: [backups]'));
+  const backedUp = () => MEMBERS.map((name) => files(name).has(paths.backupDone));
+  const namesBoth = expect.stringMatching(
+    /On cp-1, run: dnf install -y epel-release && dnf install -y age.*On cp-2, run: apt-get install -y age/s,
+  );
   Object.assign(machine('cp-1'), { packageManager: 'dnf' });
+  Object.assign(machine('cp-2'), { unoffered: ['age'] });
   edit(README);
-  expect(await keelson('apply --yes')).toMatchObject({ code: 0 });
-  expect(MEMBERS.map((name) => files(name).has(paths.backupDone))).toEqual([true, false, true]);
-  expect((await keelson('status')).said).toContain('dnf install -y epel-release && dnf install -y age');
+  expect(await keelson('apply --yes')).toMatchObject({ code: 0, said: namesBoth });
+  expect(backedUp()).toEqual([true, false, false]);
+  expect(await keelson('status')).toMatchObject({ code: 0, said: namesBoth });
+  expect(await keelson('apply --yes')).toMatchObject({ code: 0, said: namesBoth });
+  expect(await keelson('rotate etcd-ca --yes')).toMatchObject({ code: 0 });
+
+  edit(adding('backup: { schedule: 6h }'));
+  expect(await keelson('apply --yes')).toMatchObject({ said: expect.stringContaining('error[software.no-package]') });
+
+  Object.assign(machine('cp-2'), { unoffered: [] });
+  edit(README);
+  expect(await keelson('apply --yes')).toMatchObject({ code: 0, said: expect.not.stringContaining('cp-2 has no') });
+  expect(backedUp()).toEqual([true, false, true]);
 });

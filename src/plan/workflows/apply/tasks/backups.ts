@@ -9,6 +9,7 @@ import { backupKey } from '../../../../steps/backup/backup-key.ts';
 import { backupSchedule } from '../../../../steps/backup/backup-schedule.ts';
 import { restoreImage } from '../../../../steps/etcd/restore-image.ts';
 import { packages } from '../../../../steps/machine/packages.ts';
+import { isOptional } from '../../../../steps/registry.ts';
 import type { AddStep, StepKeys } from '../../../candidate.ts';
 import type { Stage } from '../../../stage.ts';
 
@@ -40,11 +41,20 @@ function needsPull(view: View, on: HostId): boolean {
   );
 }
 
-/** Leaves the image for restores to `apply`. A registry that lacks it must not stop a renewal or a rotation. */
-export function withoutRestoreImage({ view, candidates }: Stage): Stage {
-  const pulls = new Set(candidates.filter(({ kind }) => kind === restoreImage.kind).map(({ key }) => key));
-  const others = candidates.filter(({ key }) => !pulls.has(key));
-  return { view, candidates: others.map((one) => ({ ...one, needs: one.needs.filter((key) => !pulls.has(key)) })) };
+/** Leaves the image for restores and the optional steps to `apply`. A registry or a mirror that lacks something must not stop a renewal or a rotation. */
+export function withoutDownloads(stages: readonly Stage[]): readonly Stage[] {
+  // A step may need one of an earlier stage.
+  const left = new Set(
+    stages.flatMap(({ view, candidates }) =>
+      candidates.filter((one) => one.kind === restoreImage.kind || isOptional(one, view)).map(({ key }) => key),
+    ),
+  );
+  return stages.map(({ view, candidates }) => ({
+    view,
+    candidates: candidates
+      .filter(({ key }) => !left.has(key))
+      .map((one) => ({ ...one, needs: one.needs.filter((key) => !left.has(key)) })),
+  }));
 }
 
 export function makeBackupKey({ desired }: View, after: StepKeys, add: AddStep): StepKeys {
