@@ -43,12 +43,14 @@ export const filesProbe = defineProbe<FilesFact>({
     const text = isAdopted ? [...managed, ...ofOwners] : managed;
     // With Kubespray, /etc/kubernetes/pki is a symbolic link. `find` follows the link only if the path ends with a slash.
     const own = ownFolders.map((path) => (isAdopted && path === paths.pkiDirectory ? `${path}/` : path));
+    // A patch that cluster.yaml no longer has is read too, because it tells which settings to take back.
+    const patches = folders.includes(paths.patchDirectory) ? [`${paths.patchDirectory}/`] : [];
     return [
       inspectFiles([...text, ...plain, ...keys, ...folders, ...ofInstallers]),
       readFiles(text),
       listDirectories(desired.files.released === true ? [...own, plainPaths.patchDirectory] : own),
       publicKeys(keys),
-      ...(plain.length === 0 ? [] : [readTexts(plain)]),
+      ...(plain.length === 0 ? [] : [readTexts([...plain, ...patches])]),
     ];
   },
   parse: ([stat, text, list, keys, plain]) => {
@@ -56,7 +58,7 @@ export const filesProbe = defineProbe<FilesFact>({
       throw new UnreadableFact('a command that reads files on the machine returned no result');
     return {
       at: parseInspected(stat.stdout),
-      text: new Map([...parseTexts(text.stdout), ...parsePlain(plain?.stdout ?? '')]),
+      text: new Map([...parsePlain(plain?.stdout ?? ''), ...parseTexts(text.stdout)]),
       ...listed(parseEntries(list.stdout)),
       publicKeys: new Map(lines(keys.stdout).map((line) => digested(pair(line)))),
     };

@@ -53,6 +53,8 @@ export const PROXY_DAEMON_SET: KubeRef = {
  * written.
  */
 export const PROXY_CONFIG = 'keelson.dev/kube-proxy-config';
+/** Annotation of CoreDNS and of kube-proxy. A user sets it to the digest of their kubeadm patches, to confirm that the object has them. */
+export const PATCHED = 'keelson.dev/patched';
 
 /** The objects that every `kubeadm init` creates in the cluster, in the order of its phases. While one of them is missing, init is not complete. */
 const MADE_BY_INIT: readonly KubeRef[] = [
@@ -188,8 +190,12 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
     if (trust === null) return null;
     const localhostUsers = desired.cluster.adoptedAt === undefined ? [] : await readLocalhostUsers(kube, call);
     const lastingTokens = lastingIds(tokens.objects);
+    const patched = there.flatMap(({ metadata: { name, annotations } }) =>
+      annotations?.[PATCHED] === undefined ? [] : [[name, annotations[PATCHED]] as const],
+    );
     return {
       through: call.on,
+      ...(patched.length === 0 ? {} : { patched: new Map(patched) }),
       ...(joining === null ? {} : { joinAuthorities: joining }),
       ...(joinServer === undefined ? {} : { joinServer }),
       ...(formerServer === undefined ? {} : { formerServer }),

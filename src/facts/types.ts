@@ -538,6 +538,8 @@ export interface KubeClusterFact {
   kubeadmConfig: string | null;
   /** The cluster's KubeletConfiguration, from which kubeadm makes the configuration of each node. */
   kubeletConfig: string | null;
+  /** The annotation `PATCHED` of CoreDNS and of kube-proxy, by the object's name. */
+  patched?: ReadonlyMap<string, string>;
   /** The state of kube-proxy; null when the cluster does not use kubeadm's kube-proxy. */
   kubeProxy: KubeProxyFact | null;
   /**

@@ -307,7 +307,8 @@ export const contractCases = {
   'read-texts': {
     play: async (s) => {
       await tree(s);
-      return (await s.run(readTexts([`${D}/text`, `${D}/inner/empty`, `${D}/inner`, `${D}/absent`]))).stdout;
+      return (await s.run(readTexts([`${D}/text`, `${D}/inner/empty`, `${D}/inner`, `${D}/absent`, `${D}/inner/`])))
+        .stdout;
     },
   },
   'inspect-artefacts': {

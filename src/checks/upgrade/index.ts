@@ -9,7 +9,6 @@ import { drains } from './drains.ts';
 import { etcdLogs, etcdVersion } from './etcd-version.ts';
 import { health } from './health.ts';
 import { images, restoreImages } from './images.ts';
-import { kubeletPatches } from './kubelet-patches.ts';
 import { rehearsal } from './rehearsal.ts';
 import { runtime } from './runtime.ts';
 import { settings } from './settings.ts';
@@ -22,7 +21,6 @@ const machines: UpgradeCheck = ({ view, facts }) =>
 const allChecks: readonly UpgradeCheck[] = [
   health,
   settings,
-  kubeletPatches,
   etcdVersion,
   etcdLogs,
   machines,

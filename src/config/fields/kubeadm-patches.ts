@@ -198,7 +198,7 @@ function ofEtcdFree([first, second, third, fourth, ...rest]: readonly string[]):
 }
 
 /** Whether a patch is for an object of the cluster, and not for a file of a machine. */
-export function isOfCluster(file: PatchFile): boolean {
+export function isOfCluster(file: Pick<PatchFile, 'name'>): boolean {
   const target = parsePatchName(file.name)?.target;
   return target === 'corednsdeployment' || target === 'kubeproxydaemonset';
 }

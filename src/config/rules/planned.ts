@@ -37,7 +37,7 @@ const kubeletValues: PlannedRule = (config, patches) =>
   }));
 
 /**
- * Refuses a kubelet field that is set both by a kubeadm patch and by the node's group or host entry. The patch applies only at the join, so it would be
+ * Refuses a kubelet field that is set both by a kubeadm patch and by the node's group or host entry, because it would be
  * unclear which value takes effect.
  */
 const patchedTwice: PlannedRule = (config, patches) =>

@@ -131,7 +131,7 @@ export const changeCodes = {
   },
   'change.setting': {
     exit: 5,
-    when: 'cluster.yaml has a new value for a setting that keelson cannot change in an existing cluster.',
+    when: 'cluster.yaml or a kubeadm patch has a new value for a setting that keelson cannot change in an existing cluster.',
     action: 'Restore the old value. The guide settings.md lists what can be changed.',
   },
   'change.address': {
@@ -199,7 +199,7 @@ export const changeCodes = {
   },
   'upgrade.setting': {
     exit: 5,
-    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version, or a feature gate that is locked to another value in that version. Or the cluster sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting. Or a trial meets a setting that emulation does not support, such as an alpha feature gate. keelson also uses this code for warnings: about kubelets whose configuration is missing values from their patches, for Kubernetes’ urgent upgrade notes, and for a rollback of a trial that restarts pods.',
+    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version, or a feature gate that is locked to another value in that version. Or the cluster sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting. Or a trial meets a setting that emulation does not support, such as an alpha feature gate. keelson also uses this code for warnings: for Kubernetes’ urgent upgrade notes, and for a rollback of a trial that restarts pods.',
     action: 'Remove the setting that the message names. Then run the same command again.',
   },
   'upgrade.api': {

@@ -74,7 +74,7 @@ export const checkCodes = {
   },
   'check.setting': {
     exit: 3,
-    when: 'cluster.yaml has a flag, a feature gate or an API version that was removed in its Kubernetes version, or a feature gate that is locked to another value in that version. keelson only warns if a later version removes the setting, or if a kubelet setting is probably a mistake.',
+    when: 'cluster.yaml has a flag, a feature gate or an API version that was removed in its Kubernetes version, or a feature gate that is locked to another value in that version. keelson only warns if a later version removes the setting, if a kubelet setting is probably a mistake, or if a kubelet lacks values of its patches.',
     action: 'Remove or replace the setting that the message names.',
   },
   'check.images': {

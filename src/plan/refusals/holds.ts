@@ -1,3 +1,4 @@
+import { kubeletSettings } from '../../config/kubelet/settings.ts';
 import { ownKubeletFields } from '../../config/node-layers.ts';
 import { backupTargets } from '../../desired/backup.ts';
 import { nodeKubeletSettings } from '../../desired/hardening.ts';
@@ -15,6 +16,7 @@ import { fieldDifferences, sameValue } from '../../render/fields.ts';
 import { flagsOf, flagValue } from '../../render/flags.ts';
 import { hasForeignKubelet, isAdopted, traitsOn, unitOn } from '../../state/adoption/adopted.ts';
 import { guardsOf, type Operation } from '../../state/adoption/holds.ts';
+import { editedKubeletFields } from '../../state/edited-patches.ts';
 import { lossOf } from '../../state/etcd/lost-member.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { factIfKnown, textOn } from '../../state/fact.ts';
@@ -153,7 +155,7 @@ function isUpgraded(view: View, on: HostId): boolean {
 /**
  * Whether cluster.yaml has settings that an adopted node's running kubelet lacks. The settings of the node's group and host entry are always compared. The
  * cluster-wide settings are compared only if they have changed since the last apply. Otherwise a difference may just be the user's own edit of this kubelet's
- * configuration file. Fields with secrets are always compared, because the vault records them masked.
+ * configuration file. Fields with secrets are always compared, because the vault records them masked. Patches are compared after an edit.
  */
 function getsSettings(view: View, on: HostId): boolean {
   const { config } = view.desired;
@@ -163,7 +165,9 @@ function getsSettings(view: View, on: HostId): boolean {
   const isChanged = !sameValue(common, lastApplied(view)?.kubelet ?? common);
   const all = kubeletOf(view.desired, on);
   const masked = Object.entries(all).filter(([key, value]) => !sameValue(value, withoutSecretFields(value, [key])));
-  const wanted = isChanged ? all : { ...ownKubeletFields(config, on), ...Object.fromEntries(masked) };
+  const set = isChanged ? all : { ...ownKubeletFields(config, on), ...Object.fromEntries(masked) };
+  const edited = editedKubeletFields(view, on).length === 0 ? [] : (view.desired.files.patches[on] ?? []);
+  const wanted = kubeletSettings(set, edited).fields;
   return (
     fieldDifferences(traitsOn(view, on)?.kubeletConfig || '{}', wanted, {}, () => false).length > 0 ||
     [...kubeletFlagsOf(view.desired, on)].some(([name, value]) => flagValue(flagsOf(argv), name) !== value)

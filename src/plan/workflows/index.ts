@@ -13,6 +13,7 @@ import { traitsOf } from '../../steps/registry.ts';
 import { excludedNodes, exclusionWarnings } from '../excluded-nodes.ts';
 import type { FollowUpReason } from '../follow-up.ts';
 import { justIssued } from '../just-issued.ts';
+import { lackingPatches } from '../lacking-patches.ts';
 import type { Policy } from '../policy.ts';
 import { rotateEncryption } from '../refusals/changes/encryption.ts';
 import { rotationInEndpointChange } from '../refusals/changes/endpoint-change.ts';
@@ -86,6 +87,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       ...beingAdopted(view).map((found) => ({ ...found, severity: 'warning' as const })),
       ...exclusionWarnings(view, intent),
       ...settingWarnings(view.desired.config, view.desired.files.patches),
+      ...lackingPatches(view),
       ...mistakeWarnings(view),
       ...trialRollbackWarnings(view),
       ...unusedCas(view.desired, historyOf(view), 'warning'),

@@ -3,6 +3,7 @@ import { returnsToOwnKeys } from '../../state/keys/backup-keys.ts';
 import { switchedOff } from '../../state/keys/encryption.ts';
 import { backupRefusals, retiredKeys } from '../refusals/backup.ts';
 import { networkChanges, networkEdited } from '../refusals/changes/network-change.ts';
+import { objectPatchChanges } from '../refusals/changes/patch-changes.ts';
 import { moveBeforeRestore } from '../refusals/changes/relocation.ts';
 import { allMoved } from '../refusals/etcd/all-moved.ts';
 import { unsafeBootstrap } from '../refusals/etcd/bootstrap.ts';
@@ -47,6 +48,7 @@ const CURED: readonly unknown[] = [
   machineRemoval,
   upgradeMembers,
   networkChanges,
+  objectPatchChanges,
 ];
 
 /**

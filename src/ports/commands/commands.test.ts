@@ -111,7 +111,10 @@ describe.runIf(canRun).each(['dash', 'bash'])('under %s', (shell) => {
     const { stdout } = run(readTexts(['a', 'empty', 'link', 'missing', 'unended'].map(at)));
     const expected = [`file|${at('a')}`, 'text|one', 'text|', 'text|file|two', `file|${at('unended')}`, 'text|last'];
     expect(stdout).toBe(`${expected.join('\n')}\n`);
-    expect(run(readTexts([at('missing')])).stdout).toBe('');
+    expect(run(readTexts([at('missing'), `${at('missing')}/`])).stdout).toBe('');
+    mkdirSync(at('texts'));
+    writeFileSync(at('texts/b'), 'inside\n');
+    expect(run(readTexts([`${at('texts')}/`])).stdout).toBe(`file|${at('texts/b')}\ntext|inside\n`);
   });
 
   test('read-files gives each byte of a file, cut at its limit, and nothing for a link', () => {

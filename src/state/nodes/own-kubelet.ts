@@ -19,9 +19,12 @@ export interface OwnKubelet {
   fields: Fields;
   /** The names of the kubelet flags that keelson has recorded for this node. */
   flags: readonly string[];
+  /** The top-level fields that an edit of the node's patches concerns, until the kubelet has them. */
+  edited: readonly string[];
 }
 
 const FLAGS = '# Flags of the kubelet:';
+const EDITED = '# Fields of edited patches:';
 
 /**
  * Returns the kubelet settings and flags that keelson has recorded for this node alone. The record may also list settings that the kubelet does not use at
@@ -29,8 +32,9 @@ const FLAGS = '# Flags of the kubelet:';
  */
 export function recordedKubelet(view: View, on: HostId): OwnKubelet {
   const text = textOn(view, on, paths.ownKubelet) ?? '';
-  const flags = text.split('\n').find((line) => line.startsWith(FLAGS)) ?? '';
-  return { fields: parsedFields(text) ?? {}, flags: flags.slice(FLAGS.length).match(/\S+/g) ?? [] };
+  const listed = (label: string): readonly string[] =>
+    (text.split('\n').find((line) => line.startsWith(label)) ?? '').slice(label.length).match(/\S+/g) ?? [];
+  return { fields: parsedFields(text) ?? {}, flags: listed(FLAGS), edited: listed(EDITED) };
 }
 
 /**
@@ -44,7 +48,11 @@ export function ownKubeletFiles(
 ): (FileSpec & { content: string })[] {
   const fields = merge(former?.fields ?? {}, ownKubeletFields(desired.config, on));
   const flags = [...new Set([...(former?.flags ?? []), ...kubeletFlagsOf(desired, on).keys()])].toSorted();
-  if (Object.keys(fields).length + flags.length === 0) return [];
-  const header = [MARK, ...(flags.length === 0 ? [] : [[FLAGS, ...flags].join(' ')])];
+  const lists = [
+    [FLAGS, ...flags],
+    [EDITED, ...(former?.edited ?? [])],
+  ].filter((list) => list.length > 1);
+  if (Object.keys(fields).length + lists.length === 0) return [];
+  const header = [MARK, ...lists.map((list) => list.join(' '))];
   return [{ path: paths.ownKubelet, mode: '600', content: `${header.join('\n')}\n${yamlText(fields)}` }];
 }

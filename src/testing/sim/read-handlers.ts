@@ -278,7 +278,11 @@ export const readHandlers = {
 /** Returns the lines that `linesOf` makes of each regular file among the command's arguments. */
 export function ofFiles(linesOf: (path: string, content: string) => readonly string[]): Handler {
   return (m, c) => {
-    const files = args(c).filter((path) => m.files.get(path)?.type === 'file');
+    const files = args(c)
+      .flatMap((path) =>
+        c.builder === 'read-texts' && path.endsWith('/') ? m.children(path.slice(0, -1)).toSorted() : path,
+      )
+      .filter((path) => m.files.get(path)?.type === 'file');
     return ok(text(files.flatMap((path) => linesOf(path, m.files.get(path)?.content ?? ''))));
   };
 }

@@ -57,15 +57,6 @@ it('an upgrade leaves a config.yaml that the new kubelet accepts untouched, with
   expect(fileOn(sim, 'worker-0', KUBELET_CONFIG)).toBe(before);
 });
 
-it('the plan warns about nodes that lack the values of their patches', async () => {
-  const sim = await running(OLD);
-  editKubelet(sim, 'cp-0', TUNED);
-  const { findings } = await planFile(sim, clusterFile(NEW, { files }));
-  expect(findings.map(({ severity, message }) => `${severity}: ${message}`)).toEqual([
-    'warning: the kubelet on worker-0 does not have the values that your kubeadm patches set for maxPods, cpuManagerPolicy, and the upgrade will not apply them',
-  ]);
-});
-
 describe.each([
   ['removed', 'MemoryManager', true, /MemoryManager, which v1\.36 no longer knows/],
   ['locked', 'UserNamespacesSupport', false, /UserNamespacesSupport to false, but v1\.36 has locked it to true/],

@@ -7,6 +7,7 @@ import { endpointOfOne } from '../../refusals/changes/endpoint-of-one.ts';
 import { kubeletCheckpoints } from '../../refusals/changes/kubelet-checkpoints.ts';
 import { networkChanges } from '../../refusals/changes/network-change.ts';
 import { newMistakes } from '../../refusals/changes/new-mistakes.ts';
+import { kubeletPatchChanges, objectPatchChanges } from '../../refusals/changes/patch-changes.ts';
 import { foreignSecurityFlags } from '../../refusals/changes/security-flags.ts';
 import { settingChanges } from '../../refusals/changes/setting-changes.ts';
 import { unverifiedKubelets } from '../../refusals/changes/unverified-kubelets.ts';
@@ -76,6 +77,8 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   upgradeMembers,
   upgradeInRotation,
   settingChanges,
+  kubeletPatchChanges,
+  objectPatchChanges,
   networkChanges,
   unverifiedKubelets,
   kubeletCheckpoints,

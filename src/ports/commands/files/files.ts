@@ -52,7 +52,7 @@ export function wholeFiles(paths: readonly string[]): ReadCommand {
 
 /**
  * Prints `file|PATH`, then `text|LINE` for each line, for each regular file that is not empty. A single process reads all files. Only for text, because the
- * output does not show whether the last line ends with a newline.
+ * output does not show whether the last line ends with a newline. A path that ends with a slash stands for the files in that directory.
  */
 export function readTexts(paths: readonly string[]): ReadCommand {
   const text = shellFile(import.meta.url, './read-texts.sh');

@@ -50,7 +50,7 @@ export const kubeletConfig = defineStep({
  * Returns the KubeletConfiguration for joining nodes, with the settings of cluster.yaml. In an adopted cluster, `clientCAFile` may name Kubespray's directory.
  * That path is replaced, because a new node has its CA in kubeadm's directory.
  */
-function forNewNodes(view: View, text: string): string {
+export function forNewNodes(view: View, text: string): string {
   return withKubeletSettings(view, isAdopted(view) ? text.replace(/clientCAFile: .*/, inPki) : text);
 }
 

@@ -12,7 +12,7 @@ import { removePaths } from '../../../ports/commands/files/files.ts';
 import { systemctl } from '../../../ports/commands/services.ts';
 import type { StepContext } from '../../../ports/step-context.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
-import { parsedFields, sameValue } from '../../../render/fields.ts';
+import { parsedFields, sameValue, withFields } from '../../../render/fields.ts';
 import { hasForeignKubelet } from '../../../state/adoption/adopted.ts';
 import { desiredNode, liveCluster, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane/control-plane.ts';
@@ -49,10 +49,11 @@ import { kubeletReports } from './kubelet-reports.ts';
 import { rollBackAtPressure } from './new-pressure.ts';
 import { kubeconfigLost } from './node-kubeconfig.ts';
 import { ownSettingsChanges, placeOwnSettings } from './own-settings.ts';
+import { patchDifferences } from './patch-edits.ts';
 import { restartKubelet } from './restart-kubelet.ts';
 
 /**
- * Runs a node's kubelet with the settings and flags of cluster.yaml, one node at a time. kubeadm has created the kubelet's configuration from the cluster's
+ * Runs a node's kubelet with the settings and flags of cluster.yaml, and with its edited patches, one node at a time. kubeadm has created the kubelet's configuration from the cluster's
  * KubeletConfiguration. The step changes only the fields that cluster.yaml sets, because some other fields are specific to the machine.
  *
  * Containers keep running during the kubelet's restart, unless the new configuration changes the cgroups of the pods. The node is drained if the new kubelet
@@ -231,7 +232,8 @@ export function kubeletFile(view: View, on: HostId): TextFile | null {
   const fact = files.at.get(paths.nodeKubeletConfig);
   if (text === undefined || fact?.is !== 'file') return null;
   const patched = patchedKubeletFields(view.desired.files.patches[on] ?? []);
-  return { path: paths.nodeKubeletConfig, content: withKubeletSettings(view, text, on, patched), mode: fact.mode };
+  const content = withKubeletSettings(view, withFields(text, patchDifferences(view, on)), on, patched);
+  return { path: paths.nodeKubeletConfig, content, mode: fact.mode };
 }
 
 /**

@@ -20,6 +20,7 @@ import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { kubeconfigLost } from './node-kubeconfig.ts';
 import { kubeletFile, staleCheckpoints } from './node-kubelet-config.ts';
 import { placeOwnSettings } from './own-settings.ts';
+import { recordOfPatchEdit } from './patch-edits.ts';
 import { restartKubelet } from './restart-kubelet.ts';
 
 /**
@@ -46,7 +47,8 @@ export const nodeKubelet = defineStep({
   },
   apply: async (_params, ctx, view, on) => {
     await recordLastApplied(ctx, view);
-    if (isStopped(view, on)) await placeOwnSettings(ctx, view, on, recordedKubelet(view, on));
+    if (isStopped(view, on))
+      await placeOwnSettings(ctx, view, on, recordOfPatchEdit(view, on) ?? recordedKubelet(view, on));
     await placeFiles(ctx, view, on, filesOf(view, on));
     if (factOf(view, on, 'units').get(KUBELET)?.enabled !== true) await runOrThrow(ctx, systemctl('enable', [KUBELET]));
     await runOrThrow(ctx, systemctl('daemon-reload'));
