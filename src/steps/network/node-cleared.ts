@@ -2,7 +2,7 @@ import { socketPath } from '../../desired/paths.ts';
 import { nodeFact } from '../../facts/kube.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { leavePodNetwork } from '../../ports/commands/node/leave-pod-network.ts';
+import { LONGEST_GRACE_SECONDS, leavePodNetwork } from '../../ports/commands/node/leave-pod-network.ts';
 import { desiredNode, liveCluster } from '../../state/cluster-view.ts';
 import { CLEARED_FOR, hasOldNetwork, networkChange, wantsCilium } from '../../state/network/network-change.ts';
 import { NETWORK_SEEN } from '../../state/network/network-seen.ts';
@@ -39,7 +39,7 @@ export const nodeCleared = defineStep({
     const traces = tracesOf(view);
     return verdictFor(
       [
-        'stop all pods on the pod network, with 30 s to shut down; they start again with new addresses, and keep their volumes and emptyDirs',
+        `stop all pods on the pod network, each with its grace period of up to ${LONGEST_GRACE_SECONDS} s; they start again with new addresses, and keep their volumes and emptyDirs`,
         'pods with restartPolicy Never fail, and a Job counts that against its backoffLimit',
         ...(traces === 'none' ? [] : [`remove any interfaces, firewall rules and files of ${traces}`]),
       ].map((summary) => ({ summary })),
