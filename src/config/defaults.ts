@@ -164,6 +164,14 @@ export function missingFields({ spec }: ClusterConfig, name: DefaultName): Field
   return row?.has(spec) === true ? null : row?.fields;
 }
 
+/** Whether only `spec.disable` keeps this default from the cluster. */
+export function isSwitchedOff({ spec, defaults }: ClusterConfig, name: DefaultName): boolean {
+  const edition = defaults?.edition ?? NEWEST_EDITION;
+  return (
+    spec.disable?.includes(name) === true && lacking(spec).some((row) => row.name === name && row.edition <= edition)
+  );
+}
+
 function lacking(spec: Spec): readonly Default[] {
   return table.filter(({ suits, has }) => suits(spec) && !has(spec));
 }

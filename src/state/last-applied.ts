@@ -1,3 +1,5 @@
+import { withDefaults } from '../config/defaults.ts';
+import type { ClusterConfig } from '../config/schema.ts';
 import { appliedInventory } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
@@ -21,6 +23,17 @@ export function lastApplied({ facts }: View): InventorySettings | null {
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : null;
   return vault?.inventory?.settings === undefined ? null : masked(vault.inventory.settings);
 }
+
+/**
+ * Returns the configuration of the last finished apply, with the cluster's defaults: the vault stores it without them. Returns undefined if cluster.yaml has
+ * not changed since, or if the vault lacks it.
+ */
+export const appliedConfig = rememberedByIdentity(({ desired, facts: { vault } }: View): ClusterConfig | undefined => {
+  const stored = vault.is === 'known' && vault.value.is === 'open' ? vault.value.applied : undefined;
+  const { defaults } = desired.config;
+  if (stored === undefined || defaults === undefined) return stored as ClusterConfig | undefined;
+  return withDefaults(stored as ClusterConfig, defaults.edition, { kept: defaults.kept });
+});
 
 /** Returns all settings that nodes may have from an earlier cluster.yaml, whether its apply finished or not. */
 export function possiblyApplied(view: View): AppliedSettings {

@@ -7,6 +7,7 @@ import { mistakeFinding, settingMistakes } from '../desired/setting-mistakes.ts'
 import { appliedInventory } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
+import { appliedConfig } from './last-applied.ts';
 
 /** Whether the last apply already had each of the mistakes that `plannedRules` find in cluster.yaml. */
 export function areMistakesApplied(view: View): boolean {
@@ -26,10 +27,6 @@ export function keepsKubeletSettings(view: View): boolean {
   return (view.desired.files.unusable ?? []).some(({ input, isMistake }) =>
     input === 'settings' ? !areMistakesApplied(view) : input === 'patches' && !isMistake,
   );
-}
-
-function appliedConfig({ facts: { vault } }: View): ClusterConfig | undefined {
-  return vault.is === 'known' && vault.value.is === 'open' ? (vault.value.applied as ClusterConfig) : undefined;
 }
 
 function certainMistakes({ desired }: View, config = desired.config): readonly SettingMistake[] {

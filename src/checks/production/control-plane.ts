@@ -163,7 +163,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
     fault: 'unencrypted Secrets in etcd',
     judge: ({ config }) =>
       config.spec.encryption?.resources.includes('secrets') === true
-        ? { is: 'met', found: 'by spec.encryption, with a key from the vault' }
+        ? { is: 'met', found: 'with a key from the vault' }
         : secretKeysFile(config) === null
           ? {
               is: 'missing',
@@ -197,7 +197,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
             found: 'kubeadm’s defaults fail some checks of the CIS Benchmark that can be fixed without harm',
             next: 'hardening: cis',
           }
-        : { is: 'met', found: 'by spec.hardening; the guide cis.md lists the checks that remain' },
+        : { is: 'met', found: 'as the CIS Benchmark asks; the guide cis.md lists the checks that remain' },
   },
   {
     id: 'control-plane.monitoring',

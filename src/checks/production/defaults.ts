@@ -1,8 +1,8 @@
-import { missingFields } from '../../config/defaults.ts';
+import { isSwitchedOff, missingFields } from '../../config/defaults.ts';
 import type { DefaultName } from '../../config/fields/disable.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { flow } from '../../config/yaml/flow.ts';
-import type { DemandCheck } from './types.ts';
+import type { DemandCheck, Verdict } from './types.ts';
 
 interface Words extends Required<Omit<DemandCheck, 'judge'>> {
   met: string;
@@ -96,4 +96,21 @@ export function defaultDemands(config: ClusterConfig): readonly DemandCheck[] {
     const lines = Object.entries(fields).map(([key, value]) => `${key}: ${flow(value)}`);
     return [{ ...demand, judge: () => ({ is: 'missing', found: missing, next: `${lines.join(' ')}  # ${remark}` }) }];
   });
+}
+
+/** The default that meets each requirement. */
+const defaultOf = new Map<string, DefaultName>([
+  ['control-plane.backups', 'backups'],
+  ['control-plane.certificates', 'renewal'],
+  ['control-plane.secrets', 'encryption'],
+  ['control-plane.audit', 'audit'],
+  ['control-plane.hardening', 'hardening'],
+  ...words.map(([name, { id }]) => [id, name] as const),
+]);
+
+/** Names `spec.disable` as the cause, if the cluster would meet the requirement without that entry. */
+export function unlessDisabled(id: string, verdict: Verdict, config: ClusterConfig): Verdict {
+  const name = defaultOf.get(id);
+  if (verdict.is !== 'missing' || name === undefined || !isSwitchedOff(config, name)) return verdict;
+  return { ...verdict, found: `cluster.yaml disables it: ${verdict.found}`, next: `remove ${name} from spec.disable` };
 }

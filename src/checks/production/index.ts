@@ -1,5 +1,5 @@
 import { controlPlaneDemands } from './control-plane.ts';
-import { defaultDemands } from './defaults.ts';
+import { defaultDemands, unlessDisabled } from './defaults.ts';
 import { inEffect } from './in-effect.ts';
 import { limitDemands } from './limits.ts';
 import { peopleDemands } from './people.ts';
@@ -12,7 +12,8 @@ export function productionDemands(input: ProductionInput): readonly Demand[] {
   const listed = [...controlPlaneDemands, ...workerDemands, ...peopleDemands, ...limitDemands];
   const all = [...Map.groupBy([...listed, ...defaultDemands(input.config)], ({ part }) => part).values()].flat();
   return all.map(({ judge, fault, ...demand }) => {
-    const verdict = unlessWaiting(demand.id, inEffect(demand.id, judge(input), input), input.waiting ?? []);
+    const judged = unlessDisabled(demand.id, judge(input), input.config);
+    const verdict = unlessWaiting(demand.id, inEffect(demand.id, judged, input), input.waiting ?? []);
     return { ...demand, ...(verdict.is === 'missing' && fault !== undefined && { fault }), ...verdict };
   });
 }

@@ -8,7 +8,6 @@ import { kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
 import { paths } from '../../desired/paths.ts';
 import { appliedInventory } from '../../facts/inventory.ts';
 import type { FilesFact, View } from '../../facts/types.ts';
-import { digestOf } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
 import { firstWith } from '../../model/kubernetes/minors.ts';
 import { rememberedByIdentity } from '../../model/memoize.ts';
@@ -19,7 +18,7 @@ import { flagsIn, manifestCommand } from '../../render/manifest.ts';
 import { liveCluster } from '../cluster-view.ts';
 import { componentProblem } from '../control-plane/component-health.ts';
 import { factIfKnown } from '../fact.ts';
-import { appliedSince } from '../last-applied.ts';
+import { appliedConfig, appliedSince } from '../last-applied.ts';
 
 // A static pod would lose some of its flags if keelson wrote its manifest anew. These functions find such flags for encryption, authentication, authorization
 // and audit. They also tell whether keelson or somebody else has added each flag.
@@ -181,11 +180,8 @@ const digestOfConfig = rememberedByIdentity((config: ClusterConfig) => configDig
  * it is not stored and cluster.yaml has changed since, the flags come from the kubeadm-config ConfigMap.
  */
 function lastFlags(view: View, of: ArgumentOwner, host: HostId): readonly NameValue[] {
-  const { desired, facts } = view;
-  const stored = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value.applied : undefined;
-  const digest = appliedInventory(view)?.configDigest;
-  const config = stored !== undefined && digestOf(stored) === digest ? (stored as ClusterConfig) : desired.config;
-  if (config !== desired.config || digestOfConfig(config) === digest)
+  const config = appliedConfig(view) ?? view.desired.config;
+  if (digestOfConfig(config) === appliedInventory(view)?.configDigest)
     return [...flagsOf(view, config, of), ...flagsOf(view, config, of, host)];
   const text = asV1beta4(liveCluster(view)?.kubeadmConfig ?? '');
   const flags = settingIn(text, [...(of === 'etcd' ? ['etcd', 'local'] : [of]), 'extraArgs']);

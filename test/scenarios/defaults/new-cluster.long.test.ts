@@ -97,7 +97,9 @@ it('production names each default that is disabled', async () => {
     'workers.flannel',
     'workers.network-policies',
   ]);
-  expect((await made.keelson('production')).said).toContain('no machine saves etcd’s data');
+  expect((await made.keelson('production')).said).toMatch(
+    /disables it: no machine saves etcd’s data.*\s+remove backups from spec.disable/,
+  );
 });
 
 it('an older cluster gets renewal and backups without a restart, and the rest by the lines of production', async () => {
@@ -136,4 +138,22 @@ it.each([
   await recover(made.sim, shapeOf('stacked-3+1', 'packages'), { subject });
   expect(made.sim.vault.identity?.defaults).toBe(edition);
   expect(await planned(made)).not.toMatch(/restart|decrypt/);
+});
+
+it('one line switches each default off in a running cluster, and removing it switches them on again', async () => {
+  const made = await cluster();
+  const { keelson, edit, files } = made;
+  for (const name of defaultNames) {
+    edit(adding(`disable: [${name}]`));
+    expect(await keelson('plan'), name).toMatchObject({ code: 0 });
+  }
+  const server = () => files('cp-0').get('/etc/kubernetes/manifests/kube-apiserver.yaml').content;
+  const flags = /--(?:audit-log-path|encryption-provider-config|kubelet-certificate-authority)=/g;
+  edit(adding(`disable: [${defaultNames.join(', ')}]`));
+  expect(await keelson('apply --yes')).toMatchObject({ code: 0 });
+  expect(server().match(flags)).toBeNull();
+  edit(README);
+  expect(await keelson('apply --yes')).toMatchObject({ code: 0 });
+  expect(server().match(flags)).toHaveLength(3);
+  expect(await missing(made)).toEqual([]);
 });
