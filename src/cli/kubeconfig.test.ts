@@ -4,7 +4,7 @@ import { interruption } from './interruption.ts';
 import { type Io, recorder } from './io.ts';
 import { main } from './main.ts';
 
-const fake = vi.hoisted(() => ({ requests: [] as unknown[], current: true, mode: '600', isOld: false }));
+const fake = vi.hoisted(() => ({ requests: [] as unknown[], current: true, mode: '600', isOld: false, scope: {} }));
 
 vi.mock('../operations/credentials/kubeconfig.ts', () => ({
   kubectlFiles: () => ['/home/me/.kube/config'],
@@ -21,6 +21,7 @@ vi.mock('../operations/credentials/kubeconfig.ts', () => ({
       user: 'kubernetes-admin',
       groups: ['keelson:kubeconfigs:1f:2e'],
       context: 'kubernetes-admin@lab',
+      ...fake.scope,
       current: fake.current,
       server: 'https://10.77.0.100:8443',
       expiresAt: '2027-11-21T10:15:00.000Z',
@@ -32,6 +33,7 @@ beforeEach(() => {
   fake.current = true;
   fake.mode = '600';
   fake.isOld = false;
+  fake.scope = {};
 });
 
 async function keelson(...argv: string[]): Promise<{ code: number; out: string; err: string }> {
@@ -64,6 +66,16 @@ next: kubectl --kubeconfig lab.kubeconfig get nodes
 `,
   ]);
   expect(fake.requests).toEqual([{ superAdmin: false, to: { is: 'file' } }]);
+});
+
+it.each([
+  ['--user audit', { restricted: true }, 'get pods'],
+  ['--user alice', { restricted: true, namespace: 'shop' }, 'get pods'],
+  ['--user alice --merge', { restricted: true, namespace: 'shop' }, 'get pods --namespace shop'],
+  ['--login', {}, 'auth whoami'],
+])('suggests a command that the user of %s may run', async (flags, scope, command) => {
+  fake.scope = scope;
+  expect((await keelson(...flags.split(' '))).out).toMatch(new RegExp(`next: kubectl --kubeconfig \\S+ ${command}\n$`));
 });
 
 it('quotes the path in the commands that it advises', async () => {

@@ -22,6 +22,8 @@ export interface KubeconfigEntry {
   cluster: string;
   /** The name of the context and of the user's entry. */
   context: string;
+  /** The context's namespace. A merge keeps the namespace that the context already has. */
+  namespace?: string;
   /** The API server's URL: `https://HOST:PORT`. */
   server: string;
   /** PEM. */
@@ -53,10 +55,14 @@ export function printKubeconfig(entry: KubeconfigEntry, write: (text: string) =>
 
 /**
  * Writes a kubeconfig with only this entry to a file that only this user can read. Rejects with `kubeconfig.taken` when the existing file contains entries of
- * another cluster.
+ * another cluster. With `sparesOthers`, returns false and writes nothing when the file has another user of this cluster.
  */
-export async function writeKubeconfig({ path, target }: KubeconfigFile, entry: KubeconfigEntry): Promise<void> {
-  await withLockFiles([path], async () => {
+export function writeKubeconfig(
+  { path, target }: KubeconfigFile,
+  entry: KubeconfigEntry,
+  { sparesOthers = false } = {},
+): Promise<boolean> {
+  return withLockFiles([path], async () => {
     const old = await readIfThere(path);
     if (old !== null && old.trim() !== '') {
       const document = parseKubeconfig(old, path);
@@ -67,9 +73,11 @@ export async function writeKubeconfig({ path, target }: KubeconfigFile, entry: K
       const foreign = others.find((name) => name !== entry.cluster && !name.endsWith(`@${entry.cluster}`));
       if (foreign !== undefined) throw taken(path, `it also holds ${foreign}`, 'Choose another file, or use --merge.');
       checkEntries([{ path, document }], entry);
+      if (sparesOthers && namesIn(document, 'users').some((name) => name !== entry.context)) return false;
     }
     if (entry.user.is === 'certificate') await keepOutOfGit(target);
     await writeKubeconfigFile(target, textOf(entry), { forced: true });
+    return true;
   });
 }
 
@@ -123,9 +131,10 @@ function merge(
   if (usual === undefined) throw new Error('there is no kubeconfig to write to');
   const ofCluster = holderOf(files, 'clusters', cluster)?.file;
   const ofUser = holderOf(files, 'users', context)?.file;
-  const ofContext = holderOf(files, 'contexts', context)?.file;
+  const { file: ofContext, item: oldContext } = holderOf(files, 'contexts', context) ?? {};
   const home = ofCluster ?? ofUser ?? ofContext ?? usual;
-  const wanted = entriesOf(entry);
+  const chosen = oldContext === undefined ? null : textIn(oldContext, 'context', 'namespace');
+  const wanted = entriesOf(chosen === null ? entry : { ...entry, namespace: chosen });
   put((ofCluster ?? home).document, 'clusters', cluster, 'cluster', wanted.cluster);
   put((ofUser ?? home).document, 'users', context, 'user', wanted.user);
   put((ofContext ?? home).document, 'contexts', context, 'context', wanted.context);
@@ -158,14 +167,14 @@ async function replaceAll(files: readonly ReadKubeconfig[]): Promise<boolean> {
   return true;
 }
 
-function entriesOf({ cluster, context, server, ca, user }: KubeconfigEntry) {
+function entriesOf({ cluster, context, namespace, server, ca, user }: KubeconfigEntry) {
   return {
     cluster: { 'certificate-authority-data': base64(ca), server },
     user:
       user.is === 'login'
         ? { exec: askingFor(user.login) }
         : { 'client-certificate-data': base64(user.certificate), 'client-key-data': base64(reveal(user.key)) },
-    context: { cluster, user: context },
+    context: { cluster, ...(namespace !== undefined && { namespace }), user: context },
   };
 }
 

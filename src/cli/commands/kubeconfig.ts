@@ -85,6 +85,18 @@ function lines(report: KubeconfigReport, to: KubeconfigRequest['to'], isLogin: b
     ...failover(report),
     ...(isShared ? ['The file holds no secret: give it to everybody.'] : []),
     ...(isOpen ? [`Everybody on this computer can read it, and the key in it: chmod 600 ${path}`] : []),
-    `next: kubectl${from}${select} get nodes`,
+    `next: kubectl${from}${select} ${firstRequest(report, to, isLogin)}`,
   ];
+}
+
+/** Returns a request that the file's user may make. Only administrators may list nodes, and keelson does not know who will log in with OIDC. */
+function firstRequest(
+  { restricted, namespace }: KubeconfigReport,
+  to: KubeconfigRequest['to'],
+  isLogin: boolean,
+): string {
+  if (isLogin) return 'auth whoami';
+  if (restricted !== true) return 'get nodes';
+  // A merged context may have kept another namespace.
+  return to.is === 'merge' && namespace !== undefined ? `get pods --namespace ${word(namespace)}` : 'get pods';
 }

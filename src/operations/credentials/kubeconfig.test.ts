@@ -471,6 +471,72 @@ it('are kubectl’s own files: those that KUBECONFIG names', () => {
   expect(kubectlFiles({ KUBECONFIG: '' })).toEqual([expect.stringMatching(/\/\.kube\/config$/)]);
 });
 
+describe('without --out', () => {
+  const login = { issuer: 'https://login.example.com/staff', client: 'kubernetes' };
+  const rights = { access: { login, viewers: ['alice'] } };
+  const write = async (more: Partial<KubeconfigRequest> = {}) =>
+    (await make({ to: { is: 'file' }, ...more }, { rights })).file;
+  beforeEach(() => {
+    const before = process.cwd();
+    process.chdir(folder);
+    return () => process.chdir(before);
+  });
+
+  it.each([
+    [{}, { user: 'alice' }, 'alice@lab.kubeconfig'],
+    [{}, { superAdmin: true }, 'kubernetes-super-admin@lab.kubeconfig'],
+    [{ user: 'alice' }, {}, 'kubernetes-admin@lab.kubeconfig'],
+  ])('the file of %j stays when %j gets one, and each is renewed in its place', async (first, second, name) => {
+    expect(await write(first)).toBe('lab.kubeconfig');
+    const before = readFileSync('lab.kubeconfig', 'utf8');
+    const said: string[] = [];
+    expect([await write({ ...second, warn: (text) => said.push(text) }), await write(second)]).toEqual([name, name]);
+    expect(readFileSync('lab.kubeconfig', 'utf8')).toBe(before);
+    expect(said).toEqual([expect.stringContaining('lab.kubeconfig is another user’s')]);
+    expect(await write(first)).toBe('lab.kubeconfig');
+  });
+
+  it.each([
+    [{ user: 'alice' }, 'alice@lab.kubeconfig'],
+    [{ login: true }, 'lab-login.kubeconfig'],
+  ])('%j is refused if %s is another user’s, too', async (request, path) => {
+    await write();
+    await write({ to: { is: 'file', path } });
+    await expect(write(request)).rejects.toEqual(refusal('kubeconfig.taken', `${path}: it is another user’s`));
+  });
+});
+
+describe('the context’s namespace', () => {
+  const rights = {
+    access: { admins: ['root'], viewers: ['audit'] },
+    namespaces: [
+      { name: 'shop', editors: ['root', 'audit'] },
+      { name: 'no', viewers: ['alice'] },
+      { name: 'web', editors: ['alice'] },
+    ],
+  };
+  const namespaceIn = () => parse(read(), { version: '1.1' }).contexts[0].context.namespace;
+
+  it.each([
+    ['alice', true, 'no'],
+    ['audit', true, undefined],
+    ['root', undefined, undefined],
+  ])('is one in which %s has permissions', async (user, restricted, namespace) => {
+    for (const to of [{}, merge()]) {
+      rmSync(file, { force: true });
+      const report = await make({ ...to, user }, { rights });
+      expect([report.restricted, report.namespace, namespaceIn()]).toEqual([restricted, namespace, namespace]);
+    }
+  });
+
+  it('stays in a merge if the user has chosen it', async () => {
+    await make({ user: 'alice' }, { rights });
+    writeFileSync(file, read().replace(/namespace: .*/, 'namespace: web'));
+    await make({ ...merge(), user: 'alice' }, { rights });
+    expect(namespaceIn()).toBe('web');
+  });
+});
+
 describe('once cluster.yaml defines the role bindings', () => {
   const login = { issuer: 'https://login.example.com/staff', client: 'kubernetes' };
   const rights = {

@@ -12,6 +12,7 @@ import {
   printKubeconfig,
   writeKubeconfig,
 } from '../../kube/kubeconfig.ts';
+import { taken } from '../../kube/kubeconfig-document.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import { createIssuer } from '../../pki/issuer.ts';
@@ -42,12 +43,12 @@ export interface KubeconfigRequest {
   server?: string;
   /**
    * If this callback is set, keelson also tests the cluster's endpoint, and calls the callback if the endpoint rejects the vault's CA. An unreachable
-   * endpoint is ignored. The callback also learns of a revocation as soon as it is done, because writing the file may still fail.
+   * endpoint is ignored. The callback also learns of a revocation as soon as it is done, because writing the file may still fail, and of a default file that belongs to another user.
    */
   warn?: (text: string) => void;
   to:
     | { is: 'output'; write: (text: string) => void }
-    /** Writes a separate file, by default CLUSTER.kubeconfig in the working directory. */
+    /** Writes a separate file, by default CLUSTER.kubeconfig in the working directory, or USER@CLUSTER.kubeconfig if that file is another user's. */
     | { is: 'file'; path?: string }
     /** Merges the new entries into kubectl's own files. {@link kubectlFiles} returns their `paths`. */
     | { is: 'merge'; paths: readonly string[]; use: boolean };
@@ -62,6 +63,10 @@ export interface KubeconfigReport {
   cluster: string;
   user: string;
   groups: readonly string[];
+  /** Set if cluster.yaml gives the user less than an administrator's permissions in the whole cluster. */
+  restricted?: true;
+  /** The user's first namespace, if cluster.yaml gives the user permissions only in namespaces. */
+  namespace?: string;
   context: string;
   /** Whether the new context is the current context. After a merge, this takes into account all files that kubectl reads. */
   current: boolean;
@@ -145,7 +150,7 @@ export async function makeKubeconfig(
       },
     );
   checkRevocation(request);
-  const { superAdmin, to } = request;
+  const { superAdmin } = request;
   const ca = await vault.clusterKey('kubernetes-ca');
   const cluster = config.metadata.name;
   const state = await vault.read?.();
@@ -156,13 +161,14 @@ export async function makeKubeconfig(
   if (request.login === true) {
     const entry = { ...place, context: cluster, user: { is: 'login' as const, login: loginOf(config, request) } };
     const expiresAt = parseCertificate(ca.public).notAfter;
-    return { ...(await written(entry, to)), user: 'login', groups: [], expiresAt };
+    return { ...(await written(entry, request)), user: 'login', groups: [], expiresAt };
   }
   const user = userOf(request);
   const { algorithm, leafValidity } = config.spec.pki;
   const authority = { name: 'the Kubernetes CA', certificate: ca.public };
   const usual = superAdmin ? SUPER_ADMIN_VALIDITY : leafValidity;
   const seconds = validitySeconds(request.validity, usual, authority, clock);
+  const scope = request.user === undefined ? {} : scopeOf(config, user);
   const groups = await groupsOf(sources, request);
   const pair = await issuer.issue(
     {
@@ -176,20 +182,26 @@ export async function makeKubeconfig(
     },
     { certificate: ca.public, key: ca.key },
   );
-  const entry: KubeconfigEntry = { ...place, context: `${user}@${cluster}`, user: { is: 'certificate', ...pair } };
+  const entry: KubeconfigEntry = {
+    ...place,
+    ...scope,
+    context: `${user}@${cluster}`,
+    user: { is: 'certificate', ...pair },
+  };
   return {
-    ...(await written(entry, to)),
+    ...(await written(entry, request)),
     user,
     groups,
+    ...scope,
     expiresAt: parseCertificate(pair.certificate).notAfter,
   };
 }
 
 async function written(
   entry: KubeconfigEntry,
-  to: KubeconfigRequest['to'],
+  request: KubeconfigRequest,
 ): Promise<Omit<KubeconfigReport, 'user' | 'groups' | 'expiresAt'>> {
-  const { file, current } = await put(entry, to);
+  const { file, current } = await put(entry, request);
   const { cluster, context, server } = entry;
   const mode = file === null ? null : ((await stat(file)).mode & 0o777).toString(8);
   return { file, mode, cluster, context, current, server };
@@ -225,13 +237,10 @@ function checkRevocation({ revoke, user, login, superAdmin }: KubeconfigRequest)
  * Returns the groups for the user's certificate. A certificate cannot be revoked, so its permissions must come from a binding that can be changed. A named
  * user gets no group, and has only the permissions that cluster.yaml lists.
  */
-async function groupsOf({ config, group }: KubeconfigSources, request: KubeconfigRequest): Promise<readonly string[]> {
+async function groupsOf({ group }: KubeconfigSources, request: KubeconfigRequest): Promise<readonly string[]> {
   const { user, superAdmin, revoke = false } = request;
   if (superAdmin) return [MASTERS];
-  if (user !== undefined) {
-    mustBeListed(config, user);
-    return [];
-  }
+  if (user !== undefined) return [];
   const name = await group(revoke);
   if (revoke) request.warn?.(REVOKED);
   return [name];
@@ -240,13 +249,17 @@ async function groupsOf({ config, group }: KubeconfigSources, request: Kubeconfi
 const REVOKED =
   'All earlier kubeconfigs of kubernetes-admin are revoked, except those in the group kubeadm:cluster-admins: admin.conf, and files from keelson 0.3.0 or older. To revoke these, run keelson rotate kubernetes-ca.';
 
-function mustBeListed({ spec: { access = {}, namespaces = [] } }: ClusterConfig, user: string): void {
-  const names = [access, ...namespaces].flatMap(({ admins = [], editors = [], viewers = [] }) => [
-    ...admins,
-    ...editors,
-    ...viewers,
-  ]);
-  if (names.includes(user)) return;
+/** Returns how far the user's permissions reach. Refuses a user whom cluster.yaml does not list. */
+function scopeOf(
+  { spec: { access = {}, namespaces = [] } }: ClusterConfig,
+  user: string,
+): Pick<KubeconfigReport, 'restricted' | 'namespace'> {
+  const hasUser = ({ admins = [], editors = [], viewers = [] }: typeof access): boolean =>
+    [...admins, ...editors, ...viewers].includes(user);
+  if (access.admins?.includes(user) === true) return {};
+  if (hasUser(access)) return { restricted: true };
+  const first = namespaces.find(hasUser);
+  if (first !== undefined) return { restricted: true, namespace: first.name };
   const lines = `access: { viewers: [${JSON.stringify(user)}] }`;
   throw new KeelsonError('usage', `cluster.yaml gives ${user} no permissions`, {
     action: `Add ${lines} below spec, or add the name to admins, editors or viewers there or in an entry of spec.namespaces. Run keelson apply, and then this command again.`,
@@ -255,7 +268,7 @@ function mustBeListed({ spec: { access = {}, namespaces = [] } }: ClusterConfig,
 
 async function put(
   entry: KubeconfigEntry,
-  to: KubeconfigRequest['to'],
+  { to, warn }: KubeconfigRequest,
 ): Promise<{ file: string | null; current: boolean }> {
   if (to.is === 'output') {
     printKubeconfig(entry, to.write);
@@ -265,10 +278,19 @@ async function put(
     const { file, isCurrent } = await mergeKubeconfig(await replaceable(to.paths), entry, to.use);
     return { file, current: isCurrent };
   }
-  // The shared login kubeconfig has a different default name, so that it and the administrator's kubeconfig do not overwrite each other.
-  const file = to.path ?? `${entry.cluster}${entry.user.is === 'login' ? '-login' : ''}.kubeconfig`;
-  await writeKubeconfig({ path: file, target: await fileToReplace(file) }, entry);
-  return { file, current: true };
+  const names = to.path === undefined ? defaultNames(entry) : [to.path];
+  const sparesOthers = to.path === undefined;
+  for (const file of names) {
+    if (!(await writeKubeconfig({ path: file, target: await fileToReplace(file) }, entry, { sparesOthers }))) continue;
+    if (file !== names[0]) warn?.(`${names[0]} is another user’s kubeconfig, and stays as it is.`);
+    return { file, current: true };
+  }
+  throw taken(names.at(-1) ?? '', 'it is another user’s kubeconfig', 'Name a file with --out FILE.');
+}
+
+/** Returns the names for a file without `--out`. The file gets the first one that is not another user's kubeconfig. */
+function defaultNames({ cluster, context, user }: KubeconfigEntry): readonly string[] {
+  return (user.is === 'login' ? [`${cluster}-login`] : [cluster, context]).map((name) => `${name}.kubeconfig`);
 }
 
 /** Returns the user's name. Refuses the names of Kubernetes' own components, because the user would get their permissions. */
