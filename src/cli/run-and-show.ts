@@ -62,7 +62,8 @@ async function showSummary(
   next?: string,
 ): Promise<void> {
   const well = report.outcome === 'done' || report.outcome === 'nothing-to-do';
-  const commands = well && next !== undefined ? [nextCommand(session.options, next)] : [];
+  const names = [...(report.kubeconfigsRevoked ? ['kubeconfig'] : []), ...(well && next !== undefined ? [next] : [])];
+  const commands = names.map((name) => nextCommand(session.options, name));
   await session.print(document('Run', { ...report, ...(warnings.length > 0 && { warnings }) }), () =>
     summaryLines(report, { style: session.out, next: commands }),
   );

@@ -49,6 +49,8 @@ export interface RunReport {
   unhealthy?: readonly Finding[];
   /** The rehearsal of the upgrade, with which `prepare` ends. This field is not stored in the journal. */
   rehearsal?: Rehearsal;
+  /** Set after a restore of a Kubernetes cluster, which revokes the files of plain `keelson kubeconfig`. This field is not stored in the journal. */
+  kubeconfigsRevoked?: true;
   error?: ErrorJson;
   /** Set if lines of the journal are missing or damaged. The report may then be incomplete. */
   damaged?: true;

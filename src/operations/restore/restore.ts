@@ -64,14 +64,27 @@ async function restoreFile({ plan, machines }: Restorer, file: string, job: Job)
   const planned = await reading(plan({ file, destroyed }, signals.cancel));
   if (planned.is === 'rebuild') {
     if (machines === undefined || !(await beginRebuild(planned, job))) return null;
-    return applyRest(machines, job, `The cluster is not rebuilt yet, so keep ${planned.seed.file}.`);
+    return finishRestore(machines, job, `The cluster is not rebuilt yet, so keep ${planned.seed.file}.`);
   }
   if (machines === undefined) return replaceData(planned, { next: 'status' }, job);
   if ((await restoreMember(planned, job)) === null) return null;
   note(
     `\nThe data of ${planned.createdAt} is restored. keelson now restores the rest of the cluster. If this fails or is interrupted, run keelson apply.`,
   );
-  return applyRest(machines, job);
+  return finishRestore(machines, job);
+}
+
+/**
+ * Runs the `apply` after the data has been replaced, and reports that administrators' kubeconfigs are revoked. The steps cannot tell that: if the backup is
+ * older than the binding of these files, they stop working without any step.
+ */
+async function finishRestore(machines: MachinesRestorer, job: Job, state?: string): Promise<RunReport | null> {
+  const hasApi = job.target.layout?.().machines.some(({ roles }) => roles.includes('control-plane')) === true;
+  const marked = (report: RunReport): RunReport =>
+    hasApi && report.outcome === 'done' ? { ...report, kubeconfigsRevoked: true } : report;
+  const report: Job['report'] = async (one, next) => job.report?.(marked(one), next);
+  const last = await applyRest(machines, { ...job, report }, state);
+  return last === null ? null : marked(last);
 }
 
 /** Runs one of the restore's plans. The user is asked about it if it has a `consequence`. */

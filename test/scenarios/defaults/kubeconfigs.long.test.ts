@@ -26,6 +26,8 @@ async function ends({ keelson }: Cluster, code: number, line: string): Promise<s
   return ran.said;
 }
 
+const REVOKED = /! The restore has revoked the files .*\n {2}next: keelson kubeconfig.*\n {2}next: keelson status/;
+
 it('--user makes no administrator, and git takes no key', async () => {
   const lab = await cluster();
   execFileSync('git', ['init', '--quiet']);
@@ -59,6 +61,7 @@ it('a revoked kubeconfig stays revoked after a restore of an earlier backup', as
   const before = { ...lab.sim.vault };
   const restored = await ends(lab, 0, 'restore a.backup --yes --confirm lab');
   expect(restored.replace(/\s+/g, ' ')).toContain('Run keelson kubeconfig for a new one');
+  expect(restored).toMatch(REVOKED);
   expect(isAdministrator(lab, 'lost')).toBe(false);
   await ends(lab, 0, 'kubeconfig');
   expect([isAdministrator(lab, 'lost'), isAdministrator(lab, 'lab.kubeconfig')]).toEqual([false, true]);
@@ -80,10 +83,18 @@ it('a revoked kubeconfig stays revoked in a cluster that is rebuilt from an earl
     lab.sim.replace(host);
     lab.sim.powerOn(host);
   }
-  await ends(lab, 0, 'restore a.backup --yes --confirm lab');
+  expect(await ends(lab, 0, 'restore a.backup --yes --confirm lab')).toMatch(REVOKED);
   expect(isAdministrator(lab, 'lost')).toBe(false);
   await ends(lab, 0, 'kubeconfig');
   expect(isAdministrator(lab, 'lab.kubeconfig')).toBe(true);
+});
+
+it('a restore says that it has revoked a kubeconfig that is newer than the backup', async () => {
+  const lab = await cluster();
+  await ends(lab, 0, 'backup create --out a.backup');
+  await ends(lab, 0, 'kubeconfig');
+  expect(await ends(lab, 0, 'restore a.backup --yes --confirm lab')).toMatch(REVOKED);
+  expect(isAdministrator(lab, 'lab.kubeconfig')).toBe(false);
 });
 
 it('one API server is enough, and without any the error leads to --super-admin', async () => {

@@ -96,6 +96,9 @@ export interface SummaryOptions {
 /** Steps of this kind print notes about files that the user must keep. The summary repeats these notes, because the live display has disappeared by then. */
 const TELLS_TO_KEEP = 'cluster-identity';
 
+const KUBECONFIGS_REVOKED =
+  'The restore has revoked the files of plain keelson kubeconfig, except those from keelson 0.3.0 or older. Each administrator needs a new one.';
+
 /** Returns the summary that is printed at the end of a command. It covers all runs of the command. */
 export function summaryLines(given: RunReport, { style, next }: SummaryOptions): string[] {
   const report = harmlessReport(given);
@@ -124,6 +127,7 @@ export function summaryLines(given: RunReport, { style, next }: SummaryOptions):
     ...writesLines(report, style),
     ...runs.map(({ run }) => style.dim(`  keelson runs show ${run ?? ''}`)),
     ...steps.filter((s) => s.kind === TELLS_TO_KEEP).flatMap((s) => s.notes.map((n) => style.yellow(`  ! ${n.text}`))),
+    ...(report.kubeconfigsRevoked ? [style.yellow(`  ! ${KUBECONFIGS_REVOKED}`)] : []),
     ...next.map((line) => `  next: ${line}`),
   ];
 }
