@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import type { KeelsonError } from '../model/errors.ts';
-import { keepOutOfGit } from './git-ignore.ts';
+import { keepBackupOutOfGit, keepOutOfGit } from './git-ignore.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -77,6 +77,36 @@ it('a tracked file is refused, and accepted after the advised command', async ()
   execFileSync('sh', ['-c', /Run (.*), and then/.exec(refused.action)?.[1] ?? 'false']);
   await writeKey('my key');
   expect(added()).toEqual(['.gitignore']);
+});
+
+async function writeBackups(...names: string[]): Promise<void> {
+  for (const name of names) {
+    await keepBackupOutOfGit(join(folder, name));
+    writeFileSync(join(folder, name), 'a backup');
+  }
+}
+
+it('backups are ignored without a change of a tracked file, which would fail git pull --rebase', async () => {
+  git('init', '--template=');
+  mkdirSync(join(folder, 'my [lab]'));
+  for (const name of ['.gitignore', 'tracked.backup']) writeFileSync(join(folder, name), 'plans/\n');
+  added();
+  await writeBackups('my [lab]/1.backup', 'my [lab]/2.backup', 'lab.age');
+  expect(readFileSync(join(folder, '.git/info/exclude'), 'utf8')).toBe('/my\\ \\[lab]/*.backup\n/lab.age\n');
+  expect(git('diff', '--name-only')).toBe('');
+  await writeBackups('tracked.backup', '3.backup');
+  expect(added()).toEqual(['.gitignore', 'tracked.backup']);
+});
+
+it('backups beside a vault are ignored by a later repository, with one line', async () => {
+  mkdirSync(join(folder, '.keelson'));
+  await writeBackups('1.backup', '2.backup');
+  expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe('/*.backup\n');
+});
+
+it('a .gitignore that cannot be written stops no backup', async () => {
+  for (const name of ['.keelson', '.gitignore']) mkdirSync(join(folder, name));
+  await expect(writeBackups('1.backup')).resolves.toBeUndefined();
 });
 
 it('git ignores the file to which the output is redirected, and others cannot read it', () => {

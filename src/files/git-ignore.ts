@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync, fstatSync } from 'node:fs';
-import { appendFile, chmod, lstat, readdir, readFile } from 'node:fs/promises';
+import { appendFile, chmod, lstat, mkdir, readdir, readFile, realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { KeelsonError } from '../model/errors.ts';
@@ -27,16 +27,31 @@ export async function keepOutOfGit(path: string, tracked: 'refuse' | 'leave' = '
     });
   }
   if (await gitAgrees(folder, 'check-ignore', '--quiet', '--', `./${name}`)) return;
-  // A pattern cannot hold a line break, but a question mark matches one.
-  const pattern = `/${name.replace(/[\\*?[ ]/g, '\\$&').replace(/[\r\n]/g, '?')}`;
   const list = join(folder, '.gitignore');
-  await addLine(list, pattern).catch((error: unknown) => {
+  await addLine(list, `/${patternFor(name)}`).catch((error: unknown) => {
     throw new KeelsonError('usage', `${path} holds secrets, and git must ignore it, but ${cannotWrite(list, error)}`, {
       where: list,
       action: 'Make that file writable, or choose a place outside the checkout.',
       cause: error,
     });
   });
+}
+
+/**
+ * Makes git ignore an encrypted backup, with one pattern for all `*.backup` of its directory. Never rejects, because the backup matters more.
+ *
+ * In a repository the pattern goes to `info/exclude`. A changed `.gitignore` would fail the `git pull --rebase` with which a pipeline pushes the vault.
+ */
+export async function keepBackupOutOfGit(path: string): Promise<void> {
+  try {
+    const [folder, name] = [await realpath(dirname(path)), basename(path)];
+    if (!isInCheckout(folder) || (await gitAgrees(folder, 'check-ignore', '--quiet', '--', `./${name}`))) return;
+    const exclude = await gitSays(folder, 'rev-parse', '--git-path', 'info/exclude');
+    const prefix = (await gitSays(folder, 'rev-parse', '--show-prefix')) ?? '';
+    const list = resolve(folder, exclude ?? '.gitignore');
+    await mkdir(dirname(list), { recursive: true });
+    await addLine(list, `/${patternFor(prefix)}${name.endsWith('.backup') ? '*.backup' : patternFor(name)}`);
+  } catch {}
 }
 
 /** If the shell has redirected this descriptor to a file in the working directory, makes git ignore that file, and lets only its owner read it. */
@@ -56,12 +71,21 @@ function isInCheckout(folder: string): boolean {
   return MARKS.some((mark) => existsSync(join(folder, mark))) || (parent !== folder && isInCheckout(parent));
 }
 
-/** Whether git exits with 0. False also if git is not installed, or the directory is no repository yet. */
-function gitAgrees(folder: string, ...args: readonly string[]): Promise<boolean> {
+/** A pattern cannot hold a line break, but a question mark matches one. */
+function patternFor(path: string): string {
+  return path.replace(/[\\*?[ ]/g, '\\$&').replace(/[\r\n]/g, '?');
+}
+
+/** Returns git's output if it exits with 0. Null also if git is not installed, or the directory is no repository yet. */
+function gitSays(folder: string, ...args: readonly string[]): Promise<string | null> {
   return promisify(execFile)('git', args, { cwd: folder }).then(
-    () => true,
-    () => false,
+    ({ stdout }) => stdout.replace(/\n$/, ''),
+    () => null,
   );
+}
+
+async function gitAgrees(folder: string, ...args: readonly string[]): Promise<boolean> {
+  return (await gitSays(folder, ...args)) !== null;
 }
 
 async function addLine(file: string, line: string): Promise<void> {

@@ -40,7 +40,7 @@ export const backupCreate: Handler = async (session, _args, options) => {
       note: session.tell,
     };
     const report = await session.during(target.waitsFor, target.backUp(request, session.interruption.cancel));
-    await session.print(document('Backup', report), () => createdLines(session, report));
+    await session.print(document('Backup', report), () => createdLines(session, report, target.kind));
     return 0;
   };
   return withTarget(session, create, { software: 'if-readable', leaving: false });
@@ -116,12 +116,16 @@ function backUpToTargets(session: Session, other: Record<string, unknown>): Prom
   return withTarget(session, run, { leaving: false, lenient: true });
 }
 
-export function createdLines({ out, options }: Session, report: BackupReport): string[] {
+export function createdLines({ out, options }: Session, report: BackupReport, kind: Target['kind']): string[] {
   const { file, databaseBytes, member, revision, partial } = report;
+  const keep = kind === 'etcd' ? 'send one to the targets' : 'make the machines keep one, also without targets';
   return [
     `${file}: ${size(databaseBytes)} of etcd’s data from ${member}, revision ${revision}`,
     ...(partial === true ? [out.yellow('etcd has no quorum: the most recent writes may be missing.')] : []),
     'Only an identity of the vault opens it: keep that in another place than the backup.',
+    `To restore this file: ${nextCommand(options, `restore ${pathWord(file)}`)}`,
+    'backup list and restore latest see only the backups on the machines and targets.',
+    `To ${keep}: ${nextCommand(options, 'backup create --to-targets')}`,
     `next: ${nextCommand(options, `backup verify ${pathWord(file)}`)}`,
   ];
 }

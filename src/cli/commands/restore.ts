@@ -1,7 +1,13 @@
 import { existsSync } from 'node:fs';
 import { KeelsonError } from '../../model/errors.ts';
 import { word } from '../../model/shell-word.ts';
-import { checkRestore, type WhichRestore } from '../../operations/restore/restore-request.ts';
+import { newerHere } from '../../operations/backup/local.ts';
+import { identityFileOf } from '../../operations/open/identity-file.ts';
+import {
+  checkRestore,
+  type RestoreTargetRequest,
+  type WhichRestore,
+} from '../../operations/restore/restore-request.ts';
 import type { TargetOptions } from '../../operations/target.ts';
 import { consentsOf } from '../consents.ts';
 import type { Handler } from '../define.ts';
@@ -38,8 +44,7 @@ export const restore: Handler = async (session, [named], options) => {
   if (!session.options.yes || confirmed === null) session.ask('--yes, and --confirm with the cluster’s name');
   const cluster = (set ?? (await readConfig(open)).config).metadata.name;
   checkName(confirmed, cluster);
-  const fetched =
-    which.file === undefined ? {} : { file: await localFile(session, open, which.file, confirmed === null) };
+  const fetched = which.file === undefined ? {} : await localFile(session, open, which.file, confirmed === null);
   if (set === null && which.file !== undefined) await trustMachines(session, open, isUnpacked);
   await using target = await openTarget(open);
   const report = await operation.restore(target, {
@@ -63,12 +68,18 @@ export const restore: Handler = async (session, [named], options) => {
  * Returns the path of a backup on this computer, after downloading it from a backup target if needed. `isAsked` means that the user will be asked to confirm
  * the restore. An unreadable target then causes only a warning, because the user can still decline.
  */
-async function localFile(session: Session, open: TargetOptions, named: string, isAsked: boolean): Promise<string> {
+async function localFile(
+  session: Session,
+  open: TargetOptions,
+  named: string,
+  isAsked: boolean,
+): Promise<Pick<RestoreTargetRequest, 'file' | 'warnings'>> {
   const { backupToRestore } = await import('../../operations/backup/targets.ts');
   const fetching = backupToRestore(open, named, session.interruption.cancel, isAsked ? tellDoubt(session) : undefined);
   const file = await session.during(() => ['the targets of backups'], fetching);
   if (file !== named) session.tell(`restores ${word(file)}`);
-  return file;
+  if (named !== 'latest') return { file };
+  return { file, warnings: await newerHere(file, identityFileOf(open), clusterArguments(session.options)) };
 }
 
 /** Extracts cluster.yaml and the vault from the backup if they are missing. Returns whether the vault was extracted. */

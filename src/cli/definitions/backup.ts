@@ -14,14 +14,15 @@ export const backupCommand: CommandSpec = {
       options: [
         {
           flags: '--out <FILE>',
-          description: 'where to write it (default: CLUSTER-TIME.backup in the working directory)',
+          description:
+            'the file, or an existing directory for it (default: CLUSTER-TIME.backup in the working directory)',
           values: 'files',
         },
         { flags: '--force', description: 'replace the file if it is there' },
         {
           flags: '--to-targets',
           description:
-            'let a machine make it now, and send it to the targets of spec.backup; nothing comes to this computer',
+            'let a machine make it now, keep it, and send it to any targets of spec.backup; nothing comes to this computer',
         },
         {
           flags: '--host <HOST>',
@@ -32,7 +33,7 @@ export const backupCommand: CommandSpec = {
       ],
       examples: [
         { says: 'Before a risky change', line: 'keelson backup create' },
-        { says: 'The same, but to the targets of the scheduled backups', line: 'keelson backup create --to-targets' },
+        { says: 'The same, but where keelson restore latest finds it', line: 'keelson backup create --to-targets' },
         {
           says: 'On a schedule, always to the same file',
           line: 'keelson backup create --out /mnt/nas/lab.backup --force',
@@ -60,7 +61,7 @@ export const backupCommand: CommandSpec = {
       options: [
         {
           flags: '--out <FILE>',
-          description: 'where to write it (default: its name in the working directory)',
+          description: 'the file, or an existing directory for it (default: its name in the working directory)',
           values: 'files',
         },
         { flags: '--force', description: 'replace the file if it is there' },

@@ -94,6 +94,11 @@ export const backupCodes = {
     action:
       'If an etcd member answers, keelson first saves the current data in the working directory. To return to this data later, run keelson restore --undo.',
   },
+  'restore.newer-backup': {
+    exit: 0,
+    when: 'This is a warning before keelson restore latest, which takes the newest backup on the machines and targets: the working directory has a newer backup of this cluster, such as one from keelson backup create.',
+    action: 'To restore the newer one, name it: keelson restore FILE.',
+  },
   'restore.network': {
     exit: 0,
     when: 'This is a warning before a restore: the backup may have a pod network that has been replaced since. keelson then removes that network again without a further question, and all pods restart. The warning is left out if the cluster shows that its pod network is older than the backup, or if cluster.yaml is unchanged since an apply before the backup.',

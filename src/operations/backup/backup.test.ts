@@ -122,11 +122,15 @@ describe('a backup', () => {
     await verifyBackup(file, identityFile);
   });
 
-  it.each([
-    ['a directory', () => folder],
-    ['a file in a directory that is not there', () => join(folder, 'none', 'lab.backup')],
-  ])('is refused before the work begins when it is to become %s', async (_what, place) => {
-    file = place();
+  it('gets its default name in an existing directory, where git ignores it', async () => {
+    await mkdir(join(folder, '.keelson'));
+    file = folder;
+    expect((await backUp()).file.replace(folder, '')).toMatch(/^\/lab-\d{12}\.backup$/);
+    expect(await readFile(join(folder, '.gitignore'), 'utf8')).toBe('/*.backup\n');
+  });
+
+  it('is refused before the work begins when its directory is not there', async () => {
+    file = join(folder, 'none', 'lab.backup');
     await expect(backUp(undefined, true)).rejects.toMatchObject({ code: 'backup.unwritten' });
     expect(await readdir(folder)).toEqual(['identity.txt']);
   });

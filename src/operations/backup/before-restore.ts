@@ -46,7 +46,12 @@ export async function saveBefore(
  */
 export function savedName(cluster: string, now: Date, isWayBack: boolean): string {
   const time = now.toISOString().slice(0, 19).replace(/\D/g, '');
-  return `${isWayBack ? beginning(cluster) : `${cluster}-after-restore-`}${time}.backup`;
+  return `${beginning(cluster, isWayBack)}${time}.backup`;
+}
+
+/** Whether {@link savedName} has made this file name. */
+export function isSavedByRestore(cluster: string, name: string): boolean {
+  return [true, false].some((isWayBack) => name.startsWith(beginning(cluster, isWayBack)));
 }
 
 /** Returns the newest backup that was saved before a restore, which `restore --undo` uses. Rejects if `folder` has none. */
@@ -62,6 +67,6 @@ export async function lastSaved(cluster: string, folder = '.'): Promise<string> 
   );
 }
 
-function beginning(cluster: string): string {
-  return `${cluster}-before-restore-`;
+function beginning(cluster: string, isWayBack = true): string {
+  return `${cluster}-${isWayBack ? 'before' : 'after'}-restore-`;
 }

@@ -1,4 +1,5 @@
 import { rename, rm } from 'node:fs/promises';
+import { keepBackupOutOfGit } from '../../files/git-ignore.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import type { OpenTargets } from './open-targets.ts';
 import { type BackupContents, verifyBackup } from './verify.ts';
@@ -13,6 +14,7 @@ export async function fetchWhole(
   const copy = `${file}.unchecked`;
   const reasons: string[] = [];
   let damage: KeelsonError | null = null;
+  await keepBackupOutOfGit(file);
   try {
     for (const { label, get } of places) {
       const found = (await get(name, copy, signal)) ?? (await contentsOf(copy, identityFile));

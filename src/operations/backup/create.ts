@@ -1,11 +1,12 @@
 import { createWriteStream } from 'node:fs';
 import { open, rename, rm, stat } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { clientEndpoint } from '../../facts/etcd.ts';
 import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
+import { keepBackupOutOfGit } from '../../files/git-ignore.ts';
 import { type TarEntry, tarBytes } from '../../files/tar.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { cannotWrite } from '../../model/file-error.ts';
@@ -34,7 +35,7 @@ import { readSome } from '../run/run.ts';
 import { type Begun, snapshotOfBest } from './best-member.ts';
 
 export interface BackupRequest {
-  /** The path of the backup file. By default `CLUSTER-TIME.backup` in the working directory. */
+  /** The path of the backup file, or an existing directory for it. By default `CLUSTER-TIME.backup` in the working directory. */
   out?: string;
   /** Whether an existing file may be replaced. */
   force: boolean;
@@ -209,16 +210,22 @@ async function* counted(pieces: AsyncIterable<Uint8Array>, tell: (bytes: number)
   }
 }
 
-/** Returns the backup's path. Rejects early if the file cannot be written there. */
-export async function placeFor(
-  { out, force }: Pick<BackupRequest, 'out' | 'force'>,
-  cluster: string,
-  at: string,
-): Promise<string> {
-  const path = out ?? `${cluster}-${at.slice(0, 16).replace(/\D/g, '')}.backup`;
+type Place = Pick<BackupRequest, 'out' | 'force'>;
+
+/** Runs {@link placeNamed} for a new backup. */
+export function placeFor(request: Place, cluster: string, at: string): Promise<string> {
+  return placeNamed(request, `${cluster}-${at.slice(0, 16).replace(/\D/g, '')}.backup`);
+}
+
+/** Returns the path of a backup whose default name is `name`. Rejects early if the file cannot be written there. */
+export async function placeNamed({ out = '.', force }: Place, name: string): Promise<string> {
+  const given = await stat(resolve(out)).catch(() => null);
+  const path = given?.isDirectory() === true ? join(out, name) : out;
   const found = await stat(path).catch(() => null);
   if (found?.isDirectory() === true)
     throw new KeelsonError('backup.unwritten', `${path} is a directory, not a file`, { where: path });
+  // This rejects a device or a pipe, which --force cannot replace.
+  if (found !== null) await fileToReplace(path);
   if (found !== null && !force)
     throw new KeelsonError('usage', `${path} already exists`, {
       where: path,
@@ -247,6 +254,7 @@ async function sync(path: string): Promise<void> {
 async function write(path: string, content: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
   const target = await fileToReplace(path);
   const partial = `${target}.partial`;
+  await keepBackupOutOfGit(target);
   try {
     await pipeline(Readable.from(content), createWriteStream(partial, { mode: 0o600 }), { signal });
     await sync(partial);

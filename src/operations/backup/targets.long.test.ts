@@ -10,6 +10,7 @@ import type { ReadHost } from '../../ports/host.ts';
 import { createVault } from '../../vault/vault.ts';
 import { systemClock } from '../open/local.ts';
 import { writeBackup } from './create.ts';
+import { newerHere } from './local.ts';
 import { backupToRestore, fetchBackup, giveAccess, listBackups } from './targets.ts';
 import { verifyBackup } from './verify.ts';
 
@@ -84,6 +85,15 @@ describe('the backups on targets', () => {
     expect(readFileSync(out, 'utf8')).toBe(OLD);
   });
 
+  it('are fetched into an existing directory under their names, where git ignores them', async () => {
+    const out = join(folder, 'My Clusters');
+    mkdirSync(out);
+    const fetch = () => fetchBackup(options(), { name: 'latest', out, force: false }, signal);
+    expect(await fetch()).toEqual({ file: join(out, NEW), name: NEW });
+    expect(readFileSync(join(out, '.gitignore'), 'utf8')).toBe('/*.backup\n');
+    await expect(fetch()).rejects.toMatchObject({ message: `${join(out, NEW)} already exists` });
+  });
+
   it('that are not there leave the file as it was, and say why', async () => {
     const out = join(folder, 'fetched');
     writeFileSync(out, 'mine');
@@ -116,14 +126,14 @@ describe('the backups on targets', () => {
 const at = (hours: number) => new Date(Date.now() + hours * 3_600_000).toISOString().slice(0, 19).replace(/[-:]/g, '');
 
 /** Makes a backup that the vault's identity opens. */
-async function backupOf(clusterUid: string, name: string): Promise<void> {
+async function backupOf(clusterUid: string, name: string, createdAt = ''): Promise<void> {
   const state = await vault().read();
   const recipients = state.is === 'open' ? (state.recipients ?? []) : [];
   const bytes = Buffer.from('data of etcd');
   const content = Buffer.concat([bytes, createHash('sha256').update(bytes).digest()]);
   const snapshot = { sizeBytes: content.length, content: Readable.from([content]) };
   const of = { cluster: 'lab', clusterUid, etcdClusterId: null, kubernetesVersion: '', revision: '7' };
-  const note = { keelson: 'backup', version: 1, ...of, createdAt: '', member: 'etcd-0', etcdVersion: '3.6.8' } as const;
+  const note = { keelson: 'backup', version: 1, ...of, createdAt, member: 'etcd-0', etcdVersion: '3.6.8' } as const;
   const parts = { note, snapshot, recipients, configuration: '', onProgress: undefined };
   await writeBackup(name, parts, signal);
 }
@@ -152,6 +162,21 @@ describe('the latest backup', () => {
       [`${others}.backup`, 'other-cluster'],
     ]);
     expect(await backupToRestore(options(), 'latest', signal)).toBe(join(folder, `${mine}.backup`));
+  });
+
+  it('is compared with the cluster’s backups in the working directory, except those that a restore has saved', async () => {
+    const hour = (n: number) => `2026-12-21T0${n}:00:00Z`;
+    const warnings = () => newerHere(OLD, options().identity, ['-f', 'a.yaml']);
+    await backupOf(UID, OLD, hour(2));
+    await backupOf(UID, 'lab-202612210100.backup', hour(1));
+    await backupOf('another', 'lab-202612210900.backup', hour(9));
+    for (const when of ['before', 'after']) await backupOf(UID, `lab-${when}-restore-20261221090000.backup`, hour(9));
+    writeFileSync('etcd.yaml.backup', 'no backup');
+    expect(await warnings()).toEqual([]);
+    for (const n of [3, 4]) await backupOf(UID, `lab-202612210${n}00.backup`, hour(n));
+    expect(await warnings()).toMatchObject([
+      { action: expect.stringContaining('keelson restore lab-202612210400.backup -f a.yaml') },
+    ]);
   });
 
   it('is the cluster’s own also where names do not tell', async () => {

@@ -3,8 +3,9 @@ import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import type { OpenOptions } from '../open/context.ts';
 import { fileToReplace } from '../open/paths.ts';
 import { fetchWhole } from './copies.ts';
+import { placeNamed } from './create.ts';
 import { type BackupList, doubtAbout, isNameOnTarget, listOf, newestIn } from './list.ts';
-import { isHere, type OpenTargets, openTargets } from './open-targets.ts';
+import { type OpenTargets, openTargets } from './open-targets.ts';
 
 export { giveAccess } from './access.ts';
 export { backupToRestore } from './to-restore.ts';
@@ -18,7 +19,7 @@ export async function listBackups(options: OpenOptions, signal: AbortSignal): Pr
 export interface FetchRequest {
   /** The backup’s name, or `latest`. */
   name: string;
-  /** The path of the local copy. By default the backup's name in the working directory. */
+  /** The path of the local copy, or an existing directory for it. By default the backup's name in the working directory. */
   out?: string;
   force: boolean;
   /** Receives a warning if a newer backup may exist on an unreadable target, or if the fetched copy may be unusable. */
@@ -28,7 +29,7 @@ export interface FetchRequest {
 /** Copies a backup to this computer, from the first target with an undamaged copy. */
 export async function fetchBackup(
   options: OpenOptions,
-  { name: wanted, out, force, onDoubt }: FetchRequest,
+  { name: wanted, onDoubt, ...place }: FetchRequest,
   signal: AbortSignal,
 ): Promise<{ file: string; name: string }> {
   await using opened = await openTargets(options);
@@ -37,12 +38,7 @@ export async function fetchBackup(
     throw new KeelsonError('usage', `${name} is not the name of a backup on a target`, {
       action: 'Use a name that keelson backup list shows, or latest.',
     });
-  const file = await fileToReplace(resolve(out ?? name));
-  if (!force && (await isHere(file)))
-    throw new KeelsonError('usage', `${file} already exists`, {
-      where: file,
-      action: 'Choose another file with --out, or use --force to replace this one.',
-    });
+  const file = await fileToReplace(resolve(await placeNamed(place, name)));
   const trouble = await fetchWhole(opened, name, file, signal).then(() => null, asKeelsonError);
   if (trouble === null) return { file, name };
   // No target has a copy that passes verification. The first copy is fetched anyway, because a damaged or undecryptable file is better than none.

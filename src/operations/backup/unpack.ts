@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { backupIdentity, backupTexts, CONFIGURATION, isLaterFormat, NOTE, VAULT } from '../../vault/backup.ts';
 import { unpackVault } from '../../vault/copy.ts';
 import { vaultPaths } from '../../vault/open.ts';
 import { type Located, locate, type OpenOptions, vaultFolderOf } from '../open/context.ts';
 import { identityFileOf } from '../open/identity-file.ts';
 import { openVault } from '../open/ports.ts';
+import { backupsIn } from './local.ts';
 import { openBackup, takeMissingFiles } from './open-backup.ts';
 import { restoredByHand } from './open-with-keys.ts';
 import { parseBackupNote, verifyBackup } from './verify.ts';
@@ -63,11 +63,8 @@ async function learnThefts(located: Located, folder: string): Promise<void> {
   const state = await vault.read().catch(() => null);
   if (state?.is !== 'open') return;
   const { clusterUid } = state.identity;
-  for (const name of (await readdir(folder).catch(() => [])).filter((one) => one.endsWith('.backup')).toSorted()) {
-    const note = await backupTexts(join(folder, name), located.identityFile)
-      .then((texts) => parseBackupNote(texts.get(NOTE) ?? '{}'))
-      .catch(() => null);
-    for (const theft of note?.clusterUid === clusterUid ? (note.keys?.history.thefts ?? []) : [])
+  for (const { note } of await backupsIn(folder, located.identityFile)) {
+    for (const theft of note.clusterUid === clusterUid ? (note.keys?.history.thefts ?? []) : [])
       await vault.recordTheft(theft);
   }
 }

@@ -1,5 +1,6 @@
 import type { RunSignals } from '../../engine/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import type { Finding } from '../../model/finding.ts';
 import type { Plan } from '../../plan/types.ts';
 import type { ApplyRequest } from '../apply.ts';
 import type { BackupRequest } from '../backup/create.ts';
@@ -30,6 +31,8 @@ export interface RestoreTargetRequest
   confirm: (plan: Plan, consequence: string) => Promise<boolean>;
   /** Whether to leave out the backup of the data that the restore replaces. */
   skipBackup?: boolean;
+  /** Warnings about the choice of the backup. They are shown before those of the plan. */
+  warnings?: readonly Finding[];
   /** The arguments that select this cluster, such as `-f` and its path. The commands that errors suggest end with them. */
   clusterArguments?: readonly string[];
   signals?: RunSignals;

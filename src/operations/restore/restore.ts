@@ -61,7 +61,7 @@ export async function restore(target: Target, request: RestoreTargetRequest): Pr
 
 async function restoreFile({ plan, machines }: Restorer, file: string, job: Job): Promise<RunReport | null> {
   const { destroyed, note, reading, signals } = job;
-  const planned = await reading(plan({ file, destroyed }, signals.cancel));
+  const planned = withWarnings(await reading(plan({ file, destroyed }, signals.cancel)), job);
   if (planned.is === 'rebuild') {
     if (machines === undefined || !(await beginRebuild(planned, job))) return null;
     return finishRestore(machines, job, `The cluster is not rebuilt yet, so keep ${planned.seed.file}.`);
@@ -85,6 +85,13 @@ async function finishRestore(machines: MachinesRestorer, job: Job, state?: strin
   const report: Job['report'] = async (one, next) => job.report?.(marked(one), next);
   const last = await applyRest(machines, { ...job, report }, state);
   return last === null ? null : marked(last);
+}
+
+function withWarnings(planned: PlannedBackup | PlannedRebuild, { warnings = [] }: Job): PlannedBackup | PlannedRebuild {
+  if (planned.is === 'rebuild') return { ...planned, warnings: [...warnings, ...planned.warnings] };
+  const { report } = planned;
+  const result = { ...report.result, warnings: [...warnings, ...report.result.warnings] };
+  return { ...planned, report: { ...report, result } };
 }
 
 /** Runs one of the restore's plans. The user is asked about it if it has a `consequence`. */

@@ -37,12 +37,18 @@ it('the machines keep backups, from which restore latest brings back a Secret wh
   expect((await keelson('backup fetch')).code).toBe(0);
   expect(readdirSync('.')).toContain(backups[0].name);
   machine('cp-2').up = true;
+  await sim.clock.advance(60_000);
+  const created = (await keelson('backup create')).out;
+  expect(created).toMatch(/keelson restore .*\.backup.*keelson backup create --to-targets/s);
 
   sim.stopClients();
   for (const name of MEMBERS) machine(name).remove('/var/lib/etcd/member');
   sim.etcd.settle();
   await sim.clock.advance(86_400_000);
-  expect(await keelson('restore latest --yes --confirm lab')).toMatchObject({ code: 0 });
+  expect(await keelson('restore latest --yes --confirm lab')).toMatchObject({
+    code: 0,
+    said: expect.stringMatching(/has a newer backup: lab-\d{12}\.backup/),
+  });
   expect(present(sim)?.find(SECRET)).toMatchObject({ data: { word: 'c2VzYW1l' } });
 });
 
