@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { dirname, join } from 'node:path';
 import { stringify } from 'yaml';
 import { keepOutOfGit } from '../files/git-ignore.ts';
 import { reveal } from '../model/reveal.ts';
@@ -55,15 +56,16 @@ export function printKubeconfig(entry: KubeconfigEntry, write: (text: string) =>
 
 /**
  * Writes a kubeconfig with only this entry to a file that only this user can read. Rejects with `kubeconfig.taken` when the existing file contains entries of
- * another cluster. With `sparesOthers`, returns false and writes nothing when the file has another user of this cluster.
+ * another cluster. With `keepsOthers`, a file of another user of this cluster is set aside as `USER@CLUSTER.kubeconfig`, and that path is returned.
  */
 export function writeKubeconfig(
   { path, target }: KubeconfigFile,
   entry: KubeconfigEntry,
-  { sparesOthers = false } = {},
-): Promise<boolean> {
+  { keepsOthers = false } = {},
+): Promise<string | null> {
   return withLockFiles([path], async () => {
     const old = await readIfThere(path);
+    let aside: string | null = null;
     if (old !== null && old.trim() !== '') {
       const document = parseKubeconfig(old, path);
       // Many files are YAML maps, but only a file with this kind is a kubeconfig.
@@ -73,11 +75,16 @@ export function writeKubeconfig(
       const foreign = others.find((name) => name !== entry.cluster && !name.endsWith(`@${entry.cluster}`));
       if (foreign !== undefined) throw taken(path, `it also holds ${foreign}`, 'Choose another file, or use --merge.');
       checkEntries([{ path, document }], entry);
-      if (sparesOthers && namesIn(document, 'users').some((name) => name !== entry.context)) return false;
+      const other = namesIn(document, 'users').find((name) => name !== entry.context && name !== entry.cluster);
+      if (keepsOthers && other !== undefined) {
+        aside = join(dirname(path), `${other.replaceAll(/[/\\]/g, '_')}.kubeconfig`);
+        await keepOutOfGit(aside);
+        await writeKubeconfigFile(aside, old, { forced: true });
+      }
     }
     if (entry.user.is === 'certificate') await keepOutOfGit(target);
     await writeKubeconfigFile(target, textOf(entry), { forced: true });
-    return true;
+    return aside;
   });
 }
 

@@ -34,8 +34,7 @@ export const kubeconfigCommand: CommandSpec = {
   options: [
     {
       flags: '--out <FILE>',
-      description:
-        'where to write; - is standard output (default: CLUSTER.kubeconfig in this directory, or USER@CLUSTER.kubeconfig if that file is another user’s)',
+      description: 'where to write; - is standard output (default: CLUSTER.kubeconfig in this directory)',
       values: 'files',
     },
     {

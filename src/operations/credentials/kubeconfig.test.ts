@@ -472,8 +472,7 @@ it('are kubectl’s own files: those that KUBECONFIG names', () => {
 });
 
 describe('without --out', () => {
-  const login = { issuer: 'https://login.example.com/staff', client: 'kubernetes' };
-  const rights = { access: { login, viewers: ['alice'] } };
+  const rights = { access: { viewers: ['alice'] } };
   const write = async (more: Partial<KubeconfigRequest> = {}) =>
     (await make({ to: { is: 'file' }, ...more }, { rights })).file;
   beforeEach(() => {
@@ -483,26 +482,18 @@ describe('without --out', () => {
   });
 
   it.each([
-    [{}, { user: 'alice' }, 'alice@lab.kubeconfig'],
-    [{}, { superAdmin: true }, 'kubernetes-super-admin@lab.kubeconfig'],
-    [{ user: 'alice' }, {}, 'kubernetes-admin@lab.kubeconfig'],
-  ])('the file of %j stays when %j gets one, and each is renewed in its place', async (first, second, name) => {
-    expect(await write(first)).toBe('lab.kubeconfig');
+    [{}, { user: 'alice' }, 'kubernetes-admin@lab.kubeconfig'],
+    [{}, { superAdmin: true }, 'kubernetes-admin@lab.kubeconfig'],
+    [{ user: 'alice' }, {}, 'alice@lab.kubeconfig'],
+  ])('the file of %j is set aside when %j gets one, and only then', async (first, second, aside) => {
+    await write(first);
     const before = readFileSync('lab.kubeconfig', 'utf8');
     const said: string[] = [];
-    expect([await write({ ...second, warn: (text) => said.push(text) }), await write(second)]).toEqual([name, name]);
-    expect(readFileSync('lab.kubeconfig', 'utf8')).toBe(before);
-    expect(said).toEqual([expect.stringContaining('lab.kubeconfig is another user’s')]);
-    expect(await write(first)).toBe('lab.kubeconfig');
-  });
-
-  it.each([
-    [{ user: 'alice' }, 'alice@lab.kubeconfig'],
-    [{ login: true }, 'lab-login.kubeconfig'],
-  ])('%j is refused if %s is another user’s, too', async (request, path) => {
-    await write();
-    await write({ to: { is: 'file', path } });
-    await expect(write(request)).rejects.toEqual(refusal('kubeconfig.taken', `${path}: it is another user’s`));
+    for (const _time of [1, 2])
+      expect(await write({ ...second, warn: (text) => said.push(text) })).toBe('lab.kubeconfig');
+    expect(said).toEqual([`lab.kubeconfig was another user’s kubeconfig. That one is now ${aside}.`]);
+    expect([readFileSync(aside, 'utf8'), statSync(aside).mode & 0o777]).toEqual([before, 0o600]);
+    expect(readFileSync('lab.kubeconfig', 'utf8')).not.toBe(before);
   });
 });
 

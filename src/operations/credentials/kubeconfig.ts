@@ -12,7 +12,6 @@ import {
   printKubeconfig,
   writeKubeconfig,
 } from '../../kube/kubeconfig.ts';
-import { taken } from '../../kube/kubeconfig-document.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import { createIssuer } from '../../pki/issuer.ts';
@@ -43,12 +42,12 @@ export interface KubeconfigRequest {
   server?: string;
   /**
    * If this callback is set, keelson also tests the cluster's endpoint, and calls the callback if the endpoint rejects the vault's CA. An unreachable
-   * endpoint is ignored. The callback also learns of a revocation as soon as it is done, because writing the file may still fail, and of a default file that belongs to another user.
+   * endpoint is ignored. The callback also learns of a revocation as soon as it is done, because writing the file may still fail, and of a file that is set aside.
    */
   warn?: (text: string) => void;
   to:
     | { is: 'output'; write: (text: string) => void }
-    /** Writes a separate file, by default CLUSTER.kubeconfig in the working directory, or USER@CLUSTER.kubeconfig if that file is another user's. */
+    /** Writes a separate file, by default CLUSTER.kubeconfig in the working directory. Another user's file of that name is set aside. */
     | { is: 'file'; path?: string }
     /** Merges the new entries into kubectl's own files. {@link kubectlFiles} returns their `paths`. */
     | { is: 'merge'; paths: readonly string[]; use: boolean };
@@ -278,19 +277,13 @@ async function put(
     const { file, isCurrent } = await mergeKubeconfig(await replaceable(to.paths), entry, to.use);
     return { file, current: isCurrent };
   }
-  const names = to.path === undefined ? defaultNames(entry) : [to.path];
-  const sparesOthers = to.path === undefined;
-  for (const file of names) {
-    if (!(await writeKubeconfig({ path: file, target: await fileToReplace(file) }, entry, { sparesOthers }))) continue;
-    if (file !== names[0]) warn?.(`${names[0]} is another user’s kubeconfig, and stays as it is.`);
-    return { file, current: true };
-  }
-  throw taken(names.at(-1) ?? '', 'it is another user’s kubeconfig', 'Name a file with --out FILE.');
-}
-
-/** Returns the names for a file without `--out`. The file gets the first one that is not another user's kubeconfig. */
-function defaultNames({ cluster, context, user }: KubeconfigEntry): readonly string[] {
-  return (user.is === 'login' ? [`${cluster}-login`] : [cluster, context]).map((name) => `${name}.kubeconfig`);
+  // The shared login kubeconfig has a different default name, so that it and the administrator's kubeconfig do not overwrite each other.
+  const file = to.path ?? `${entry.cluster}${entry.user.is === 'login' ? '-login' : ''}.kubeconfig`;
+  // The new file always gets the name. A script may hand that file to the user, who must not get the administrator's.
+  const keepsOthers = to.path === undefined;
+  const aside = await writeKubeconfig({ path: file, target: await fileToReplace(file) }, entry, { keepsOthers });
+  if (aside !== null) warn?.(`${file} was another user’s kubeconfig. That one is now ${aside}.`);
+  return { file, current: true };
 }
 
 /** Returns the user's name. Refuses the names of Kubernetes' own components, because the user would get their permissions. */
