@@ -12,7 +12,7 @@ import { sweepAbandoned } from '../../lab/cleanup.ts';
 import { installPrerequisites, listLabs } from '../../lab/index.ts';
 import { keepLogs } from '../../lab/logs.ts';
 import { describeMissing } from '../lib/lab-computer.ts';
-import { watchProcessors } from './processors.ts';
+import { describeUse, watchProcessors } from './processors.ts';
 import { runDirectory } from './record.ts';
 import type { Results } from './results.ts';
 import { runVitest } from './run-vitest.ts';
@@ -75,9 +75,8 @@ async function runFile({ root, software, only, short }: EndToEndOptions, file: s
     await sweepAbandoned(undefined, say);
     throw error;
   });
-  const { busy, stolen } = stop();
   const isGood = tally.failed + tally.skipped === 0;
-  const remark = `${tally.passed} passed; CPUs ${busy} % busy, at most ${stolen} % taken by others`;
+  const remark = `${tally.passed} passed; ${describeUse(stop())}`;
   report(file, isGood ? 'ok' : 'FAILED', started, remark);
   // A file that was killed has left its machines. Labs of other runs, and the demo's, stay.
   for (const { name, owner } of listLabs()) if (owner === 'dead') await keepLogs(name, logs);

@@ -32,6 +32,10 @@ export function useOf(readings: readonly Ticks[]): ProcessorUse {
   return { busy: part(first, last).used, stolen: Math.max(0, ...stolen) };
 }
 
+export function describeUse({ busy, stolen }: ProcessorUse): string {
+  return `CPUs ${busy} % busy, at most ${stolen} % taken by others`;
+}
+
 /** Watches the CPUs until the returned function is called. */
 export function watchProcessors(): () => ProcessorUse {
   const readings: Ticks[] = [];

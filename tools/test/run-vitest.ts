@@ -30,6 +30,8 @@ export interface VitestRun {
 export interface VitestOutcome {
   readonly tally: Tally;
   readonly output: string;
+  /** The file that took longest; absent if each took less than a second. */
+  readonly slowest?: { readonly name: string; readonly ms: number } | undefined;
 }
 
 export async function runVitest(run: VitestRun): Promise<VitestOutcome> {
@@ -56,9 +58,11 @@ export async function runVitest(run: VitestRun): Promise<VitestOutcome> {
     });
     const what = file ?? projects.join(' and ');
     const text = existsSync(report) ? readFileSync(report, 'utf8').replaceAll(`${root}/`, '') : undefined;
-    for (const { kind, name, status, ms } of timesOf(text)) recordTime(kind, name, status, ms);
+    const times = timesOf(text);
+    for (const { kind, name, status, ms } of times) recordTime(kind, name, status, ms);
+    const [slowest] = times.filter(({ kind }) => kind === 'file').toSorted((a, b) => b.ms - a.ms);
     const tally = tallyOf(text, code, what, only);
-    if (!timedOut) return { tally, output };
+    if (!timedOut) return { tally, output, slowest };
     const problem = `${what}: killed after ${Math.round((timeoutMs ?? 0) / 60_000)} minutes`;
     return { tally: { passed: 0, failed: 1, skipped: 0, problems: [problem] }, output };
   } finally {

@@ -10,6 +10,7 @@ import manifest from '../../package.json' with { type: 'json' };
 import { runCommand } from '../lib/run-command.ts';
 import { type EndToEndOptions, runEndToEnd } from './end-to-end.ts';
 import type { Part } from './parts.ts';
+import { describeUse, watchProcessors } from './processors.ts';
 import { openResults, type Pass } from './results.ts';
 import { runVitest, type VitestRun } from './run-vitest.ts';
 import { OF_A_RELEASE, OF_THE_MATRIX, partOf } from './schedule.ts';
@@ -54,8 +55,11 @@ async function runStage({ name, argv }: Stage): Promise<Tally> {
 
 async function runProjects(name: string, run: Omit<VitestRun, 'root' | 'reporter'>): Promise<Tally> {
   const started = performance.now();
-  const { tally, output } = await runVitest({ root, reporter: 'dot', ...run });
-  report(name, tally.failed === 0 ? 'ok' : 'FAILED', started, `${tally.passed} passed`);
+  const stop = process.platform === 'linux' ? watchProcessors() : undefined;
+  const { tally, output, slowest } = await runVitest({ root, reporter: 'dot', ...run });
+  const longest = slowest === undefined ? [] : [`longest: ${slowest.name}, ${Math.round(slowest.ms / 1000)} s`];
+  const remarks = [`${tally.passed} passed`, ...(stop === undefined ? [] : [describeUse(stop())]), ...longest];
+  report(name, tally.failed === 0 ? 'ok' : 'FAILED', started, remarks.join('; '));
   if (tally.failed > 0) quote(output);
   return tally;
 }

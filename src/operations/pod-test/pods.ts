@@ -93,9 +93,17 @@ async function awaitPods(
   return pLimit(AT_A_TIME).map(nodes, async ({ host, name }): Promise<[HostId, TestPod]> => {
     const pod = pods.get(name);
     if (pod === undefined) return [host, { is: 'untested', why: 'somebody has deleted the test pod' }];
-    const late = `the test pod has not started within ${Math.round(deadlineMs / 1000)} seconds`;
+    const late = `the test pod has not started within ${Math.round(deadlineMs / 1000)} seconds: ${progressOf(pod)}`;
     return [host, resultOf(pod) ?? { is: 'failed', why: (await whyNotRunning(kube, call, pod)) ?? late }];
   });
+}
+
+/** Tells a kubelet that gets no new pods from a container runtime that hangs. Neither leaves a warning event. */
+function progressOf(pod: KubeObject): string {
+  const [container] = (pod as PodShape).status?.containerStatuses ?? [];
+  return container === undefined
+    ? 'the kubelet has not reported on it, so its connection to the API may be stuck'
+    : 'the kubelet has accepted it, and waits for the container runtime or the pod network';
 }
 
 /** Returns a test pod's result: started, or rejected by the kubelet. Returns null while the pod may still start. */
