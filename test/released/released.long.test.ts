@@ -115,24 +115,21 @@ it.each(whole)('$release, $cluster: nothing is to be done but what the changelog
   expect(summaries.filter((summary) => summary.startsWith('restart'))).toEqual([]);
 });
 
-it.each(changed)(
-  '$release, $cluster: a saved plan runs, unless today’s plan has further steps',
-  async (one) => {
-    const copy = copyOf(one);
-    const stored = await opened(copy);
-    const approved = await readSavedPlan(join(copy, 'changed.plan.json'));
-    expect(approved.steps).not.toEqual([]);
-    const saved = approved.steps.map(({ kind, on }) => `${kind} on ${on}`);
-    const today = await stepsOf(stored, 'changed.yaml');
-    expect(today).toEqual(expect.arrayContaining(saved));
-    const isStale = today.some((step) => !saved.includes(step));
-    const applied = describeApplied(await applyStored(stored, 'changed.yaml', { approved }));
-    expect(applied).toMatch(isStale ? /^plan\.stale/ : /^done$/);
-    if (isStale) expect(describeApplied(await applyStored(stored, 'changed.yaml'))).toBe('done');
-    expect(await stepsOf(stored, 'changed.yaml')).toEqual([]);
-    expect([...stored.sim.check(), ...checkMade(stored.sim)]).toEqual([]);
-  },
-);
+it.each(changed)('$release, $cluster: a saved plan runs, unless today’s plan has further steps', async (one) => {
+  const copy = copyOf(one);
+  const stored = await opened(copy);
+  const approved = await readSavedPlan(join(copy, 'changed.plan.json'));
+  expect(approved.steps).not.toEqual([]);
+  const saved = approved.steps.map(({ kind, on }) => `${kind} on ${on}`);
+  const today = await stepsOf(stored, 'changed.yaml');
+  expect(today).toEqual(expect.arrayContaining(saved));
+  const isStale = today.some((step) => !saved.includes(step));
+  const applied = describeApplied(await applyStored(stored, 'changed.yaml', { approved }));
+  expect(applied).toMatch(isStale ? /^plan\.stale/ : /^done$/);
+  if (isStale) expect(describeApplied(await applyStored(stored, 'changed.yaml'))).toBe('done');
+  expect(await stepsOf(stored, 'changed.yaml')).toEqual([]);
+  expect([...stored.sim.check(), ...checkMade(stored.sim)]).toEqual([]);
+});
 
 it.each(halfMade)('$release, $cluster: what was interrupted goes on to its end', async (one) => {
   const stored = await opened(copyOf(one));

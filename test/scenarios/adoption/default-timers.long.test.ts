@@ -30,7 +30,9 @@ async function timersAfterApply(sim: SimCluster, file: string): Promise<string[]
   const { findings } = await sim.clock.drive(readStatus({ subject, ports }, new AbortController().signal));
   exit();
   expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
-  return [...machineIn(sim, 'cp-0').files.keys()].flatMap((path) => /keelson-(.*)\.timer$/.exec(path)?.[1] ?? []).sort();
+  return [...machineIn(sim, 'cp-0').files.keys()]
+    .flatMap((path) => /keelson-(.*)\.timer$/.exec(path)?.[1] ?? [])
+    .sort();
 }
 
 it('an adopted cluster gets both timers', async () => {
