@@ -133,8 +133,7 @@ export const readHandlers = {
     return content === '' ? [] : [`file|${path}`, ...lines.map((line) => `text|${line}`)];
   }),
   'whole-files': (m, c) => {
-    const inside = (folder: string) => [...m.files.keys()].filter((path) => path.replace(/[^/.][^/]*$/, '') === folder);
-    const paths = args(c).flatMap((path) => (path.endsWith('/') ? inside(path).sort() : [path]));
+    const paths = expanded(m, args(c));
     return ok(
       text(
         paths.flatMap((path) => {
@@ -275,14 +274,16 @@ export const readHandlers = {
   },
 } satisfies Partial<Record<BuilderName, Handler>>;
 
+/** Replaces each path that ends with a slash by the entries of that directory, as the shell's `*` does. */
+function expanded(m: SimMachine, paths: readonly string[]): readonly string[] {
+  const inside = (folder: string) => [...m.files.keys()].filter((path) => path.replace(/[^/.][^/]*$/, '') === folder);
+  return paths.flatMap((path) => (path.endsWith('/') ? inside(path).sort() : [path]));
+}
+
 /** Returns the lines that `linesOf` makes of each regular file among the command's arguments. */
 export function ofFiles(linesOf: (path: string, content: string) => readonly string[]): Handler {
   return (m, c) => {
-    const files = args(c)
-      .flatMap((path) =>
-        c.builder === 'read-texts' && path.endsWith('/') ? m.children(path.slice(0, -1)).toSorted() : path,
-      )
-      .filter((path) => m.files.get(path)?.type === 'file');
+    const files = expanded(m, args(c)).filter((path) => m.files.get(path)?.type === 'file');
     return ok(text(files.flatMap((path) => linesOf(path, m.files.get(path)?.content ?? ''))));
   };
 }
