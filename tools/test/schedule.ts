@@ -29,6 +29,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/journeys/zones.release.e2e.test.ts': 30,
   'test/journeys/kubespray.release.e2e.test.ts': 35,
   'test/journeys/adoption.e2e.test.ts': 15,
+  'test/journeys/external.e2e.test.ts': 7,
   'test/e2e/adopt-shapes.release.e2e.test.ts': 30,
   'test/journeys/incidents.release.e2e.test.ts': 45,
   'test/journeys/maintenance.release.e2e.test.ts': 40,

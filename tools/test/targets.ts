@@ -3,7 +3,6 @@ import { availableParallelism } from 'node:os';
 import { basename, join } from 'node:path';
 import pLimit from 'p-limit';
 import { ensureControlPlanePrograms } from '../../lab/bundle/index.ts';
-import type { Software } from '../../lab/bundle/versions.ts';
 import { ensureProgram } from '../../lab/ecosystem/programs.ts';
 import { standIns } from '../../lab/stand-ins/index.ts';
 import manifest from '../../package.json' with { type: 'json' };
@@ -28,20 +27,14 @@ const journeyFile = (name: string): string => `test/journeys/${name}.e2e.test.ts
 /** These files hold keelson's commands, files and simulation to the real programs. */
 const contracts = usual.filter((file) => /^(?:test\/contract|src\/pki|src\/adoption)\//.test(file));
 const first = [...contracts, journeyFile('stacked')];
-/** These journeys begin with the older version, which CI does not compile. */
-const older = ['upgrade', 'adoption'].map(journeyFile);
 
 export const machineFiles = {
   first,
-  older,
-  further: usual.filter((file) => !first.includes(file) && !older.includes(file)),
-  /** A release repeats on the default version what CI may have run on conda-forge's. */
-  release: [...all.filter((file) => file.endsWith(OF_A_RELEASE)), ...first, ...older],
+  further: usual.filter((file) => !first.includes(file)),
+  /** CI has no time to compile the default version. So a release repeats on it what CI may have run on conda-forge's. */
+  release: all.filter((file) => !file.endsWith(OF_THE_MATRIX)),
   matrix: all.filter((file) => file.endsWith(OF_THE_MATRIX)),
 };
-
-/** conda-forge does not have the default version. */
-const ofDefaultVersion = (software: Software): Software => (software === 'conda' ? 'source' : software);
 
 async function runStage({ name, argv }: Stage): Promise<Tally> {
   const started = performance.now();
@@ -93,12 +86,8 @@ function onControlPlane(projects: VitestRun['projects'], name = 'tests on a cont
   return { name, needs: ['linux', 'go'], run };
 }
 
-function onMachines(
-  name: string,
-  what: Pick<EndToEndOptions, 'files' | 'only' | 'short' | 'record'>,
-  from = (one: Software) => one,
-): Part {
-  const run: Part['run'] = async (software) => runEndToEnd({ root, ...what, software: from(await software()) });
+function onMachines(name: string, what: Pick<EndToEndOptions, 'files' | 'only' | 'short' | 'record'>): Part {
+  const run: Part['run'] = async (software) => runEndToEnd({ root, ...what, software: await software() });
   return { name, needs: ['linux', 'go', 'machines'], run };
 }
 
@@ -167,11 +156,7 @@ export const targets: Readonly<Record<string, (first: string, second: string) =>
     onControlPlane(['control-plane']),
     onMachines('contract tests and a journey on machines', { files: first, short: true }),
   ],
-  long: () => [
-    long,
-    onMachines('journeys from the older version', { files: older, short: true }),
-    onMachines('tests of the default version on machines', { files: machineFiles.further }, ofDefaultVersion),
-  ],
+  long: () => [long, onMachines('further tests on machines', { files: machineFiles.further, short: true })],
   release,
   matrix: (only) =>
     recorded(
