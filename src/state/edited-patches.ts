@@ -67,7 +67,7 @@ export function unappliedPatches(view: View): readonly UnappliedPatch[] {
   );
   return objects.flatMap(({ target, ref, isMissing }) => {
     if (isMissing || known.every((on) => editOf(view, on, target) === null)) return [];
-    // One control plane with the present patches is enough, because an earlier run has then accepted them.
+    // The edit counts as applied if any control plane has the present patches, because an earlier run has then accepted them.
     const edits = known.filter((on) => isControlPlane(view, on)).map((on) => editOf(view, on, target));
     const [first] = edits;
     if (!first) return [];
