@@ -31,7 +31,11 @@ it('kubelets follow an edited and a deleted patch, and keep what was set by hand
   const drifted = await planFile(sim, first);
   expect(drifted.lines).not.toContain(`change ${paths.nodeKubeletConfig}`);
   expect(drifted.warnings).toMatchObject([
-    { code: 'check.setting', message: expect.stringMatching(/worker-0.*maxPods/) },
+    {
+      code: 'check.setting',
+      severity: 'warning',
+      message: 'the kubelet on worker-0 does not have the values that your kubeadm patches set for maxPods',
+    },
   ]);
 
   const second = having({ [KUBELET]: 'maxPods: 60\npodPidsLimit: 512\n' });
