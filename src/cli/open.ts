@@ -9,6 +9,7 @@ export async function openOptions(session: Session, text?: string): Promise<Targ
   const read = (await isStream(file)) ? (text ?? (await textOfStream(session, file))) : undefined;
   return {
     file,
+    note: session.tell,
     ...(read === undefined ? {} : { text: read }),
     ...(vault === undefined ? {} : { vault }),
     ...(identity === undefined ? {} : { identity }),

@@ -60,7 +60,7 @@ const common: ManagedPaths = {
     paths.upgradeSettled,
     ...ownTimers.flatMap(({ servicePath, timerPath }) => [servicePath, timerPath]),
   ],
-  plain: [paths.history, paths.cpuCheckpoint, paths.memoryCheckpoint],
+  plain: [paths.history, paths.vaultSerial, paths.cpuCheckpoint, paths.memoryCheckpoint],
   keys: [etcdCa.keyPath, ...certificateFiles.map((c) => c.keyPath)],
   folders: [
     paths.pkiDirectory,

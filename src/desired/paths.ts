@@ -82,6 +82,10 @@ export const paths = {
   keepalivedManifest: '/etc/kubernetes/manifests/keepalived.yaml',
   cniPlugins: '/opt/cni/bin',
   stateDirectory: '/var/lib/keelson',
+  /** The machine's copy of the vault. Only machines that count for the lock have one. */
+  vaultCopy: '/var/lib/keelson/vault',
+  /** The mark of the vault's version with which a run has last changed the machine. */
+  vaultSerial: '/var/lib/keelson/vault-serial',
   artefactStamps: '/var/lib/keelson/artefacts',
   restoreDirectory: '/var/lib/keelson/restore',
   /** The snapshot from which etcd's data is restored. It is removed after the restore. */

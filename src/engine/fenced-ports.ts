@@ -51,7 +51,7 @@ const kubeCalls: Calls<KubeApi> = {
   servedCertificate: 'reads',
 };
 
-const vaultCalls: Calls<Vault> = {
+export const vaultCalls: Calls<Vault> = {
   read: 'reads',
   create: 'writes',
   updateEtcd: 'writes',

@@ -53,10 +53,8 @@ export function machineOf<V>(ctx: RunContext<V>, id: HostId): Machine {
 export function stepContextFor<V>(ctx: RunContext<V>, step: StepId, on: HostId): StepContext {
   const { pki, clock, random, holder, runLocally = noShell } = ctx.deps;
   const { etcd, kube, vault } = fencedPorts(ctx.deps, () => endsRun(ctx, step, ctx.kept));
-  const host =
-    on === OPERATOR
-      ? operatorHost()
-      : guarded(machineOf(ctx, on).bind({ run: holder.run, step, fence: holder.fence }), ctx, step);
+  const binding = { run: holder.run, step, fence: holder.fence, vaultMark: ctx.deps.vaultMark?.() };
+  const host = on === OPERATOR ? operatorHost() : guarded(machineOf(ctx, on).bind(binding), ctx, step);
   const note: StepContext['note'] = (text, level) => ctx.log.note(step, text, level);
   const output = (text: string): void => ctx.log.output(step, text);
   const idle = AbortSignal.any([ctx.hard, ctx.cancel]);

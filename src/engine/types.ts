@@ -15,6 +15,7 @@ import type { Random } from '../ports/random.ts';
 import type { JournalWriter, RunStore } from '../ports/run-store.ts';
 import type { RunLocally } from '../ports/step-context.ts';
 import type { Vault } from '../ports/vault.ts';
+import type { VaultCache } from '../ports/vault-versions.ts';
 import type { Step, StoredParams } from '../steps/lib/types.ts';
 import type { Views } from './views.ts';
 
@@ -38,6 +39,7 @@ export interface Ports {
   kube: KubeApi;
   pki: Issuer;
   vault: Vault;
+  vaultCache: VaultCache;
   clock: Clock;
   random: Random;
   /** Caches results, so that later runs need not read them from the machines again. */
@@ -58,10 +60,13 @@ export interface Ports {
 /** Reads the facts in `refs` again, and returns a view that contains them. `seen` is the previous view. */
 export type ReadFacts<V> = (refs: readonly FactRef[] | 'all', seen: V | null, signal: AbortSignal) => Promise<V>;
 
-export interface EngineDeps<V = View> extends Omit<Ports, 'runStore' | 'bundleKubeadm' | 'cache' | 'dns'> {
+export interface EngineDeps<V = View>
+  extends Omit<Ports, 'runStore' | 'bundleKubeadm' | 'cache' | 'dns' | 'vaultCache'> {
   cluster: string;
   /** The identity that this run has stored in the cluster's lock: its id, fencing number, command, user and computer. */
   holder: LockHolder;
+  /** Returns the mark of the vault's newest stored version, which each write leaves on its machine. */
+  vaultMark?: () => string | undefined;
   /** The machines that count for the lock's majority. The run has locked more than half of them. */
   locks: readonly LockHost[];
   /** Machines on which the lock was taken. Any other machine is locked before the first write there. */

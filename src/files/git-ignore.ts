@@ -9,7 +9,7 @@ import { pathWord } from '../model/shell-word.ts';
 import { setMode } from './owner.ts';
 import { replaceFile } from './replace.ts';
 
-/** Users commit the vault, so its directory counts as a checkout even before `git init`. */
+/** Users commit the vault's host keys, so its directory counts as a checkout even before `git init`. */
 const MARKS = ['.git', '.keelson'];
 
 /**
@@ -19,7 +19,7 @@ const MARKS = ['.git', '.keelson'];
 export async function keepOutOfGit(path: string, tracked: 'refuse' | 'leave' = 'refuse'): Promise<void> {
   const [folder, name] = [dirname(resolve(path)), basename(resolve(path))];
   if (!isInCheckout(folder)) return;
-  if (await gitAgrees(folder, '--literal-pathspecs', 'ls-files', '--error-unmatch', '--', name)) {
+  if (await isTracked(path)) {
     if (tracked === 'leave') return;
     throw new KeelsonError('usage', `git tracks ${path}, so the next commit would publish its secrets`, {
       where: path,
@@ -37,10 +37,15 @@ export async function keepOutOfGit(path: string, tracked: 'refuse' | 'leave' = '
   });
 }
 
+export async function isTracked(path: string): Promise<boolean> {
+  const [folder, name] = [dirname(resolve(path)), basename(resolve(path))];
+  return isInCheckout(folder) && gitAgrees(folder, '--literal-pathspecs', 'ls-files', '--error-unmatch', '--', name);
+}
+
 /**
  * Makes git ignore an encrypted backup, with one pattern for all `*.backup` of its directory. Never rejects, because the backup matters more.
  *
- * In a repository the pattern goes to `info/exclude`. A changed `.gitignore` would fail the `git pull --rebase` with which a pipeline pushes the vault.
+ * In a repository the pattern goes to `info/exclude`. A changed `.gitignore` would fail a pipeline's `git pull --rebase`.
  */
 export async function keepBackupOutOfGit(path: string): Promise<void> {
   try {

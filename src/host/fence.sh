@@ -1,6 +1,6 @@
 #!/bin/sh
 # Compares the fencing number, runs the command, and records its exit code, all under the machine's lock file.
-# Arguments: the folder of the lock, the fencing number, the run, the step, a random word, then the command.
+# Arguments: the folder of the lock, the fencing number, the run, the step, a random word, the mark of the vault's version or nothing, then the command.
 # The script's own messages start with the random word. An exit code cannot identify the script's own failures, because the command may use any exit code.
 . ./lib/full.sh
 folder=$1
@@ -8,7 +8,8 @@ number=$2
 run=$3
 step=$4
 word=$5
-shift 5
+mark=$6
+shift 6
 umask 077
 
 is_stopping() {
@@ -45,6 +46,11 @@ if [ "$present" != "$number" ]; then
   exit 98
 fi
 printf '%s %s %s -\n' "$number" "$run" "$step" >"$folder/last" || give_up state 74
+recorded=
+[ -z "$mark" ] || [ ! -f "$folder/vault-serial" ] || read -r recorded <"$folder/vault-serial"
+if [ "$recorded" != "$mark" ]; then
+  printf '%s\n' "$mark" >"$folder/.vault-serial.new" && mv -f "$folder/.vault-serial.new" "$folder/vault-serial" || give_up state 74
+fi
 # The shell survives these signals, because it must hold the lock file until the command has exited.
 trap : TERM INT HUP
 umask 022

@@ -21,7 +21,7 @@ export function fenced(
   argv: readonly [string, ...string[]],
 ): Fenced {
   const word = `keelson-fence-${randomBytes(8).toString('hex')}`;
-  const { fence, run, step } = binding;
+  const { fence, run, step, vaultMark = '' } = binding;
   return {
     argv: [
       'sh',
@@ -33,6 +33,7 @@ export function fenced(
       run,
       step,
       word,
+      vaultMark,
       ...argv,
     ],
     resultOf: (result) => {

@@ -33,6 +33,7 @@ export type BuilderName =
   | 'etcd-v2-requests'
   | 'lock-state'
   | 'lock-mark'
+  | 'vault-read'
   | 'listening-ports'
   | 'disk-space'
   | 'fsync-latency'
@@ -126,6 +127,7 @@ export type BuilderName =
   | 'remove-artefacts'
   | 'sweep-folders'
   | 'forget-machine'
+  | 'vault-store'
   // The lock's own commands check the fencing number themselves, so they run without the fencing wrapper.
   | 'lock-take'
   | 'lock-release'

@@ -6,6 +6,8 @@ export interface WriteBinding {
   run: RunId;
   step: StepId;
   fence: number;
+  /** The mark of the vault's newest stored version, which the machine records before the write. */
+  vaultMark?: string | undefined;
 }
 
 /** A machine, as an operation passes it to the engine that runs the steps. Planning and checks get only `read`, so they cannot change the machine. */

@@ -7,6 +7,7 @@ import type { History, Theft } from './history.ts';
 import type { CertificatePair, SigningPair } from './issuer.ts';
 import type { KeyRotation, NextKeys } from './key-rotation.ts';
 import type { LentClient, Rotation, RotationState } from './rotation.ts';
+import type { KnownVersion } from './vault-versions.ts';
 
 /**
  * The phase of the etcd cluster's bootstrap. The phase only moves forwards.
@@ -256,8 +257,11 @@ export type VaultState =
        * cluster.yaml has changed since that apply.
        */
       applied?: unknown;
-      /** All recipients who can decrypt the vault and backups at present. */
+      /** The recipients who can decrypt the vault and backups once cluster.yaml is applied. */
       recipients?: readonly string[];
+      /** The recipients for which keelson seals until then. An old cluster.yaml must not give a removed person new keys or backups. */
+      sealsFor?: readonly string[];
+      version?: KnownVersion;
       /** A digest of each key or password that {@link Vault.backupAccess} returns, by name. */
       backupAccess?: ReadonlyMap<string, string>;
       /** The rotation of etcd's CA, while it is in progress. `caCertificate` then contains all trusted CAs, the signing one first. */

@@ -150,6 +150,7 @@ import { inventory } from './vault/inventory.ts';
 import { vaultCopied } from './vault/vault-copied.ts';
 import { vaultReseal } from './vault/vault-reseal.ts';
 import { vaultRetire } from './vault/vault-retire.ts';
+import { vaultStored } from './vault/vault-stored.ts';
 import { workersForgotten } from './vault/workers-forgotten.ts';
 
 /** Every kind of step. To add a kind, write a file and add a line here. */
@@ -160,6 +161,7 @@ export const stepKinds: readonly Step[] = [
   clusterIdentity,
   bootstrapBegins,
   vaultReseal,
+  vaultStored,
   hostRecord,
   machineProxy,
   imageRegistries,

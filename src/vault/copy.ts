@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import type { Secret } from '../model/secret.ts';
+import { cachePaths } from './cache.ts';
 import { ensureFolder, type FileSystem, readOptional, realFileSystem, writeAtomic } from './files.ts';
 import type { AgeIdentity } from './identity.ts';
 import { vaultPaths } from './open.ts';
@@ -16,6 +17,7 @@ function copiedPaths(folder: string): readonly string[] {
     paths.readme,
     paths.knownHosts,
     paths.changedBy,
+    ...Object.values(cachePaths(folder)),
     ...recordPaths(paths).filter((path) => path !== paths.cluster),
     paths.cluster,
   ];

@@ -3,7 +3,6 @@ import { withRotation } from '../ports/history.ts';
 import { type KeyRotationRecord, signersIn } from '../ports/key-rotation.ts';
 import { failingAs, writeAtomic } from './files.ts';
 import type { OpenVault } from './open.ts';
-import { wantedRecipients } from './recipients.ts';
 import { encodeCaKey, encodeKeyRotation } from './records.ts';
 import type { Place } from './rotation.ts';
 import { writeHistory } from './rotation.ts';
@@ -11,7 +10,7 @@ import { seal } from './seal.ts';
 
 /** Writes the record of a rotation of Kubernetes' keys, and then the files of the signing keys. While the record exists, it overrides those files. */
 export async function recordKeyRotation(place: Place, vault: OpenVault, record: KeyRotationRecord): Promise<void> {
-  const recipients = wantedRecipients(vault.age, place.options.recipients);
+  const recipients = vault.sealsFor;
   const text = await seal(encodeKeyRotation(record, vault.identity.clusterUid), recipients);
   await writeAtomic(place.fs, place.paths.keyRotation, text);
   await writeHistory(place, vault, withRotation(vault.identity.history, record));
@@ -32,8 +31,8 @@ export async function endKeyRotation(place: Place, vault: OpenVault, record: Key
   await failingAs(place.paths.keyRotation, () => place.fs.unlink(place.paths.keyRotation));
 }
 
-async function writeSigners({ fs, paths, options }: Place, vault: OpenVault, record: KeyRotationRecord): Promise<void> {
-  const recipients = wantedRecipients(vault.age, options.recipients);
+async function writeSigners({ fs, paths }: Place, vault: OpenVault, record: KeyRotationRecord): Promise<void> {
+  const recipients = vault.sealsFor;
   for (const [name, pair] of signersIn(record)) {
     const files = paths.clusterKeys[name];
     await writeAtomic(fs, files.key, await seal(encodeCaKey(pair.key, vault.identity.clusterUid), recipients));

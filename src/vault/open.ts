@@ -97,6 +97,8 @@ export interface OpenVault extends InClear {
   backupAccess: ReadonlyMap<string, Secret>;
   /** The recipients for which the files are encrypted, as recorded in recipients.txt. */
   sealedTo: readonly string[];
+  /** The recipients for which new files are encrypted. */
+  sealsFor: readonly string[];
   told: AppliedSettings | null;
   /** The record of a rotation of etcd's CA; null when none is in progress. During a rotation, `caCertificate` and `caKey` come from this record. */
   rotation: RotationRecord | null;
@@ -117,9 +119,11 @@ export interface SealedVault extends InClear {
 }
 
 export type VaultContent = { is: 'absent' } | SealedVault | OpenVault;
+/** What the files alone say. */
+export type FileContent = Exclude<VaultContent, OpenVault> | Omit<OpenVault, 'sealsFor'>;
 
 /** Reads the vault. Checks each file separately, and that all files belong to the same cluster. Never writes. */
-export async function openVault(fs: FileSystem, folder: string, identityFile: string): Promise<VaultContent> {
+export async function openVault(fs: FileSystem, folder: string, identityFile: string): Promise<FileContent> {
   const { cluster } = vaultPaths(folder);
   const before = await readOptional(fs, cluster);
   try {
@@ -131,7 +135,7 @@ export async function openVault(fs: FileSystem, folder: string, identityFile: st
   }
 }
 
-async function readFiles(fs: FileSystem, folder: string, identityFile: string): Promise<VaultContent> {
+async function readFiles(fs: FileSystem, folder: string, identityFile: string): Promise<FileContent> {
   const paths = vaultPaths(folder);
   // Another process may be writing the vault, so the files are read in the reverse order of writing. If this function finds one file, it therefore also finds
   // the files that were written earlier. The record of a CA rotation is read first, because a finishing rotation writes etcd-ca.crt and etcd-ca.key.age before

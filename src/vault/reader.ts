@@ -1,5 +1,5 @@
 import { errorCode, type FileSystem } from './files.ts';
-import { openVault, type VaultContent } from './open.ts';
+import { type FileContent, openVault } from './open.ts';
 
 /** A file that was read, with its text; null if it was missing. */
 type Read = readonly [path: string, text: string | null];
@@ -8,8 +8,8 @@ type Read = readonly [path: string, text: string | null];
  * Returns a function that reads the vault. Each call reads all files and the identity, because another process may have changed them. They are decrypted and
  * checked again only if one differs.
  */
-export function vaultReader(fs: FileSystem, folder: string, identityFile: string): () => Promise<VaultContent> {
-  let last: { reads: readonly Read[]; content: VaultContent } | undefined;
+export function vaultReader(fs: FileSystem, folder: string, identityFile: string): () => Promise<FileContent> {
+  let last: { reads: readonly Read[]; content: FileContent } | undefined;
   return async () => {
     const known = last;
     if (known !== undefined && (await isUnchanged(fs, known.reads))) return known.content;

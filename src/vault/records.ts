@@ -423,11 +423,11 @@ export function encodeJournalHeader(run: string): string {
   return JSON.stringify({ keelson: 'journal', version: VERSION, run });
 }
 
-function encode(kind: string, content: object, version = VERSION): string {
+export function encode(kind: string, content: object, version = VERSION): string {
   return `${JSON.stringify({ keelson: kind, version, ...content }, null, 2)}\n`;
 }
 
-function decode<T>(kind: string, schema: z.ZodType<T>, text: string, where: string): T {
+export function decode<T>(kind: string, schema: z.ZodType<T>, text: string, where: string): T {
   const { keelson, version, ...content } = decodeHeader(text, where);
   if (keelson !== kind) throw damaged(where, `it is not a keelson ${kind} file`);
   checkVersion(version, where, NEWEST[kind]);

@@ -12,7 +12,6 @@ import {
 } from '../ports/rotation.ts';
 import { type FileSystem, failingAs, readOptional, writeAtomic } from './files.ts';
 import type { OpenVault, vaultPaths } from './open.ts';
-import { wantedRecipients } from './recipients.ts';
 import { encodeCaKey, encodeIdentity, encodeInventory, encodeRotation } from './records.ts';
 import { seal } from './seal.ts';
 
@@ -63,7 +62,7 @@ export async function endRotation(place: Place, vault: OpenVault): Promise<void>
 }
 
 export async function recordRotation(place: Place, vault: OpenVault, next: RotationRecord): Promise<void> {
-  const recipients = wantedRecipients(vault.age, place.options.recipients);
+  const recipients = vault.sealsFor;
   const text = await seal(encodeRotation(next, vault.identity.clusterUid), recipients);
   await writeAtomic(place.fs, place.paths.rotation, text);
   await writeHistory(place, vault, withRotation(vault.identity.history, next));
@@ -72,9 +71,9 @@ export async function recordRotation(place: Place, vault: OpenVault, next: Rotat
 
 /** Writes the CA that currently signs to etcd-ca.crt and etcd-ca.key.age. People read these files, and so do keelson versions that do not support rotation. */
 async function writeAuthority(place: Place, vault: OpenVault, rotation: RotationRecord): Promise<void> {
-  const { fs, paths, options } = place;
+  const { fs, paths } = place;
   const { signs } = authoritiesIn(rotation);
-  const recipients = wantedRecipients(vault.age, options.recipients);
+  const recipients = vault.sealsFor;
   // While the signing CA is cross-signed, keelson must append the cross-signed CA certificate to every leaf certificate. Only the rotation record contains that
   // certificate. So the CA's key file is removed, and the key stays in the record alone. With a key file but no record, keelson would issue leaf certificates
   // without the chain.
@@ -89,15 +88,11 @@ async function writeAuthority(place: Place, vault: OpenVault, rotation: Rotation
 }
 
 export async function writeHistory(
-  { fs, paths, options }: Place,
-  { age, identity }: OpenVault,
+  { fs, paths }: Place,
+  { sealsFor, identity }: OpenVault,
   history: History,
 ): Promise<void> {
-  await writeAtomic(
-    fs,
-    paths.cluster,
-    await seal(encodeIdentity({ ...identity, history }), wantedRecipients(age, options.recipients)),
-  );
+  await writeAtomic(fs, paths.cluster, await seal(encodeIdentity({ ...identity, history }), sealsFor));
 }
 
 function conflict(message: string): KeelsonError {

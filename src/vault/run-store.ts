@@ -7,6 +7,7 @@ import { cannotRead, cannotWrite } from '../model/file-error.ts';
 import type { Digest, RunId } from '../model/ids.ts';
 import type { JournalWriter, RunRecord, RunStore } from '../ports/run-store.ts';
 import { ensureFolder, errorCode, type FileSystem, readOptional, realFileSystem, writeAtomic } from './files.ts';
+import { keepAllOutOfGit } from './git-ignore.ts';
 import { checkVersion, damaged, decodeHeader, decodePlan, encodeJournalHeader, encodePlan } from './records.ts';
 
 export interface RunStoreOptions {
@@ -33,6 +34,7 @@ export function createRunStore<Event, Plan>(options: RunStoreOptions): RunStore<
     read: (run) => readJournal<Event>(fs, runs, run, options.isEvent),
     savePlan: async (digest, plan) => {
       await ensureFolder(fs, plans);
+      await keepAllOutOfGit(fs, plans);
       await writeAtomic(fs, planPath(plans, digest), encodePlan(digest, plan));
     },
     readPlan: async (digest) => {
@@ -75,6 +77,7 @@ interface Pending {
 async function openJournal<Event>(fs: FileSystem, folder: string, run: RunId): Promise<JournalWriter<Event>> {
   if (!isRunId(run)) throw new KeelsonError('internal', `${JSON.stringify(run)} is not a run id.`);
   await ensureFolder(fs, folder);
+  await keepAllOutOfGit(fs, folder);
   const path = join(folder, `${run}${SUFFIX}`);
   const handle = await fs.open(path, 'ax', 0o600).catch((error: unknown) => {
     if (errorCode(error) !== 'EEXIST') throw unwritable(path, error);

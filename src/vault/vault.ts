@@ -26,8 +26,10 @@ import {
   type VaultCreated,
   type VaultState,
 } from '../ports/vault.ts';
+import type { VaultCache } from '../ports/vault-versions.ts';
 import { backupDatabase } from './backup.ts';
 import { renewCa } from './ca-renewal.ts';
+import { cachePaths, fileCache } from './cache.ts';
 import { packFiles } from './copy.ts';
 import { storeEncryption } from './encryption.ts';
 import {
@@ -41,11 +43,11 @@ import {
   removeTemporaries,
   writeAtomic,
 } from './files.ts';
-import { type AgeIdentity, makeIdentity, readIdentity } from './identity.ts';
+import { makeIdentity, readIdentity } from './identity.ts';
 import { endKeyRotation, recordKeyRotation } from './key-rotation.ts';
 import { withMovedKeys, withoutHosts } from './known-hosts.ts';
 import { withFileLock } from './lock.ts';
-import { isPair, type KeyFiles, type OpenVault, type VaultContent, vaultPaths } from './open.ts';
+import { isPair, type KeyFiles, type OpenVault, type SealedVault, type VaultContent, vaultPaths } from './open.ts';
 import { vaultReader } from './reader.ts';
 import { vaultReadme } from './readme.ts';
 import { resealOf, wantedRecipients } from './recipients.ts';
@@ -78,6 +80,8 @@ export interface VaultOptions {
   fs?: FileSystem;
   /** How long to wait for another process that writes to the vault. */
   lockWaitMs?: number;
+  /** Returns why the user cannot open the machines' copy, if so. An empty directory then counts as sealed, and not as a cluster without a vault. */
+  closed?: () => Pick<SealedVault, 'code' | 'because'> | undefined;
 }
 
 interface Context {
@@ -88,31 +92,53 @@ interface Context {
 }
 
 /** Returns the vault in a directory on the user's computer. Creates no files before `create` is called. */
-export function createVault(options: VaultOptions): Vault {
+export function createVault(options: VaultOptions): Vault & { readonly cache: VaultCache } {
   const fs = options.fs ?? realFileSystem;
   const paths = vaultPaths(options.folder);
-  const context: Context = { options, fs, paths, open: vaultReader(fs, options.folder, options.identityFile) };
+  const readFiles = vaultReader(fs, options.folder, options.identityFile);
+  const context: Context = { options, fs, paths, open };
+  const cache = fileCache({
+    fs,
+    options,
+    locked: (body) => locked(context, body),
+    open: async () => mustBeOpen(await open(), options.folder),
+  });
+
+  async function open(): Promise<VaultContent> {
+    const found = await readFiles();
+    if (found.is === 'open') {
+      const recorded = await cache.recipients(found.sealedTo);
+      return { ...found, sealsFor: recorded ?? wantedRecipients(found.age, options.recipients) };
+    }
+    const closed = found.is === 'absent' ? options.closed?.() : undefined;
+    const clear = { caCertificate: null, inventory: null, joining: [], changedBy: null };
+    return closed === undefined ? found : { is: 'sealed', ...closed, ...clear };
+  }
 
   /** Runs `body` on the decrypted vault, under the vault's lock. Rejects when the vault is absent or cannot be decrypted. */
   async function change(body: (vault: OpenVault) => Promise<void>): Promise<void> {
     // Checked before the lock is taken, because taking the lock would create the directory of an absent vault.
     mustBeOpen(await context.open(), options.folder);
-    await locked(context, async () => body(mustBeOpen(await context.open(), options.folder)));
+    await locked(context, () => cache.changing(async () => body(mustBeOpen(await open(), options.folder))));
   }
 
   return {
-    read: async () => stateOf(await context.open(), options.recipients),
+    cache,
+    read: async () => {
+      const state = stateOf(await open(), options.recipients);
+      return state.is === 'open' ? { ...state, version: await cache.summary() } : state;
+    },
     create: (identity) => create(context, identity),
     updateEtcd: (etcd) =>
       change(async (vault) => {
         checkProgress(vault.identity.etcd, etcd);
-        await writeIdentity(context, vault.age, { ...vault.identity, etcd });
+        await writeIdentity(context, vault.sealsFor, { ...vault.identity, etcd });
       }),
     etcdRestored: (clusterId, restoredOn) =>
-      change(async ({ age, identity }) => {
+      change(async ({ sealsFor, identity }) => {
         if (!isBootstrapped(identity.etcd.phase))
           throw conflict('The vault has never seen the bootstrap of this cluster finish.');
-        await writeIdentity(context, age, { ...identity, etcd: { ...identity.etcd, clusterId, restoredOn } });
+        await writeIdentity(context, sealsFor, { ...identity, etcd: { ...identity.etcd, clusterId, restoredOn } });
       }),
     beginAnew: (seed, clusterToken) =>
       change(async (vault) => {
@@ -126,17 +152,17 @@ export function createVault(options: VaultOptions): Vault {
           await recordKeyRotation(context, await read(), cutShort(vault.keyRotation));
           await endKeyRotation(context, await read(), cutShort(vault.keyRotation));
         }
-        const { age, identity } = await read();
+        const { sealsFor, identity } = await read();
         // The order matters: the next apply bootstraps the cluster if there is no inventory and the phase is `new`. The phase is written last, after the
         // inventory and the other files are gone. A crash in between leaves the old phase, so no bootstrap follows.
         for (const path of [paths.told, paths.joining, paths.inventory]) await removeFile(context, path);
-        await writeIdentity(context, age, { ...identity, clusterToken, etcd: { phase: 'new' }, seed });
+        await writeIdentity(context, sealsFor, { ...identity, clusterToken, etcd: { phase: 'new' }, seed });
       }),
     backupDatabase: (file) => backupDatabase(file, options.identityFile),
     backupAccess: async () => mustBeOpen(await context.open(), options.folder).backupAccess,
     seal: async (text) => {
-      const { age } = mustBeOpen(await context.open(), options.folder);
-      return seal(text, wantedRecipients(age, options.recipients));
+      const { sealsFor } = mustBeOpen(await context.open(), options.folder);
+      return seal(text, sealsFor);
     },
     unseal: async (sealed) => {
       const { age } = mustBeOpen(await context.open(), options.folder);
@@ -150,7 +176,7 @@ export function createVault(options: VaultOptions): Vault {
     storeBackupAccess: (name, text) =>
       change(async (vault) => {
         const content = encodeBackupAccess(new Map([...vault.backupAccess, [name, text]]));
-        const recipients = wantedRecipients(vault.age, options.recipients);
+        const recipients = vault.sealsFor;
         await writeAtomic(fs, paths.backupAccess, await seal(content, recipients));
       }),
     restartFounding: (clusterToken) =>
@@ -158,7 +184,7 @@ export function createVault(options: VaultOptions): Vault {
         if (vault.identity.etcd.phase !== 'new' && vault.identity.etcd.phase !== 'founding') {
           throw conflict('The cluster is already bootstrapped, so the bootstrap cannot be restarted.');
         }
-        await writeIdentity(context, vault.age, { ...vault.identity, clusterToken, etcd: { phase: 'founding' } });
+        await writeIdentity(context, vault.sealsFor, { ...vault.identity, clusterToken, etcd: { phase: 'founding' } });
       }),
     storeEtcdCa: (ca) => change((vault) => storeEtcdCa(context, vault, ca)),
     etcdCa: async () => {
@@ -197,11 +223,12 @@ export function createVault(options: VaultOptions): Vault {
     moveKeyRotation: (to) => change((vault) => recordKeyRotation(context, vault, movedRecord(vault.keyRotation, to))),
     endKeyRotation: () => change((vault) => endKeyRotation(context, vault, vault.keyRotation)),
     finishAdoption: () =>
-      change(async ({ age, identity }) => {
+      change(async ({ sealsFor, identity }) => {
         if (identity.adopted?.unfinished !== undefined)
-          await writeIdentity(context, age, { ...identity, adopted: { at: identity.adopted.at } });
+          await writeIdentity(context, sealsFor, { ...identity, adopted: { at: identity.adopted.at } });
       }),
-    storeChains: (chains) => change(({ age, identity }) => writeIdentity(context, age, { ...identity, chains })),
+    storeChains: (chains) =>
+      change(({ sealsFor, identity }) => writeIdentity(context, sealsFor, { ...identity, chains })),
     renewCa: (name, certificate) =>
       change((vault) => renewCa(context, vault, name, certificate, options.clock.now().toISOString())),
     recordTheft: (theft) =>
@@ -210,8 +237,8 @@ export function createVault(options: VaultOptions): Vault {
         if (history !== vault.identity.history) await writeHistory(context, vault, history);
       }),
     sealedCopy: async (content) => {
-      const { age } = mustBeOpen(await context.open(), options.folder);
-      return seal(content ?? (await packFiles(fs, options.folder)), wantedRecipients(age, options.recipients));
+      const { sealsFor } = mustBeOpen(await context.open(), options.folder);
+      return seal(content ?? (await packFiles(fs, options.folder)), sealsFor);
     },
     encryptionKeys: async () => mustBeOpen(await context.open(), options.folder).encryption?.keys ?? new Map(),
     storeEncryption: (state, added) => change((vault) => storeEncryption(context, vault, state, added)),
@@ -231,7 +258,7 @@ export function createVault(options: VaultOptions): Vault {
           throw conflict('The inventory and the vault name different CAs.');
         }
         if (config !== undefined) {
-          const recipients = wantedRecipients(vault.age, options.recipients);
+          const recipients = vault.sealsFor;
           await writeAtomic(fs, paths.applied, await seal(new Secret(JSON.stringify(config)), recipients));
         }
         const keys = (await readOptional(fs, paths.knownHosts)) ?? '';
@@ -244,7 +271,7 @@ export function createVault(options: VaultOptions): Vault {
         const { seed, etcd, ...identity } = vault.identity;
         const { restoredOn, ...rest } = etcd;
         if (seed !== undefined || restoredOn !== undefined)
-          await writeIdentity(context, vault.age, { ...identity, etcd: rest });
+          await writeIdentity(context, vault.sealsFor, { ...identity, etcd: rest });
       }),
     saveJoining: (hosts) =>
       change(() =>
@@ -271,7 +298,7 @@ export function createVault(options: VaultOptions): Vault {
     recordRehearsal: (rehearsal) =>
       change(({ identity }) => writeAtomic(fs, paths.rehearsal, encodeRehearsal(rehearsal, identity.clusterUid))),
     recordRelease: (releasedAt) =>
-      change(({ age, identity }) => writeIdentity(context, age, { releasedAt, ...identity })),
+      change(({ sealsFor, identity }) => writeIdentity(context, sealsFor, { releasedAt, ...identity })),
     retire: () => retire(context),
   };
 }
@@ -306,6 +333,7 @@ function stateOf(vault: VaultContent, configured: readonly string[]): VaultState
     is: 'open',
     identity: vault.identity,
     recipients: wantedRecipients(vault.age, configured),
+    sealsFor: vault.sealsFor,
     backupAccess,
     hasCaKey: vault.caKey !== null,
     clusterKeys,
@@ -339,10 +367,11 @@ async function create(context: Context, identity: ClusterIdentity): Promise<Vaul
       ? { identity: known, made: false }
       : await makeIdentity(fs, options.identityFile, options.clock);
     await writeAtomic(fs, paths.readme, vaultReadme(options.cluster));
-    await writeAtomic(fs, paths.recipients, encodeRecipients(wantedRecipients(age, options.recipients)));
+    const sealsFor = wantedRecipients(age, options.recipients);
+    await writeAtomic(fs, paths.recipients, encodeRecipients(sealsFor));
     await writeChangedBy(context);
     // cluster.age is written last, because the vault counts as existing as soon as this file does.
-    await writeIdentity(context, age, identity);
+    await writeIdentity(context, sealsFor, identity);
     return { identityMade: made ? options.identityFile : null };
   });
 }
@@ -387,7 +416,7 @@ async function storeClusterKey(
 }
 
 async function storePair(
-  { fs, options }: Context,
+  { fs }: Context,
   vault: OpenVault,
   files: KeyFiles,
   pair: ClusterKey,
@@ -395,7 +424,7 @@ async function storePair(
 ): Promise<void> {
   mustBePair(pair);
   if (held) return;
-  const recipients = wantedRecipients(vault.age, options.recipients);
+  const recipients = vault.sealsFor;
   await writeAtomic(fs, files.key, await seal(encodeCaKey(pair.key, vault.identity.clusterUid), recipients));
   // The pair counts as stored once its public file exists, so that file is written last. After a crash between the two writes, the next run may overwrite the
   // private key.
@@ -473,6 +502,7 @@ async function retire(context: Context): Promise<string> {
     await ensureFolder(fs, target);
     const clusterKeys = Object.values(paths.clusterKeys).flatMap((files) => [files.public, files.key]);
     for (const path of [
+      ...Object.values(cachePaths(options.folder)),
       paths.drill,
       paths.rehearsal,
       paths.changedBy,
@@ -505,8 +535,11 @@ function writeChangedBy({ fs, paths }: Context): Promise<void> {
   return writeAtomic(fs, paths.changedBy, encodeChangedBy(KEELSON_VERSION));
 }
 
-async function writeIdentity(context: Context, age: AgeIdentity, identity: ClusterIdentity): Promise<void> {
-  const recipients = wantedRecipients(age, context.options.recipients);
+async function writeIdentity(
+  context: Context,
+  recipients: readonly string[],
+  identity: ClusterIdentity,
+): Promise<void> {
   await writeAtomic(context.fs, context.paths.cluster, await seal(encodeIdentity(identity), recipients));
 }
 

@@ -1,5 +1,6 @@
 import { parse as parseYaml, stringify } from 'yaml';
 import { desire } from '../../src/desired/desire.ts';
+import { paths } from '../../src/desired/paths.ts';
 import type { Desired } from '../../src/desired/types.ts';
 import { absentPackages, brokenRepositories, saidBy } from '../../src/diagnosis/apt-output.ts';
 import { balancerUseProbe } from '../../src/facts/balancer-use.ts';
@@ -52,6 +53,7 @@ import {
   parseLockState,
   stopUnits,
 } from '../../src/ports/commands/lock/lock.ts';
+import { readVault, storeVault } from '../../src/ports/commands/lock/vault-copy.ts';
 import { criPlugins, machine } from '../../src/ports/commands/machine.ts';
 import { leaveFormerSubnet } from '../../src/ports/commands/node/pod-subnet.ts';
 import { removePolicyRules } from '../../src/ports/commands/node/policy-rules.ts';
@@ -738,6 +740,34 @@ export const contractCases = {
       return seen;
     },
   },
+  'vault-read': {
+    play: async (s) => {
+      const read = async (known: string, record: string) => (await s.run(readVault(known, record))).stdout;
+      const before = await read('none', '/nowhere');
+      await s.run(storeVault(versionText(1), { serial: 1, begins: true, aside: '' }));
+      const seen = [before, await read('none', paths.vaultCopy), await read(versionId(1), '/nowhere')];
+      await s.run(removePaths([paths.vaultCopy, paths.vaultSerial]));
+      return seen;
+    },
+  },
+  'vault-store': {
+    play: async (s) => {
+      const files = [paths.vaultCopy, paths.vaultSerial, `${paths.vaultCopy}-${versionId(3)}`];
+      const seen: unknown[] = [];
+      const store = async (what: string, serial: number, how = {}, text = versionText(serial)): Promise<void> => {
+        const { exitCode } = await s.run(storeVault(text, { serial, begins: false, aside: '', ...how }));
+        seen.push([what, exitCode, [...parseTexts((await s.run(readFiles(files))).stdout)]]);
+      };
+      await store('on a machine that has left', 1);
+      await store('the first', 1, { begins: true });
+      await store('the next', 3);
+      await store('one that comes late', 2);
+      await store('one that is cut short', 4, {}, versionText(4).slice(0, -20));
+      await store('one of another line', 2, { aside: versionId(3) });
+      await s.run(removePaths(files));
+      return seen;
+    },
+  },
   'lock-release': {
     play: async (s) => {
       const code = (await s.run(lockRelease('run-nobody' as RunId))).exitCode;
@@ -862,3 +892,13 @@ export async function playEtcdStarts(s: ContractSubject): Promise<unknown> {
 export const playedCases = Object.entries(contractCases).filter(
   (entry): entry is [string, Extract<ContractCase, { play: unknown }>] => 'play' in entry[1],
 );
+
+function versionId(serial: number): string {
+  return String(serial).padStart(16, 'a');
+}
+
+function versionText(serial: number): string {
+  const texts = { by: 'ops@desk', at: '', command: 'apply', cluster: 'lab', clusterUid: '', proof: '' };
+  const mark = JSON.stringify({ serial, ...texts, keepers: [], id: versionId(serial) });
+  return `${mark}\nsealed\n-----END AGE ENCRYPTED FILE-----\n`;
+}

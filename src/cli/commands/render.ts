@@ -50,7 +50,7 @@ async function renderMachines(session: Session, { text }: { text?: string }, fol
       ]);
       return 0;
     },
-    { connect: false, offline: true, ...(text === undefined ? {} : { text }) },
+    { connect: false, offline: true, cached: true, ...(text === undefined ? {} : { text }) },
   );
 }
 

@@ -64,19 +64,32 @@ export const vaultCommand: CommandSpec = {
   commands: [
     {
       name: 'recover',
-      summary: 'Make a new vault for a running cluster, when the old one or its identity is lost',
+      summary: 'Make a new vault for a running cluster, when nobody can open the old one',
       details:
         'Takes the CAs, keys and settings from the machines, over SSH. It compares the keys of all control planes first, and refuses machines of another cluster. It changes nothing on the machines, and works with expired certificates, too. What is left of the old vault is kept in a directory beside the new files. The key of an external etcd’s CA is on no machine, unless spec.pki.caKeyPlacement is first-host.',
       options: [except],
       examples: [
         { says: 'See what would be written, say yes', line: 'keelson vault recover' },
         {
-          says: 'When the vault directory is gone, and with it the host keys',
+          says: 'When the host keys are gone too',
           line: 'keelson hosts trust && keelson vault recover',
         },
         { says: 'While cp-2 is broken', line: 'keelson vault recover --except cp-2' },
       ],
       load: async () => (await import('../commands/vault.ts')).vaultRecover,
+    },
+    {
+      name: 'choose',
+      summary: 'Go on with one of two versions of the vault that have diverged',
+      details:
+        'Without a name, lists the versions in this directory and on the machines. With one, makes it the newest version for everybody. The others are kept, in directories beside the vault and on the machines.',
+      arguments: [{ name: '[NAME]', description: 'local, the id of a listed version, or a directory set-aside-…' }],
+      examples: [
+        { says: 'Show the versions, with who made them and when', line: 'keelson vault choose' },
+        { says: 'Go on with the one on the machines', line: 'keelson vault choose 3f9a1c07' },
+        { says: 'Go on with this directory, because the newer version is lost', line: 'keelson vault choose local' },
+      ],
+      load: async () => (await import('../commands/vault.ts')).vaultChoose,
     },
   ],
 };
@@ -85,7 +98,7 @@ export const rotateCommand: CommandSpec = {
   name: 'rotate',
   summary: 'Rotate certificate authorities and keys while the cluster works',
   details:
-    'A rotation has three passes, each with a plan and a question: all components trust both the old and the new key, the new key signs, and nobody trusts the old one any more. A pass begins only when the previous pass is verified for every process. Between passes the rotation may wait for days, and all other commands take it into account. It can be undone until the last pass begins. The CA of etcd is replaced first; the new CA is the one in spec.pki.ca, or keelson generates one. The keys of Kubernetes follow, and share their passes. The key of spec.encryption comes last: API servers read with the new key, write with it, and then drop the old one. That rotation is never undone. An etcd on Kubernetes has only etcd-ca, and needs issuer: keelson. keelson rotate vault encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and asks no machine.',
+    'A rotation has three passes, each with a plan and a question: all components trust both the old and the new key, the new key signs, and nobody trusts the old one any more. A pass begins only when the previous pass is verified for every process. Between passes the rotation may wait for days, and all other commands take it into account. It can be undone until the last pass begins. The CA of etcd is replaced first; the new CA is the one in spec.pki.ca, or keelson generates one. The keys of Kubernetes follow, and share their passes. The key of spec.encryption comes last: API servers read with the new key, write with it, and then drop the old one. That rotation is never undone. An etcd on Kubernetes has only etcd-ca, and needs issuer: keelson. keelson rotate vault encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and changes nothing else.',
   arguments: [
     {
       name: '[NAME...]',

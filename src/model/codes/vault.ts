@@ -75,6 +75,16 @@ export const vaultCodes = {
     when: 'keelson refuses to overwrite data in the vault. The vault belongs to another cluster, has a different CA, or has a newer state of this cluster than the command expects.',
     action: 'Check that --vault and cluster.yaml belong to the same cluster.',
   },
+  'vault.changed': {
+    exit: 4,
+    when: 'The vault has changed since the command began: a colleague’s run has ended meanwhile, or git has replaced files of the directory.',
+    action: 'Run the same command again. It begins with the newest vault.',
+  },
+  'vault.diverged': {
+    exit: 5,
+    when: 'Two versions of the vault exist, and neither comes after the other. For example, somebody has recovered the vault or restored the cluster while machines were cut off. A forged copy looks the same.',
+    action: 'Run keelson vault choose. It shows both versions, and keeps the one that you do not choose.',
+  },
   'vault.busy': {
     exit: 4,
     when: 'Another process on this computer is writing to the vault.',

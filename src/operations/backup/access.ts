@@ -5,9 +5,11 @@ import { createIssuer } from '../../pki/issuer.ts';
 import { sshPublicKey } from '../../pki/ssh-key.ts';
 import type { Vault } from '../../ports/vault.ts';
 import { accessKeyIdOf, s3Credentials } from '../../vault/s3-credentials.ts';
+import { readEtcdCluster } from '../etcd-cluster/read.ts';
 import type { OpenOptions } from '../open/context.ts';
 import { systemClock } from '../open/local.ts';
-import { locateBackups, targetsOf } from './open-targets.ts';
+import { changeVault } from '../vault/with-vault.ts';
+import { type LocatedBackups, locateBackups, targetsOf } from './open-targets.ts';
 
 export interface BackupAccess {
   cluster: string;
@@ -26,16 +28,22 @@ export interface BackupAccess {
 /** Asks for the credentials of one S3 target. Returns null to keep the stored credentials. */
 export type AskCredentials = (target: string) => Promise<{ id: string; secret: Secret } | null>;
 
+interface AccessRequest {
+  replace: boolean;
+  ask: AskCredentials;
+}
+
 /**
  * Stores missing S3 credentials and a missing SSH key in the vault. Returns the access status of each backup target, with the public key to authorise on SSH targets. With `replace`,
  * asks for all credentials again, creates a new SSH key, and forgets the host keys of the SSH targets. Rejects with `usage`, and stores nothing, if an access key
  * can never work.
  */
-export async function giveAccess(
-  options: OpenOptions,
-  { replace, ask }: { replace: boolean; ask: AskCredentials },
-): Promise<BackupAccess> {
-  const located = await locateBackups(options);
+export async function giveAccess(options: OpenOptions, request: AccessRequest): Promise<BackupAccess> {
+  const give = async () => store(await locateBackups(options), request);
+  return (await readEtcdCluster(options)) === null ? changeVault(options, 'backup access', give) : give();
+}
+
+async function store(located: LocatedBackups, { replace, ask }: AccessRequest): Promise<BackupAccess> {
   const targets = targetsOf(located);
   const vault = located.vault();
   const before = await vault.backupAccess();

@@ -73,7 +73,6 @@ export async function createBackup(
       `there is nothing to save yet: ${subject.config.metadata.name} has no vault`,
     );
   const identityOfUser = await backupIdentity(context.identityFile);
-  const recipients = wantedRecipients(identityOfUser, subject.config.spec.vault.recipients);
   const view = await readSome(subject, ports, ['etcd'], signal);
   const { facts } = view;
   if (facts.vault.is !== 'known' || facts.vault.value.is !== 'open')
@@ -85,7 +84,8 @@ export async function createBackup(
           'Check that you are in the right directory, and give your age identity with --identity FILE. If the vault is lost, restore its directory from a backup, or run keelson vault recover.',
       },
     );
-  const { identity } = facts.vault.value;
+  const { identity, sealsFor } = facts.vault.value;
+  const recipients = sealsFor ?? wantedRecipients(identityOfUser, subject.config.spec.vault.recipients);
   const { endpoint, status, revision, snapshot, partial } = await begin(context, view, signal);
   const origin = { createdAt: at, member: endpoint.host, etcdVersion: status.version, revision };
   const note = { ...noteOf(subject, view, identity, origin), etcdClusterId: status.clusterId };

@@ -92,13 +92,13 @@ export async function backupFromMember(
       host: best.host,
     });
   const at = ports.clock.now().toISOString();
-  const { identity } = facts.vault.value;
+  const { identity, sealsFor } = facts.vault.value;
   const { version: etcdVersion } = best.status;
   const given = { createdAt: at, member: best.host, etcdVersion, revision: read.value.revision };
   const note = noteOf(subject, view, identity, given);
   const time = at.slice(0, 19).replace(/\D/g, '');
   const out = join(folder, `${config.metadata.name}-from-${best.host}-${time}.backup`);
-  const recipients = wantedRecipients(await backupIdentity(identityFile), config.spec.vault.recipients);
+  const recipients = sealsFor ?? wantedRecipients(await backupIdentity(identityFile), config.spec.vault.recipients);
   const file = await placeFor({ out, force: false }, config.metadata.name, at);
   const parts = {
     ...request,

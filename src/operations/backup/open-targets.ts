@@ -25,6 +25,7 @@ import { type Context, locate, type OpenOptions, openContext } from '../open/con
 import { identityFileOf } from '../open/identity-file.ts';
 import { systemClock } from '../open/local.ts';
 import { openVault } from '../open/ports.ts';
+import { locateNewest } from '../vault/with-vault.ts';
 import { placeOnMachine } from './on-machines.ts';
 import { type AskJob, type BackupPlace, byAnyWay, placesOfTargets } from './places.ts';
 
@@ -39,11 +40,11 @@ export interface LocatedBackups {
   vault: () => Vault;
 }
 
-/** Reads the configuration of a cluster of machines, or of an etcd on Kubernetes. Connects neither to machines nor to Kubernetes. */
-export async function locateBackups(options: OpenOptions): Promise<LocatedBackups> {
+/** Reads the configuration of a cluster of machines, or of an etcd on Kubernetes. `find` decides whether the vault is fetched first. */
+export async function locateBackups(options: OpenOptions, find = locate): Promise<LocatedBackups> {
   const set = await readEtcdCluster(options);
   if (set === null) {
-    const located = await locate(options);
+    const located = await find(options);
     const { config, identityFile } = located;
     const members = memberHosts(config).map(({ name }) => hostId(name));
     return { cluster: config.metadata.name, config, members, identityFile, vault: () => openVault(located) };
@@ -75,7 +76,7 @@ export interface OpenTargets extends LocatedBackups, AsyncDisposable {
 
 /** Opens all places that have backups. `context` is the cluster, if the caller has opened it already. */
 export async function openTargets(options: OpenOptions, context?: Pick<Context, 'ports'>): Promise<OpenTargets> {
-  const located = await locateBackups(options);
+  const located = await locateBackups(options, context === undefined ? locateNewest : locate);
   const targets = targetsOf(located);
   const vault = located.vault();
   const state = await vault.read();
@@ -104,7 +105,7 @@ async function openMembers(
   if (members.length === 0) return none;
   if (context !== undefined) return { ...none, ...of(context) };
   try {
-    const own = await openContext({ ...options, software: 'unread', lenient: true, offline: true, connect: false });
+    const own = await openContext({ ...options, software: 'unread', lenient: true, offline: true, cached: true });
     return { ...of(own), close: async () => own[Symbol.asyncDispose]() };
   } catch (error) {
     if (!(error instanceof KeelsonError)) throw error;

@@ -10,9 +10,10 @@ import { createIssuer } from '../../pki/issuer.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Issuer } from '../../ports/issuer.ts';
 import type { Vault } from '../../ports/vault.ts';
-import { locate, type OpenOptions } from '../open/context.ts';
+import type { OpenOptions } from '../open/context.ts';
 import { systemClock } from '../open/local.ts';
 import { openVault } from '../open/ports.ts';
+import { locateNewest } from '../vault/with-vault.ts';
 import { validitySeconds } from './validity.ts';
 
 export interface EtcdClientRequest {
@@ -41,7 +42,7 @@ export interface EtcdClientSources {
 
 /** Opens the configuration and the vault that `options` names, and calls {@link makeEtcdClient}. */
 export async function openEtcdClient(options: OpenOptions, request: EtcdClientRequest): Promise<EtcdClientReport> {
-  const located = await locate(options);
+  const located = await locateNewest(options);
   const clock = systemClock;
   return makeEtcdClient(
     { config: located.config, vault: openVault(located), issuer: createIssuer({ clock }), clock },

@@ -19,10 +19,11 @@ import type { Clock } from '../../ports/clock.ts';
 import { rotatedKeys } from '../../ports/history.ts';
 import type { Issuer } from '../../ports/issuer.ts';
 import type { Vault } from '../../ports/vault.ts';
-import { locate, type OpenOptions, openContext } from '../open/context.ts';
+import { type OpenOptions, openContext } from '../open/context.ts';
 import { systemClock } from '../open/local.ts';
 import { fileToReplace, homeFolder } from '../open/paths.ts';
 import { openVault } from '../open/ports.ts';
+import { locateNewest } from '../vault/with-vault.ts';
 import { administratorsGroup } from './kubeconfig-group.ts';
 import { kubeconfigServers, uncertifiedName } from './kubeconfig-servers.ts';
 import { validitySeconds } from './validity.ts';
@@ -91,7 +92,7 @@ export async function openKubeconfig(
   request: KubeconfigRequest,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<KubeconfigReport> {
-  const located = await locate(options);
+  const located = await locateNewest(options);
   const clock = systemClock;
   const group = (revoke: boolean) => groupInCluster(options, revoke, signal);
   const sources = { config: located.config, vault: openVault(located), issuer: createIssuer({ clock }), clock, group };
@@ -111,7 +112,13 @@ export async function openKubeconfig(
 }
 
 async function groupInCluster(options: OpenOptions, revoke: boolean, signal: AbortSignal): Promise<string> {
-  await using context = await openContext({ ...options, software: 'unread', lenient: true, offline: true });
+  await using context = await openContext({
+    ...options,
+    software: 'unread',
+    lenient: true,
+    offline: true,
+    cached: true,
+  });
   const { config, ports, machines } = context;
   const state = await ports.vault.read();
   if (state.is !== 'open') throw new Error('the vault that has given the CA is not open');

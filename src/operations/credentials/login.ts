@@ -3,9 +3,10 @@ import { loginsOf, passwordName } from '../../desired/registries.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Secret } from '../../model/secret.ts';
 import { makeVault } from '../../steps/lib/make-vault.ts';
-import { locate, type OpenOptions } from '../open/context.ts';
+import type { Located, OpenOptions } from '../open/context.ts';
 import { systemClock, systemRandom } from '../open/local.ts';
 import { openVault } from '../open/ports.ts';
+import { changeVault } from '../vault/with-vault.ts';
 
 export interface LoginRequest {
   /** The registry or proxy host, as written in cluster.yaml. By default, all hosts whose password is not in the vault. */
@@ -21,9 +22,12 @@ export interface LoginReport {
   stored: readonly { host: string; user: string }[];
 }
 
-/** Stores passwords for registries and the proxy in the vault, and creates the vault if it does not exist yet. Connects to no machine. */
-export async function storeLogins(options: OpenOptions, { host, ask, note }: LoginRequest): Promise<LoginReport> {
-  const located = await locate(options);
+/** Stores passwords for registries and the proxy in the vault, and creates the vault if it does not exist yet. */
+export function storeLogins(options: OpenOptions, request: LoginRequest): Promise<LoginReport> {
+  return changeVault(options, 'login', (located) => store(located, request));
+}
+
+async function store(located: Located, { host, ask, note }: LoginRequest): Promise<LoginReport> {
   const { config } = located;
   const logins = loginsOf(config.spec);
   if (host !== undefined && !logins.some((login) => login.host === host)) {

@@ -6,6 +6,7 @@ import type { Programs } from '../backup-copy/place.ts';
 import { Refused } from '../backup-copy/resources.ts';
 import { Broken, type CopyRequest, type Serving, withCopy, withEtcdCopy } from '../backup-copy/serve.ts';
 import type { Context, OpenOptions } from '../open/context.ts';
+import { shareVault } from '../vault/share.ts';
 import { type Fetched, fetchForDrill } from './fetch.ts';
 import { readAll } from './read-all.ts';
 import { type DrillFindings, type DrillReport, failureIn, type NotTested } from './report.ts';
@@ -33,6 +34,7 @@ export async function drillBackup(context: Context, options: OpenOptions, reques
   const record = { at, backup: backup.name, seconds: seconds.total, objects: objects || (copy?.keys ?? 0) };
   await vault
     .recordDrill({ ...record, notTested: notTested.length, ...(!passed && { failure: failureIn(unread) }) })
+    .then(() => shareVault(context, 'backup drill', request.note))
     .catch((error: unknown) =>
       request.note(`Warning: the vault has not recorded this drill: ${asKeelsonError(error).message}`),
     );

@@ -3,7 +3,7 @@ import { readKnownHosts, recordHostKeys } from '../../host/known-hosts.ts';
 import { advise, run } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Inventory, InventoryHost, Vault } from '../../ports/vault.ts';
-import { locate, type OpenOptions } from '../open/context.ts';
+import { type Located, locate, type OpenOptions } from '../open/context.ts';
 
 /**
  * Returns those of `names` that the vault's inventory lists as machines of the cluster. Only these have to be recorded as replaced. For any other name, it is
@@ -11,7 +11,7 @@ import { locate, type OpenOptions } from '../open/context.ts';
  */
 export async function replaceable(options: OpenOptions, names: readonly string[]): Promise<readonly string[]> {
   if (names.length === 0) return [];
-  const { vault } = await opened(options);
+  const { vault } = await opened((await import('../vault/with-vault.ts')).locateNewest(options));
   const inventory = await inventoryOf(vault);
   const known = names.filter((name) => inventory?.hosts.some((host) => host.name === name));
   if (known.length > 0) await mayGo(vault, known);
@@ -20,7 +20,7 @@ export async function replaceable(options: OpenOptions, names: readonly string[]
 
 /** Removes the SSH host keys of all machines in cluster.yaml from the vault. This is for a user who has replaced every machine with a new one. */
 export async function forgetMachines(options: OpenOptions): Promise<void> {
-  const { config, vault } = await opened(options);
+  const { config, vault } = await opened(locate(options));
   await vault.forgetHostKeys(config.spec.hosts.map(({ address }) => address));
 }
 
@@ -47,7 +47,7 @@ export async function withMachinesForgotten<T>(options: OpenOptions, trust: () =
 /** Records in the vault that the machines with these names are permanently lost, and that other machines replace them. */
 export async function recordReplacements(options: OpenOptions, names: readonly string[]): Promise<void> {
   if (names.length === 0) return;
-  await recordReplaced((await opened(options)).vault, names);
+  await change(options, (vault) => recordReplaced(vault, names));
 }
 
 /** Does the work of `recordReplacements` in an open vault. Rejects if a machine cannot be replaced. */
@@ -65,8 +65,7 @@ export async function keepMachines(options: OpenOptions, names: readonly string[
   const { hosts = [] } = (await readInventory(vaultFolder)) ?? {};
   const kept = hosts.filter(({ name, replaced }) => replaced === true && names.includes(name)).map(({ name }) => name);
   if (kept.length === 0) return kept;
-  const { vault } = await opened(options);
-  await record(vault, kept, false);
+  await change(options, (vault) => record(vault, kept, false));
   return kept;
 }
 
@@ -81,8 +80,13 @@ async function record(vault: Vault, names: readonly string[], replaced: boolean)
   await vault.saveInventory({ ...inventory, hosts });
 }
 
-async function opened(options: OpenOptions): Promise<{ config: ClusterConfig; vault: Vault }> {
-  const [located, { openVault }] = await Promise.all([locate(options), import('../open/ports.ts')]);
+async function change(options: OpenOptions, write: (vault: Vault) => Promise<void>): Promise<void> {
+  const { changeVault } = await import('../vault/with-vault.ts');
+  await changeVault(options, 'hosts trust', async (located) => write((await opened(located)).vault));
+}
+
+async function opened(locating: Located | Promise<Located>): Promise<{ config: ClusterConfig; vault: Vault }> {
+  const [located, { openVault }] = await Promise.all([locating, import('../open/ports.ts')]);
   return { config: located.config, vault: openVault(located) };
 }
 

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { configDigest } from '../../config/digest.ts';
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { type HostsFile, withHostsInline } from '../../config/hosts-file.ts';
@@ -21,8 +22,10 @@ import { type Digest, type HostId, hostId } from '../../model/ids.ts';
 import type { Secret } from '../../model/secret.ts';
 import { countsForLock } from '../../ports/lock-roles.ts';
 import type { Vault } from '../../ports/vault.ts';
+import type { VaultOptions } from '../../vault/vault.ts';
 import type { FormerHost } from '../reset.ts';
 import type { Operator, Subject } from '../run/run.ts';
+import type { Fetched } from '../vault/fetch.ts';
 import { identityFileOf } from './identity-file.ts';
 import { noting } from './inputs.ts';
 import { deadOwner, systemClock, thisOperator } from './local.ts';
@@ -81,6 +84,10 @@ export interface OpenOptions {
   anyVersion?: boolean;
   /** The edition of the defaults, for a running cluster that has no vault yet. By default the vault says. */
   edition?: number;
+  /** Whether to use the vault's directory as it is. By default keelson first fetches the newest version from the machines. */
+  cached?: boolean;
+  /** Receives messages about the vault: files that a newer version has displaced, and a change that the machines lack. */
+  note?: (text: string) => void;
 }
 
 export interface Located {
@@ -94,6 +101,8 @@ export interface Located {
   vaultFolder: string;
   identityFile: string;
   knownHostsFile: string;
+  /** Returns why the user cannot open the machines' copy of the vault, if so. */
+  closed?: VaultOptions['closed'];
 }
 
 /** Everything that an operation on a cluster needs, with the real adapters behind it. */
@@ -227,9 +236,10 @@ async function refuseAsNew({ config, text, original, vaultFolder }: Located, fil
 export async function openContext(options: OpenOptions): Promise<Context> {
   // Only commands that install software refuse a Kubernetes version that keelson does not know. Status, backups and certificate renewals work with any version.
   const installs = (options.software ?? 'required') === 'required' && options.renew === undefined;
-  const located = await locateAsWritten({ anyVersion: !installs, ...options });
+  const asWritten = () => locateAsWritten({ anyVersion: !installs, ...options });
+  let fetched: Fetched = { isChanged: false };
+  const located: Located = { ...(await asWritten()), closed: () => closedBy(fetched) };
   const { config, folder, knownHostsFile } = located;
-  if (installs && options.lenient !== true) await refuseAsNew(located, options.file);
   const unusable: Unusable[] = [];
   const attempt = noting(unusable, options.lenient);
   const { software: named, softwareUnread } = await softwareOf(
@@ -239,7 +249,6 @@ export async function openContext(options: OpenOptions): Promise<Context> {
     options.offline,
     attempt,
   );
-  const software = options.offline === true ? named : await withOffered(named, located);
   const { files: listed, filesUnread } = await filesOf(
     options.software,
     { ...located, lenient: options.lenient },
@@ -247,10 +256,10 @@ export async function openContext(options: OpenOptions): Promise<Context> {
   );
   const configuredCa = await attempt('etcd-ca', () => readConfiguredCa(located), null);
   const unread = softwareUnread ?? filesUnread;
-  const former =
-    options.former === undefined ? await leavingOf(located, options) : await formerOf(located, options.former);
+  // The fetch may repair records that cannot be read.
+  const recorded = await machinesOf(located, options).catch(() => null);
+  const { former, hosts } = recorded ?? { former: [], hosts: hostTargets(located) };
   const ids = [...config.spec.hosts.map((h) => hostId(h.name)), ...former.map((h) => h.id)];
-  const hosts = await withOldAddresses(hostTargets(located, former), located.vaultFolder);
   const logins = {
     hosts,
     knownHostsFile,
@@ -265,8 +274,17 @@ export async function openContext(options: OpenOptions): Promise<Context> {
   try {
     // This module is imported after the SSH logins have started. So the time to load the vault and etcd code overlaps with the wait for the machines' first
     // answers.
-    const { openPorts } = await import('./ports.ts');
-    const { ports, close } = await openPorts(located, software, reachedOf(config, former), machines);
+    const [{ openPorts }, { fetchVault }] = await Promise.all([import('./ports.ts'), import('../vault/fetch.ts')]);
+    const { ports, close } = await openPorts(located, named, reachedOf(config, former), machines);
+    if (options.cached !== true) fetched = await fetchVault(ports, config.metadata.name, options.note, never);
+    // The newer vault may know other machines. No request to etcd or an API server is open yet.
+    const mayDiffer = fetched.isChanged || recorded === null;
+    if (mayDiffer && !isDeepStrictEqual({ former, hosts }, await machinesOf(await asWritten(), options))) {
+      await machines.close();
+      return await openContext(options);
+    }
+    if (installs && options.lenient !== true && fetched.problem === undefined) await refuseAsNew(located, options.file);
+    const software = options.offline === true ? named : await withOffered(named, located);
     const opened = await withItsDefaults(located, ports.vault, options);
     const files = {
       ...listed,
@@ -283,6 +301,7 @@ export async function openContext(options: OpenOptions): Promise<Context> {
         files,
         ...(options.renew === undefined ? {} : { renewal: renewalOf(options.renew, ids) }),
         ...(unread === undefined ? {} : { softwareUnread: unread }),
+        ...(fetched.problem && { vaultProblem: fetched.problem }),
       },
       ports: {
         ...ports,
@@ -301,6 +320,16 @@ export async function openContext(options: OpenOptions): Promise<Context> {
     await machines.close();
     throw error;
   }
+}
+
+async function machinesOf(located: Located, options: OpenOptions) {
+  const former =
+    options.former === undefined ? await leavingOf(located, options) : await formerOf(located, options.former);
+  return { former, hosts: await withOldAddresses(hostTargets(located, former), located.vaultFolder) };
+}
+
+function closedBy({ problem }: Fetched): ReturnType<NonNullable<Located['closed']>> {
+  return problem?.code === 'vault.identity-wrong' ? { code: problem.code, because: problem.message } : undefined;
 }
 
 function renewalOf(names: readonly string[], known: readonly HostId[]): Renewal {

@@ -15,6 +15,7 @@ import type { HostId } from '../../model/ids.ts';
 import { createIssuer, ephemeralClientCertificate, etcdClient, kubernetesClient } from '../../pki/issuer.ts';
 import type { Plan } from '../../plan/types.ts';
 import type { Vault } from '../../ports/vault.ts';
+import type { VaultCache } from '../../ports/vault-versions.ts';
 import { createRunStore } from '../../vault/run-store.ts';
 import { createVault, type VaultOptions } from '../../vault/vault.ts';
 import type { Located } from './context.ts';
@@ -23,17 +24,18 @@ import { factCache } from './fact-cache.ts';
 import { localKubeadm, operatorName, systemClock, systemRandom } from './local.ts';
 import { resolvePath } from './paths.ts';
 
-export function openVault(located: Located): Vault {
+export function openVault(located: Located): Vault & { readonly cache: VaultCache } {
   return createVault(vaultOptions(located));
 }
 
-export function vaultOptions({ config, vaultFolder, identityFile }: Located): VaultOptions {
+export function vaultOptions({ config, vaultFolder, identityFile, closed }: Located): VaultOptions {
   return {
     folder: vaultFolder,
     cluster: config.metadata.name,
     identityFile,
     recipients: config.spec.vault.recipients,
     clock: systemClock,
+    ...(closed && { closed }),
   };
 }
 
@@ -63,7 +65,7 @@ export async function openPorts(
   const { answers } = patienceOf(located.config);
   const ids = [...reached.keys()];
   const clock = systemClock;
-  const vault = openVault(located);
+  const { cache: vaultCache, ...vault } = openVault(located);
   const issuer = createIssuer({ clock });
   const etcd = createEtcdAdmin({
     dial: dialMember(ids, (host) => machines.get(host)),
@@ -125,6 +127,7 @@ export async function openPorts(
       moveKeyRotation: (to) => vault.moveKeyRotation(to).finally(kube.renewCredentials),
       renewCa: (name, certificate) => vault.renewCa(name, certificate).finally(kube.renewCredentials),
     },
+    vaultCache,
     clock,
     random: systemRandom,
     cache: factCache(vaultFolder),

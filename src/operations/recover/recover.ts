@@ -10,6 +10,7 @@ import { authoritiesIn } from '../../ports/rotation.ts';
 import { clusterKeyNames, isBootstrapped, type VaultState } from '../../ports/vault.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { factIfKnown } from '../../state/fact.ts';
+import { highestSerial } from '../../state/vault/marks.ts';
 import {
   type RecoveredVault,
   readRemains,
@@ -81,9 +82,10 @@ export async function makeNewVault(
   const before = await lossOf(subject, ports);
   const { result: present, view } = await makePlan(subject, ports, { kind: 'apply' }, signal);
   const old = present.ok ? undefined : present.refusals.find(({ code }) => code === 'safety.vault-old');
-  const lost = before ?? old?.message ?? stranded(view, ports.clock.now());
+  const closed = subject.vaultProblem?.code === 'vault.identity-wrong' ? subject.vaultProblem : undefined;
+  const lost = before ?? (old ?? closed)?.message ?? stranded(view, ports.clock.now());
   if (lost === undefined || isFirstApply(view)) return 'nothing-lost';
-  const left = usable(await withOwnCa(await vault.remains(), view, ports), view, old !== undefined);
+  const left = usable(await withOwnCa(await vault.remains(), view, ports), view, (old ?? closed) !== undefined);
   const judged = judgeRecovery(view, left, {
     except,
     now: ports.clock.now().toISOString(),
@@ -109,9 +111,11 @@ export async function makeNewVault(
   if (recovery.rotation !== null)
     contents.keyRotation = await rotationRecord(ports, recovery.rotation, contents.clusterKeys, signal);
   const written = await vault.write(withHistory(contents, view, remains));
+  await ports.vaultCache.overrule(highestSerial(view, contents.identity.clusterUid));
   // `tryVault` tests the new vault, and its errors are ignored. The vault is already written, so the user must still get the report. If keelson has created an
   // age identity (the vault's private key), the report gives its path.
-  const tried = await tryVault(subject, ports, signal).catch(() => ({ next: null, unlisted: [] }));
+  const { vaultProblem: _solved, ...recovered } = subject;
+  const tried = await tryVault(recovered, ports, signal).catch(() => ({ next: null, unlisted: [] }));
   return { ...plan, ...written, ...tried };
 }
 

@@ -13,6 +13,7 @@ import type { Context } from '../open/context.ts';
 import type { RunReport } from '../reports/run-report.ts';
 import { nodesChangedBy, safeguards } from '../safeguards.ts';
 import type { Planned } from '../target.ts';
+import { shareVault } from '../vault/share.ts';
 
 /** Returns the tests that follow a command's last run. `isWhole` says whether the runs have reached all machines. */
 export function testsAfterRun(
@@ -34,7 +35,9 @@ export function testsAfterRun(
       if (rehearsal?.drill === undefined) return rehearsal;
       const { at, passed, unread } = rehearsal.drill;
       const record = { at, version: rehearsal.version, ...(!passed && { failure: failureIn(unread) }) };
-      if (!passed || lastRehearsal(view) !== undefined) await context.ports.vault.recordRehearsal(record);
+      if (passed && lastRehearsal(view) === undefined) return rehearsal;
+      await context.ports.vault.recordRehearsal(record);
+      await shareVault(context, 'prepare', note);
       return rehearsal;
     },
     verify: async (signal) => {

@@ -111,7 +111,7 @@ function endOf(units: readonly RunningUnit[]): string {
   return units.length === 1 ? 'has ended' : 'have ended';
 }
 
-function newRunId(clock: Clock, random: Random): RunId {
+export function newRunId(clock: Clock, random: Random): RunId {
   const time = clock
     .now()
     .toISOString()

@@ -22,12 +22,16 @@ import { recordKeelson, unlessOlder } from '../../plan/older-keelson.ts';
 import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import { beingAdopted } from '../../plan/refusals/ownership/adoption.ts';
+import { newerVersion } from '../../plan/refusals/vault/newer-version.ts';
 import type { Intent, Plan, PlanResult } from '../../plan/types.ts';
 import { withSuitableDefaults } from '../../state/defaults.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
+import { newerMark } from '../../state/vault/marks.ts';
 import { recordJoining } from '../../steps/vault/joining.ts';
 import { recordSecurityFlags } from '../../steps/vault/last-applied-settings.ts';
 import { readWhole } from '../open/whole-view.ts';
+import { fetchVault } from '../vault/fetch.ts';
+import { keeperOfRun } from '../vault/in-run.ts';
 import { planWithMembersBack } from './await-members.ts';
 import { withoutTimers } from './hold-off-timers.ts';
 import { type Operator, runLocked } from './locked-run.ts';
@@ -45,6 +49,8 @@ export interface Subject {
   renewal?: Renewal;
   /** The reason why the software source or the files could not be read. If set, `software` or `files` is a placeholder, and every plan is refused. */
   softwareUnread?: Finding;
+  /** The reason why the vault's directory may lack the newest version. If set, every plan but a reset is refused. */
+  vaultProblem?: Finding;
 }
 
 export interface MadePlan {
@@ -76,11 +82,14 @@ export async function makePlan(
   seen: View | null = null,
 ): Promise<MadePlan & { planned: View; readView: ReadView }> {
   const { readView, read } = await readCluster(subject, ports, policy, seen, signal);
-  const { softwareUnread, configDigest } = subject;
-  const refusals: Policy['refusals'] = (...asked) => [
-    ...policy.refusals(...asked),
-    ...(softwareUnread === undefined ? [] : [softwareUnread]),
-  ];
+  const { softwareUnread, vaultProblem, configDigest } = subject;
+  const refusals: Policy['refusals'] = (...asked) => {
+    // With the wrong vault, all other refusals would mislead.
+    const old = vaultProblem === undefined || intent.kind === 'reset' ? newerVersion(...asked) : [vaultProblem];
+    return old.length > 0
+      ? old
+      : [...policy.refusals(...asked), ...(softwareUnread === undefined ? [] : [softwareUnread])];
+  };
   const now = ports.clock.now().toISOString();
   const planWith = (view: View) => planner(view, intent, { ...policy, refusals }, configDigest, now);
   const draft = planWith(read);
@@ -166,8 +175,10 @@ export async function runPlan(
   const locking = { cluster, locks, lockable, operator, leftoverMs: limits.leftoverMs, note, signals };
   return runLocked(ports, locking, async ({ run, lock, locked, journal, engineBegins }) => {
     const signal = AbortSignal.any([cancel, stop]);
+    const keeper = await keeperOfRun(ports, { subject, intent, seen, locks, lock, locked, limits, note, signal: stop });
+    const kept = { ...ports, vault: keeper.vault };
     const fresh = await planWithMembersBack(
-      () => makePlan(subject, ports, request.intent, signal, policy, request.seen),
+      () => makePlan(subject, kept, request.intent, signal, policy, request.seen),
       { clock, note, signal },
     );
     if (!fresh.result.ok) throw refused(fresh.result.refusals);
@@ -180,6 +191,7 @@ export async function runPlan(
     await ports.runStore.savePlan(plan.digest, plan);
     await recordKeelson(ports.vault, intent);
     const view = await recorded(ports, fresh.planned, request.intent);
+    await keeper.store(newerMark(fresh.view)?.mark.serial);
     engineBegins();
     const held = { view: fresh.view, run, note, signal };
     const outcome = await withoutTimers(ports, held, () =>
@@ -199,7 +211,8 @@ export async function runPlan(
           etcd: ports.etcd,
           kube: sharingReads(ports.kube),
           pki: ports.pki,
-          vault: ports.vault,
+          vault: keeper.vault,
+          vaultMark: keeper.mark,
           clock,
           random: ports.random,
           ...(ports.runLocally === undefined ? {} : { runLocally: ports.runLocally }),
@@ -265,6 +278,8 @@ function limitsOf(config: ClusterConfig) {
   };
 }
 
+const MOST_FETCHES = 3;
+
 /** Reads all facts. They are read once more in the rare case that they show other defaults to suit the cluster. */
 async function readCluster(
   subject: Subject,
@@ -274,7 +289,15 @@ async function readCluster(
   signal: AbortSignal,
 ): Promise<{ readView: ReadView; read: View }> {
   const first = readerOf(subject, ports, policy);
-  const read = await readWhole(first, seen, ports.clock, signal);
+  let read = await readWhole(first, seen, ports.clock, signal);
+  // A colleague's run may have gone on since the vault was fetched.
+  for (let tries = 0; tries < MOST_FETCHES && subject.vaultProblem === undefined; tries += 1) {
+    const newer = newerMark(read);
+    if (newer === undefined) break;
+    await fetchVault(ports, subject.config.metadata.name, undefined, signal);
+    if (((await ports.vaultCache.state()).known?.mark.serial ?? 0) < newer.mark.serial) break;
+    read = await readWhole(first, null, ports.clock, signal);
+  }
   const config = withSuitableDefaults(read);
   if (config === null) return { readView: first, read };
   const readView = readerOf({ ...subject, config }, ports, policy);

@@ -8,6 +8,7 @@ import type { Cache } from '../../ports/cache.ts';
 import { entryFor, isStolen, NO_HISTORY } from '../../ports/history.ts';
 import type { Issuer } from '../../ports/issuer.ts';
 import { countsForLock } from '../../ports/lock-roles.ts';
+import type { VaultVersion } from '../../ports/vault-versions.ts';
 import { type ManualClock, manualClock } from '../manual-clock.ts';
 import { SimEtcd } from './etcd.ts';
 import { type Gate, gate, quietly } from './gate.ts';
@@ -63,6 +64,12 @@ export class SimCluster {
   vault: VaultStore = emptyVault();
   /** Copies of the vault after each write, the newest last. */
   readonly backups: VaultStore[] = [];
+  /** All versions of the vault that the operators can open, by their text. */
+  readonly versions = new Map<string, VaultVersion>();
+  /** The vaults that a fetch or a choice has set aside. */
+  readonly setAside: VaultStore[] = [];
+  /** Called before a machine gets a version of the vault, and again when it has it. A test can kill keelson there. */
+  onStore: ((host: HostId, when: 'before' | 'after') => void) | undefined;
   readonly journals = new Map<RunId, RunEvent[]>();
   readonly destroyed = new Set<HostId>();
   /** The machines that nobody reached while cluster.yaml did not list them. */
@@ -442,6 +449,7 @@ export class SimCluster {
   #adopt(from: SimCluster): void {
     this.vault = { ...from.vault };
     this.backups.push(...from.backups);
+    for (const [text, version] of from.versions) this.versions.set(text, version);
     this.handedOver = from.handedOver;
     for (const id of from.madeByHand) this.madeByHand.add(id);
     this.identifiers.adopt(from.identifiers);

@@ -32,6 +32,8 @@ export interface Call<T> {
   onLost?: () => T;
   /** Called when the call is sent, before any delay or fault. */
   onIssue?: () => void;
+  /** Whether the call never has a number, so that recorded cuts keep their places. */
+  isUnnumbered?: boolean;
 }
 
 /** Makes one call of a process to its local files. */
@@ -99,8 +101,7 @@ export function gate(options: GateOptions): Gate {
 
   async function call<T>(asked: Call<T>): Promise<T> {
     if (isDead) return NEVER;
-    if (isNumbering) count += 1;
-    const mine = isNumbering ? count : null;
+    const mine = isNumbering && asked.isUnnumbered !== true ? ++count : null;
     if (mine !== null) options.onCall?.(mine);
     if (isDead) return NEVER;
     asked.onIssue?.();

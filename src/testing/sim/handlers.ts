@@ -15,6 +15,7 @@ import { resetBeginnings, resetHandlers } from './reset-handlers.ts';
 import { restoreHandlers } from './restore-handlers.ts';
 import { settleUnits } from './systemd.ts';
 import { upgradeHandlers, upgradeWork } from './upgrade-handlers.ts';
+import { vaultHandlers } from './vault-cache.ts';
 import { replaceStaticPod, writeHandlers } from './write-handlers.ts';
 
 /** The commands that pause while they run. */
@@ -36,6 +37,7 @@ export const handlers = {
   ...restoreHandlers,
   ...relocationHandlers,
   ...lockHandlers,
+  ...vaultHandlers,
   ...nodeHandlers,
   ...backupHandlers,
   ...balancerHandlers,

@@ -12,6 +12,7 @@ import { simKubeApi } from './kube-api.ts';
 import { runMachine } from './run-machine.ts';
 import { simRunStore } from './run-store.ts';
 import { simVault } from './vault.ts';
+import { simVaultCache } from './vault-cache.ts';
 
 /** The state of one simulated keelson process. All of its ports share this state. */
 export interface InProcess {
@@ -91,6 +92,7 @@ export function simPorts(sim: SimCluster, gate: Gate): Ports {
       (what, effect) => operator(`vault ${what}`, () => sim.withBackup(effect)),
       now,
     ),
+    vaultCache: simVaultCache(sim),
     clock,
     random: sim.identifiers,
     cache: sim.cache,

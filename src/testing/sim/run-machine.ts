@@ -1,3 +1,4 @@
+import { paths } from '../../desired/paths.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { Secret } from '../../model/secret.ts';
 import type { WriteCommand } from '../../ports/command.ts';
@@ -40,7 +41,9 @@ export function runMachine(machine: SimMachine, own: InProcess, world: HandlerWo
   }
 
   const runAll: WriteHost['runAll'] = (commands) =>
-    reached(`read ${commands.map((c) => c.builder).join(',')}`, () => commands.map((c) => handle(machine, c, world)));
+    reached(`read ${commands.map((c) => c.builder).join(',')}`, () => commands.map((c) => handle(machine, c, world)), {
+      isUnnumbered: commands[0]?.builder === 'vault-read',
+    });
 
   const lock = lockHostOver(
     id,
@@ -93,6 +96,9 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
         if (machine.fence !== binding.fence)
           throw new KeelsonError('lock.lost', `another run has taken over ${id}`, { host: id });
         sim.watch.received(id, binding, what);
+        const mark = binding.vaultMark === undefined ? undefined : `${binding.vaultMark}\n`;
+        if (mark !== undefined && machine.files.get(paths.vaultSerial)?.content !== mark)
+          machine.putFile(paths.vaultSerial, mark, '600', now());
         // The check visits all machines, and a write to a plain worker changes nothing that it reads.
         if (!outlineOf(machine).isPlain) for (const both of separateHolders(sim)) sim.violate('one-virtual-ip', both);
         machine.last = { ...binding };
@@ -101,6 +107,7 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
         return result;
       },
       {
+        isUnnumbered: what === 'vault-store',
         heldMs: () => sim.heldMs(machine),
         onBusy: () => {
           throw new KeelsonError(
@@ -132,9 +139,15 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
 
   async function run(command: WriteCommand): Promise<CommandResult> {
     if (command.mayBeLong) return runLong(command);
+    const tell = command.builder === 'vault-store' ? sim.onStore : undefined;
+    tell?.(id, 'before');
     return fenced(
       command.builder,
-      () => handle(machine, command, world),
+      () => {
+        const result = handle(machine, command, world);
+        tell?.(id, 'after');
+        return result;
+      },
       (result) => result.exitCode,
     );
   }

@@ -43,9 +43,10 @@ import {
   type VaultState,
 } from '../../ports/vault.ts';
 import type { LocalCall } from './gate.ts';
+import { type Cached, knownVersion } from './vault-cache.ts';
 
 /** The contents of a simulated vault directory. They outlive the keelson process. */
-export interface VaultStore {
+export interface VaultStore extends Cached {
   identity: ClusterIdentity | null;
   /** The CA that signs etcd's certificates. During a rotation, `certificate` is a bundle: this CA first, then the other trusted CA. */
   ca: SigningPair | null;
@@ -71,6 +72,8 @@ export function emptyVault(): VaultStore {
 
 export function clearVault(store: VaultStore): void {
   for (const name of [
+    'version',
+    'overrules',
     'applied',
     'changedBy',
     'drill',
@@ -349,6 +352,7 @@ function stateOf(files: VaultStore): VaultState {
   return {
     is: 'open',
     identity: store.identity,
+    version: knownVersion(files),
     hasCaKey: store.ca !== null,
     clusterKeys: new Map([...keysIn(files)].map(([name, pair]) => [name, pair.public])),
     reseal: store.reseal ?? null,

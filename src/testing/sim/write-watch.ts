@@ -52,7 +52,9 @@ export class WriteWatch {
   received(id: HostId, { run, step, fence }: WriteBinding, what: string): void {
     const { journals, violate } = this.#options;
     const { started } = this.#readOn(run, journals.get(run) ?? []);
-    if (!started.has(step)) violate('journal-first', `${id} received ${what} of a step that the journal has not begun`);
+    // A run stores the vault before its first step.
+    if (!started.has(step) && what !== 'vault-store')
+      violate('journal-first', `${id} received ${what} of a step that the journal has not begun`);
     const writers = this.#writers.get(fence) ?? new Set();
     this.#writers.set(fence, writers.add(run));
     if (writers.size > 1) violate('one-writer', `runs ${[...writers].join(' and ')} both wrote under number ${fence}`);
