@@ -37,6 +37,7 @@ export const documentKinds = [
   'Status',
   'Unlocked',
   'Validated',
+  'VaultChoice',
   'VaultRecovery',
   'VaultSealed',
   'Version',

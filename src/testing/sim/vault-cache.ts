@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { paths } from '../../desired/paths.ts';
 import type { BuilderName } from '../../ports/command.ts';
-import { NO_COPY } from '../../ports/commands/lock/vault-copy.ts';
 import {
   type CacheState,
   type KnownVersion,
@@ -119,7 +118,7 @@ export const vaultHandlers = {
     const [, serial, how, aside] = args(c);
     const put = (path: string, text: string) => m.putFile(path, text, '600', world.wallMs() / 1000);
     const present = m.files.get(paths.vaultCopy)?.content;
-    if (present === undefined && how !== 'begin') return fail(NO_COPY);
+    if (present === undefined && how !== 'begin') return fail(10);
     if (present !== undefined && aside !== '') put(`${paths.vaultCopy}-${aside}`, present);
     else if ((markIn(present ?? '')?.serial ?? 0) > Number(serial)) return ok();
     if (!stdin(c).endsWith('-----END AGE ENCRYPTED FILE-----\n')) return fail(74);
