@@ -6,7 +6,7 @@ import { applyCommand, planCommand, prepareCommand } from './definitions/changes
 import { initCommand, renderCommand, validateCommand } from './definitions/configuration.ts';
 import { productionCommand, statusCommand, testCommand } from './definitions/health.ts';
 import { completionCommand, explainCommand, versionCommand } from './definitions/help.ts';
-import { certificatesCommand, rotateCommand, vaultCommand } from './definitions/keys.ts';
+import { certificatesCommand, identityCommand, rotateCommand, vaultCommand } from './definitions/keys.ts';
 import { checkCommand, hostsCommand, rebootCommand, resetCommand } from './definitions/machines.ts';
 import { durationOption } from './definitions/options.ts';
 import { lockCommand, runsCommand, unlockCommand } from './definitions/runs.ts';
@@ -63,7 +63,10 @@ export const commandGroups: readonly { task: string; commands: readonly CommandS
   },
   { task: 'Check its health', commands: [statusCommand, testCommand, productionCommand, auditCommand] },
   { task: 'Back up and restore', commands: [backupCommand, restoreCommand] },
-  { task: 'Certificates and secrets', commands: [certificatesCommand, rotateCommand, vaultCommand, loginCommand] },
+  {
+    task: 'Certificates and secrets',
+    commands: [certificatesCommand, rotateCommand, identityCommand, vaultCommand, loginCommand],
+  },
   { task: 'Existing kubeadm clusters', commands: [inspectCommand, adoptCommand, releaseCommand] },
   { task: 'Air-gapped machines and generated files', commands: [bundleCommand, renderCommand] },
   { task: 'Past and running commands', commands: [runsCommand, lockCommand, unlockCommand] },

@@ -32,6 +32,7 @@ import {
   preflightError,
   proxyJump,
   reason,
+  recipientName,
   repositoryUrl,
   secondaryAddress,
   sshAddress,
@@ -399,14 +400,26 @@ const Pki = z
   })
   .meta({ description: 'Certificates.' });
 
+const NamedRecipient = z.strictObject({
+  name: recipientName.meta({ description: 'The person or program, as messages name them.', examples: ['alice'] }),
+  key: ageRecipient.meta({
+    description: 'The public key that `keelson identity` prints.',
+    examples: ['age1365tafg53anr5cy58ejc3rsw39whmxu0mk53mn88gvlj6tyzpezqga6clm'],
+  }),
+});
+
+const Recipient = z.union([ageRecipient, NamedRecipient], {
+  error: withAdvice('is not a recipient', 'write { name: NAME, key: KEY }, as keelson identity prints it'),
+});
+
 const Vault = z
   .strictObject({
     recipients: z
-      .array(ageRecipient)
+      .array(Recipient)
       .default([])
       .meta({
         description:
-          'age recipients that can open the vault. Your own identity, which is made on first use, can open it too. Once the list includes your identity, only the listed recipients can. The next apply makes a change take effect.',
+          'age recipients that can open the vault: each is a public key, or `{ name, key }`. Your own identity, which is made on first use, can open it too. Once the list includes your identity, only the listed recipients can. The next apply makes a change take effect.',
         examples: [['age1365tafg53anr5cy58ejc3rsw39whmxu0mk53mn88gvlj6tyzpezqga6clm']],
       }),
   })
@@ -629,6 +642,7 @@ function complete(spec: z.output<typeof Spec>) {
   const { repository } = spec.software;
   return {
     ...spec,
+    vault: completeVault(spec.vault),
     software: {
       ...spec.software,
       repository: { ...repository, url: withSlash(repository?.url ?? publicRepository(spec.kubernetesVersion)) },
@@ -639,6 +653,18 @@ function complete(spec: z.output<typeof Spec>) {
       roles: roles.filter((role) => host.roles.includes(role)),
       ssh: completeSsh(spec.ssh, host.ssh),
     })),
+  };
+}
+
+/** Separates the keys from the names. `names` is absent if there are none, so that it changes no digest of such a file. */
+function completeVault({ recipients }: z.output<typeof Vault>): {
+  recipients: string[];
+  names?: Record<string, string>;
+} {
+  const named = recipients.flatMap((one) => (typeof one === 'string' ? [] : [[one.key, one.name] as const]));
+  return {
+    recipients: recipients.map((one) => (typeof one === 'string' ? one : one.key)),
+    ...(named.length > 0 && { names: Object.fromEntries(named) }),
   };
 }
 

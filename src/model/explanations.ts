@@ -275,7 +275,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
   // --- vault
   'vault.identity-missing': [
     'The secrets in the vault are encrypted with age. The first keelson apply has created the age identity that opens them, in ~/.config/keelson/identity.txt of the user who ran it. To use another file, set --identity or KEELSON_IDENTITY_FILE.',
-    'Put the identity file back from your password manager. Or ask a colleague who can open the vault to run the command. Without any identity, the cluster keeps running and keelson status still works, but keelson plan and keelson apply do not. If nobody has an identity that opens the vault, make a new vault:',
+    'If you had an identity, put the file back from your password manager. If you are new to the team, run keelson identity, and send the lines that it prints to a colleague who can open the vault. Without any identity, the cluster keeps running and keelson status still works, but keelson plan and keelson apply do not. If nobody has an identity that opens the vault, make a new vault:',
     '    keelson vault recover',
   ],
   'recover.rotation': [

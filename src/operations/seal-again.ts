@@ -1,5 +1,6 @@
 import { KeelsonError } from '../model/errors.ts';
 import type { Vault } from '../ports/vault.ts';
+import { sealedError } from '../ports/vault.ts';
 import { unclearRecipients } from '../steps/vault/vault-reseal.ts';
 import { locate, type OpenOptions } from './open/context.ts';
 import { openVault } from './open/ports.ts';
@@ -23,7 +24,7 @@ export async function sealVaultAgain(options: OpenOptions): Promise<SealedAgain>
 export async function sealAgain(vault: Pick<Vault, 'read' | 'reseal'>, folder: string): Promise<readonly string[]> {
   const state = await vault.read();
   if (state.is === 'absent') throw new KeelsonError('vault.absent', `there is no vault in ${folder}`);
-  if (state.is === 'sealed') throw new KeelsonError(state.code, state.because);
+  if (state.is === 'sealed') throw sealedError(state);
   const unclear = state.reseal === null ? null : unclearRecipients(state.reseal);
   if (unclear !== null) throw refused([unclear]);
   await vault.reseal();

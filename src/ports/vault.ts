@@ -1,3 +1,4 @@
+import { KeelsonError } from '../model/errors.ts';
 import type { Digest, HostId } from '../model/ids.ts';
 import type { Secret } from '../model/secret.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
@@ -241,6 +242,8 @@ export type VaultState =
       is: 'sealed';
       code: 'vault.identity-missing' | 'vault.identity-wrong';
       because: string;
+      /** Says whom to ask for access. Without it, the advice of `code` applies. */
+      action?: string;
       caCertificate?: string;
     })
   | (InClear & {
@@ -278,6 +281,14 @@ export type VaultState =
       /** The change that `reseal` would make. null when the files are already encrypted for exactly the wanted recipients. */
       reseal: Reseal | null;
     });
+
+/** Returns the error of a command that needs a vault which the user cannot open. */
+export function sealedError(
+  { code, because, action }: Pick<Extract<VaultState, { is: 'sealed' }>, 'code' | 'because' | 'action'>,
+  where?: string,
+): KeelsonError {
+  return new KeelsonError(code, because, { ...(action && { action }), ...(where && { where }) });
+}
 
 export interface VaultCreated {
   /** Path of the age identity, if keelson has just created it. The user must be told to keep it. */

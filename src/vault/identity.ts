@@ -35,7 +35,17 @@ export async function readIdentity(fs: FileSystem, path: string): Promise<AgeIde
   }
 }
 
-/** Creates an identity file in the format of age-keygen. If another process has created the file in the meantime, that identity is used. */
+/** Reads the identity file, and creates it if it does not exist. */
+export async function ensureIdentity(
+  fs: FileSystem,
+  path: string,
+  clock: Clock,
+): Promise<{ identity: AgeIdentity; made: boolean }> {
+  const identity = await readIdentity(fs, path);
+  return identity === null ? makeIdentity(fs, path, clock) : { identity, made: false };
+}
+
+/** Creates an identity file in age's own format. If another process has created the file in the meantime, that identity is used. */
 export async function makeIdentity(
   fs: FileSystem,
   path: string,

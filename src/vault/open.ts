@@ -116,6 +116,7 @@ export interface SealedVault extends InClear {
   is: 'sealed';
   code: 'vault.identity-missing' | 'vault.identity-wrong';
   because: string;
+  action?: string;
 }
 
 export type VaultContent = { is: 'absent' } | SealedVault | OpenVault;

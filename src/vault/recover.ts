@@ -24,7 +24,7 @@ import {
   realFileSystem,
   writeAtomic,
 } from './files.ts';
-import { makeIdentity, readIdentity } from './identity.ts';
+import { ensureIdentity, readIdentity } from './identity.ts';
 import { withFileLock } from './lock.ts';
 import { isPair, vaultPaths } from './open.ts';
 import { vaultReadme } from './readme.ts';
@@ -154,10 +154,7 @@ export async function writeRecovered(options: VaultOptions, vault: RecoveredVaul
   await ensureFolder(fs, folder);
   return withFileLock(paths.lock, { fs, clock }, async () => {
     await makePrivate(fs, folder);
-    const known = await readIdentity(fs, identityFile);
-    const { identity: age, made } = known
-      ? { identity: known, made: false }
-      : await makeIdentity(fs, identityFile, clock);
+    const { identity: age, made } = await ensureIdentity(fs, identityFile, clock);
     const contents = await contentsOf(options, vault, wantedRecipients(age, options.recipients));
     const setAside = await copyAside(options);
     await remove(fs, paths.cluster);

@@ -22,6 +22,7 @@ import {
   type EtcdRecord,
   isBootstrapped,
   mayChangeCa,
+  sealedError,
   type Vault,
   type VaultCreated,
   type VaultState,
@@ -43,10 +44,11 @@ import {
   removeTemporaries,
   writeAtomic,
 } from './files.ts';
-import { makeIdentity, readIdentity } from './identity.ts';
+import { ensureIdentity } from './identity.ts';
 import { endKeyRotation, recordKeyRotation } from './key-rotation.ts';
 import { withMovedKeys, withoutHosts } from './known-hosts.ts';
 import { withFileLock } from './lock.ts';
+import { advising, type Listing } from './not-listed.ts';
 import { isPair, type KeyFiles, type OpenVault, type SealedVault, type VaultContent, vaultPaths } from './open.ts';
 import { vaultReader } from './reader.ts';
 import { vaultReadme } from './readme.ts';
@@ -76,12 +78,14 @@ export interface VaultOptions {
   identityFile: string;
   /** The recipients in the configuration. The user's own identity is always added to them. */
   recipients: readonly string[];
+  /** Names the people whom a user without access can ask. */
+  config?: Listing;
   clock: Clock;
   fs?: FileSystem;
   /** How long to wait for another process that writes to the vault. */
   lockWaitMs?: number;
   /** Returns why the user cannot open the machines' copy, if so. An empty directory then counts as sealed, and not as a cluster without a vault. */
-  closed?: () => Pick<SealedVault, 'code' | 'because'> | undefined;
+  closed?: () => Pick<SealedVault, 'code' | 'because' | 'action'> | undefined;
 }
 
 interface Context {
@@ -95,7 +99,7 @@ interface Context {
 export function createVault(options: VaultOptions): Vault & { readonly cache: VaultCache } {
   const fs = options.fs ?? realFileSystem;
   const paths = vaultPaths(options.folder);
-  const readFiles = vaultReader(fs, options.folder, options.identityFile);
+  const readFiles = advising(vaultReader(fs, options.folder, options.identityFile), fs, options);
   const context: Context = { options, fs, paths, open };
   const cache = fileCache({
     fs,
@@ -324,7 +328,14 @@ function stateOf(vault: VaultContent, configured: readonly string[]): VaultState
     ...(vault.joining.length === 0 ? {} : { joining: vault.joining }),
     ...(vault.changedBy === null ? {} : { changedBy: vault.changedBy }),
   };
-  if (vault.is === 'sealed') return { is: 'sealed', code: vault.code, because: vault.because, ...clear };
+  if (vault.is === 'sealed')
+    return {
+      is: 'sealed',
+      code: vault.code,
+      because: vault.because,
+      ...(vault.action && { action: vault.action }),
+      ...clear,
+    };
   const change = resealOf(vault, configured);
   const clusterKeys = new Map([...vault.clusterKeys].map(([name, pair]) => [name, pair.public]));
   const { clusterUid } = vault.identity;
@@ -362,10 +373,7 @@ async function create(context: Context, identity: ClusterIdentity): Promise<Vaul
   return locked(context, async () => {
     const now = await context.open();
     if (now.is !== 'absent') return sameCluster(now, identity, options.folder);
-    const known = await readIdentity(fs, options.identityFile);
-    const { identity: age, made } = known
-      ? { identity: known, made: false }
-      : await makeIdentity(fs, options.identityFile, options.clock);
+    const { identity: age, made } = await ensureIdentity(fs, options.identityFile, options.clock);
     await writeAtomic(fs, paths.readme, vaultReadme(options.cluster));
     const sealsFor = wantedRecipients(age, options.recipients);
     await writeAtomic(fs, paths.recipients, encodeRecipients(sealsFor));
@@ -570,7 +578,7 @@ function checkProgress(old: EtcdRecord, next: EtcdRecord): void {
 
 function mustBeOpen(vault: VaultContent, folder: string): OpenVault {
   if (vault.is === 'open') return vault;
-  if (vault.is === 'sealed') throw failure(vault.code, vault.because, folder);
+  if (vault.is === 'sealed') throw sealedError(vault, folder);
   throw failure('vault.absent', `There is no vault in ${folder}.`, folder);
 }
 

@@ -28,8 +28,8 @@ export const vault: StatusCheck = ({ view }) => {
     return [finding(code, 'error', `the vault cannot be ${what}: ${sanitizedLine(because)}; ${shown}`)];
   }
   if (fact.value.is === 'sealed') {
-    const { code, because } = fact.value;
-    return [finding(code, 'error', `the vault cannot be opened: ${sanitizedLine(because)}; ${shown}`)];
+    const { code, because, action } = fact.value;
+    return [finding(code, 'error', `the vault cannot be opened: ${sanitizedLine(because)}; ${shown}`, { action })];
   }
   if (fact.value.is === 'absent') {
     const whose = owners(view);

@@ -57,6 +57,20 @@ export const certificatesCommand: CommandSpec = {
   ],
 };
 
+export const identityCommand: CommandSpec = {
+  name: 'identity',
+  summary: 'Show your public key for the vault; make your identity if you have none',
+  details:
+    'The identity is the private age key that opens vaults and backups. The command never replaces one, and needs no cluster.yaml. It prints the lines for spec.vault.recipients: send them to somebody who can open the vault.',
+  arguments: [{ name: '[NAME]', description: 'your name in these lines (default: your user name)' }],
+  examples: [
+    { says: 'Join a team', line: 'keelson identity alice' },
+    { says: 'Make an identity for a CI job', line: 'keelson identity ci --identity ci-identity.txt' },
+    { says: 'Only the public key', line: `keelson identity -o json | jq -r '.publicKeys[0]'` },
+  ],
+  load: async () => (await import('../commands/identity.ts')).identity,
+};
+
 export const vaultCommand: CommandSpec = {
   name: 'vault',
   summary: 'Work with the vault, keelson’s own records and keys',

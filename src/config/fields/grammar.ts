@@ -254,8 +254,15 @@ export const proxyException = text(
 export const ageRecipient = text(
   /^age1(?:pq1)?[02-9ac-hj-np-z]{58,2048}$/,
   'is not an age recipient',
-  'give the public key that age-keygen prints: age1 and 58 lower-case characters',
+  'give the public key that keelson identity prints: age1 and 58 lower-case characters',
   2100,
+);
+
+export const recipientName = text(
+  /^\p{L}[\p{L}\p{N}._@-]*$/u,
+  'is not the name of a recipient',
+  'use letters, digits and . _ @ -, and begin with a letter',
+  100,
 );
 
 /**

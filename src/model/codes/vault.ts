@@ -1,5 +1,8 @@
 import type { CodeEntry } from './entry.ts';
 
+const ASK_FOR_ACCESS =
+  'If you have another identity file, name it with --identity. Otherwise run keelson identity, and send the public key to somebody who can open the vault: that person adds it to spec.vault.recipients, and runs keelson apply. An earlier backup, or an EtcdCluster, needs the identity file that it was made for. Only if nobody can open the vault of your machines any more, run keelson vault recover.';
+
 export const vaultCodes = {
   // --- recovering the vault
   'recover.no-cluster': {
@@ -99,8 +102,7 @@ export const vaultCodes = {
   'vault.identity-missing': {
     exit: 1,
     when: 'The age identity file (the private key that decrypts the vault) was not found.',
-    action:
-      'Put the identity file back, or name its place with --identity. If nobody has an identity that opens the vault of your machines, run keelson vault recover.',
+    action: ASK_FOR_ACCESS,
   },
   'vault.ca-key-missing': {
     exit: 1,
@@ -111,8 +113,7 @@ export const vaultCodes = {
   'vault.identity-wrong': {
     exit: 1,
     when: 'Your age identity (private key) cannot decrypt this vault or backup: it was encrypted for other keys.',
-    action:
-      'Use the age identity of somebody who may open the vault: --identity FILE. recipients.txt in the vault directory lists the public keys.',
+    action: ASK_FOR_ACCESS,
   },
   'vault.identity-unreadable': {
     exit: 1,

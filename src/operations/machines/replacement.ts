@@ -2,7 +2,7 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import { readKnownHosts, recordHostKeys } from '../../host/known-hosts.ts';
 import { advise, run } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import type { Inventory, InventoryHost, Vault } from '../../ports/vault.ts';
+import { type Inventory, type InventoryHost, sealedError, type Vault } from '../../ports/vault.ts';
 import { type Located, locate, type OpenOptions } from '../open/context.ts';
 
 /**
@@ -92,7 +92,7 @@ async function opened(locating: Located | Promise<Located>): Promise<{ config: C
 
 async function inventoryOf(vault: Vault): Promise<Inventory | undefined> {
   const state = await vault.read();
-  if (state.is === 'sealed') throw new KeelsonError(state.code, state.because);
+  if (state.is === 'sealed') throw sealedError(state);
   return state.is === 'open' ? state.inventory : undefined;
 }
 

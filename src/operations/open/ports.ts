@@ -34,6 +34,7 @@ export function vaultOptions({ config, vaultFolder, identityFile, closed }: Loca
     cluster: config.metadata.name,
     identityFile,
     recipients: config.spec.vault.recipients,
+    config,
     clock: systemClock,
     ...(closed && { closed }),
   };

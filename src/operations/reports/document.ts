@@ -20,6 +20,7 @@ export const documentKinds = [
   'ExplanationList',
   'FieldExplanation',
   'HostKeys',
+  'Identity',
   'Init',
   'Inspection',
   'Kubeconfig',

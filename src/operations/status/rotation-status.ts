@@ -7,7 +7,7 @@ import { tokenKeyId } from '../../model/token-key.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import type { Rotation, RotationPass } from '../../ports/rotation.ts';
-import { clusterKeyNames } from '../../ports/vault.ts';
+import { clusterKeyNames, sealedError } from '../../ports/vault.ts';
 import { keysLacking } from '../../state/keys/key-rotation.ts';
 import { rotationWorkLeft } from '../../state/keys/rotation.ts';
 import { findLeftBehind } from '../findings/left-behind.ts';
@@ -65,7 +65,7 @@ export async function readRotation(
   const { result, planned: view } = await makePlan(subject, ports, { kind: 'apply' }, signal);
   const { vault } = view.facts;
   if (vault.is === 'unknown') throw new KeelsonError(vault.code ?? 'vault.unreadable', vault.because);
-  if (vault.value.is === 'sealed') throw new KeelsonError(vault.value.code, vault.value.because);
+  if (vault.value.is === 'sealed') throw sealedError(vault.value);
   const old = result.ok ? [] : result.refusals.filter(({ code }) => code === 'safety.vault-old');
   if (old.length > 0) throw refused(old);
   const { cluster, caCertificate, rotation } = view.desired;

@@ -25,7 +25,7 @@ export const clusterIdentity = defineStep({
           code: vault.code,
           severity: 'error',
           message: vault.because,
-          action: 'Put the age identity back, or name it with --identity.',
+          action: vault.action ?? 'Put the age identity back, or name it with --identity.',
         },
       };
     }

@@ -1,5 +1,5 @@
 import type { ErrorCode } from '../../../model/codes.ts';
-import { type Finding, refusal } from '../../../model/finding.ts';
+import { type Finding, finding, refusal } from '../../../model/finding.ts';
 import { isReleased } from '../../../state/adoption/release.ts';
 import type { PlanRefusal } from '../types.ts';
 
@@ -12,7 +12,7 @@ export const vault: PlanRefusal = (view, intent) => {
   if (facts.vault.is === 'unknown') return [unread(facts.vault)];
   // A reset needs no key: the unencrypted inventory shows to which cluster the machines belong.
   if (facts.vault.value.is === 'sealed' && intent.kind !== 'reset')
-    return [refusal(facts.vault.value.code, facts.vault.value.because)];
+    return [finding(facts.vault.value.code, 'error', facts.vault.value.because, { action: facts.vault.value.action })];
   if (isReleased(view) && intent.kind !== 'release')
     return [refusal('release.begun', `keelson release has handed ${desired.cluster.name} back to kubeadm`)];
   return [];
