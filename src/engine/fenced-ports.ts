@@ -90,6 +90,7 @@ export const vaultCalls: Calls<Vault> = {
   forgetHostKeys: 'writes',
   reseal: 'writes',
   recordChange: 'writes',
+  saveRemovals: 'writes',
   recordDrill: 'writes',
   recordRehearsal: 'writes',
   recordRelease: 'writes',

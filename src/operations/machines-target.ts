@@ -19,6 +19,7 @@ import { errorsIn, withFindings } from './findings/upgrade-findings.ts';
 import { heldBy, idleChoice } from './machines/machine-choice.ts';
 import type { Context } from './open/context.ts';
 import { planRelease } from './release/plan.ts';
+import { readKeptAccess } from './removals.ts';
 import { changesSinceApply } from './reports/field-changes.ts';
 import { layoutOf } from './reports/layout.ts';
 import { planReport } from './reports/plan-report.ts';
@@ -66,6 +67,7 @@ export function machinesTarget(context: Context, deps: OperationDeps = standardD
       const vault = await ports.vault.read().catch(() => null);
       return vault?.is === 'open' ? theftWork(vault.identity.history ?? NO_HISTORY, vault, names) : null;
     },
+    keptAccess: () => readKeptAccess(ports.vault, subject.config),
     waitsFor: machines.asked,
     layout: () => layoutOf(subject.config),
     status: async (signal) => ({ kind: 'Status', report: await readStatus(context, signal) }),

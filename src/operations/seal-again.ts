@@ -3,7 +3,9 @@ import type { Vault } from '../ports/vault.ts';
 import { sealedError } from '../ports/vault.ts';
 import { unclearRecipients } from '../steps/vault/vault-reseal.ts';
 import { locate, type OpenOptions } from './open/context.ts';
+import { systemClock } from './open/local.ts';
 import { openVault } from './open/ports.ts';
+import { readAccess, recordRemovals } from './removals.ts';
 import { refused } from './run/run.ts';
 
 export interface SealedAgain {
@@ -17,7 +19,9 @@ export interface SealedAgain {
 /** Encrypts all secrets in the vault again with fresh keys, for the recipients in cluster.yaml. Connects to no machine. */
 export async function sealVaultAgain(options: OpenOptions): Promise<SealedAgain> {
   const located = await locate(options);
-  const recipients = await sealAgain(openVault(located), located.vaultFolder);
+  const vault = openVault(located);
+  await recordRemovals({ vault, clock: systemClock }, await readAccess(vault, located.config));
+  const recipients = await sealAgain(vault, located.vaultFolder);
   return { cluster: located.config.metadata.name, folder: located.vaultFolder, recipients };
 }
 

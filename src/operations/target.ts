@@ -12,6 +12,7 @@ import type { EtcdClusterStatus } from './etcd-cluster/status.ts';
 import type { MachineChoice } from './machines/machine-choice.ts';
 import type { OpenOptions } from './open/context.ts';
 import type { Handover } from './release/handover.ts';
+import type { KeptAccessReport } from './removals.ts';
 import type { StatusReport } from './report-types.ts';
 import type { Layout } from './reports/layout.ts';
 import type { PlanReport } from './reports/plan-report.ts';
@@ -50,6 +51,8 @@ export interface Target extends AsyncDisposable {
    * vault has no key history.
    */
   readonly theft?: (names: readonly KeyName[]) => Promise<TheftWork | null>;
+  /** Returns the access that removed people still have; null if there is none. */
+  readonly keptAccess?: () => Promise<KeptAccessReport | null>;
   /** Returns the names of machines that have not answered yet. */
   readonly waitsFor: () => readonly string[];
   /** Returns the machines with their roles and zones. Absent for an etcd on Kubernetes, which has no machines. */

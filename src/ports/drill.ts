@@ -1,3 +1,5 @@
+import type { ErrorCode } from '../model/codes.ts';
+
 /** The vault's record of the last `keelson backup drill`. */
 export interface DrillRecord {
   /** When the drill ended, in ISO 8601. */
@@ -18,4 +20,10 @@ export interface DrillRecord {
 export interface RehearsalRecord extends Pick<DrillRecord, 'at' | 'failure'> {
   /** The version of Kubernetes that has read the copy. */
   version: string;
+}
+
+/** A record of a drill or a rehearsal that exists, but cannot be read. */
+export interface UnreadReport {
+  code: ErrorCode;
+  message: string;
 }

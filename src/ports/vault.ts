@@ -2,11 +2,12 @@ import { KeelsonError } from '../model/errors.ts';
 import type { Digest, HostId } from '../model/ids.ts';
 import type { Secret } from '../model/secret.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
-import type { DrillRecord, RehearsalRecord } from './drill.ts';
+import type { DrillRecord, RehearsalRecord, UnreadReport } from './drill.ts';
 import type { Encryption, EncryptionState } from './encryption.ts';
 import type { History, Theft } from './history.ts';
 import type { CertificatePair, SigningPair } from './issuer.ts';
 import type { KeyRotation, NextKeys } from './key-rotation.ts';
+import type { Removal } from './removal.ts';
 import type { LentClient, Rotation, RotationState } from './rotation.ts';
 import type { KnownVersion } from './vault-versions.ts';
 
@@ -278,6 +279,10 @@ export type VaultState =
       /** The last drill of a backup; absent if there was none, or its record cannot be read. */
       drill?: DrillRecord;
       rehearsal?: RehearsalRecord;
+      /** The reasons why the record of a drill or rehearsal cannot be read. */
+      unreadReports?: readonly UnreadReport[];
+      /** The recipients and administrators that were removed; absent if there were none. */
+      removals?: readonly Removal[];
       /** The change that `reseal` would make. null when the files are already encrypted for exactly the wanted recipients. */
       reseal: Reseal | null;
     });
@@ -404,6 +409,8 @@ export interface Vault {
   readonly reseal: () => Promise<void>;
   /** Records that this version of keelson changes the cluster. Writes nothing if the vault says so already, or is absent or sealed. */
   readonly recordChange: () => Promise<void>;
+  /** Replaces the record of removed people. */
+  readonly saveRemovals: (removals: readonly Removal[]) => Promise<void>;
   /** Replaces the record of the last drill. */
   readonly recordDrill: (drill: DrillRecord) => Promise<void>;
   readonly recordRehearsal: (rehearsal: RehearsalRecord) => Promise<void>;

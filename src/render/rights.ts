@@ -28,7 +28,7 @@ const roles = [
   { list: 'viewers', everywhere: 'view', inside: 'view' },
 ] as const;
 
-const bindingName = (list: (typeof roles)[number]['list']): string => `keelson:${list}`;
+export const bindingName = (list: (typeof roles)[number]['list']): string => `keelson:${list}`;
 
 /** The names of all role bindings that keelson creates. keelson treats any binding with one of these names as its own. */
 export const bindingNames = roles.map(({ list }) => bindingName(list));

@@ -48,10 +48,14 @@ export function stolenInUse(history: History, keys: Keys): readonly KeyId[] {
   return history.thefts.length === 0 ? [] : keysInUse(keys).filter((id) => isStolen(history, id));
 }
 
+/** Returns the arguments of `keelson rotate` that replace these keys. */
+export function rotatedNames(ids: readonly KeyId[]) {
+  return namesOf(ids).map((name) => (name === 'service-account' ? keyWords[name] : name));
+}
+
 /** Returns the command that replaces these keys after a theft. */
 export function commandAfterTheft(ids: readonly KeyId[]): string {
-  const words = namesOf(ids).map((name) => (name === 'service-account' ? keyWords[name] : name));
-  return `keelson rotate ${words.join(' ')} --stolen`;
+  return `keelson rotate ${rotatedNames(ids).join(' ')} --stolen`;
 }
 
 /** The work that is left for `keelson rotate --stolen`. */

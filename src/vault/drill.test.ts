@@ -43,6 +43,13 @@ it.each([
   expect(await vault.read()).not.toHaveProperty('drill');
 });
 
+it('the vault names a git conflict in the record, which may hide a failed drill', async () => {
+  writeFileSync(file, `<<<<<<< HEAD\n${readFileSync(file, 'utf8')}`);
+  expect(await vault.read()).toMatchObject({
+    unreadReports: [{ code: 'vault.merge-conflict', message: expect.stringContaining(`${file}:1`) }],
+  });
+});
+
 it('the next cluster does not inherit the record, even after a reset by an older keelson', async () => {
   const text = readFileSync(file);
   expect(existsSync(join(await vault.retire(), 'drill.json'))).toBe(true);

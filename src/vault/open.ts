@@ -1,14 +1,15 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { KeelsonError } from '../model/errors.ts';
+import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { reveal } from '../model/reveal.ts';
 import type { Secret } from '../model/secret.ts';
 import { type ParsedCertificate, parseCertificate, tryParseCertificate } from '../model/x509.ts';
-import type { DrillRecord, RehearsalRecord } from '../ports/drill.ts';
+import type { DrillRecord, RehearsalRecord, UnreadReport } from '../ports/drill.ts';
 import type { EncryptionRecord } from '../ports/encryption.ts';
 import { reconcile } from '../ports/history-check.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import { type KeyRotationRecord, otherIn, signersIn } from '../ports/key-rotation.ts';
+import type { Removal } from '../ports/removal.ts';
 import { authoritiesIn, type RotationRecord } from '../ports/rotation.ts';
 import {
   type AppliedSettings,
@@ -30,12 +31,14 @@ import {
   decodeChangedBy,
   decodeDrill,
   decodeEncryption,
+  decodeHeader,
   decodeIdentity,
   decodeInventory,
   decodeJoining,
   decodeKeyRotation,
   decodeRecipients,
   decodeRehearsal,
+  decodeRemovals,
   decodeRotation,
 } from './records.ts';
 import { unseal } from './seal.ts';
@@ -64,6 +67,7 @@ export function vaultPaths(folder: string) {
     } satisfies Record<ClusterKeyName, KeyFiles>,
     backupAccess: join(folder, 'backup-access.age'),
     encryption: join(folder, 'encryption.age'),
+    removals: join(folder, 'removals.age'),
     recipients: join(folder, 'recipients.txt'),
     inventory: join(folder, 'inventory.json'),
     joining: join(folder, 'joining.json'),
@@ -110,6 +114,8 @@ export interface OpenVault extends InClear {
   encryption: EncryptionRecord | null;
   drill: DrillRecord | null;
   rehearsal: RehearsalRecord | null;
+  unreadReports: readonly UnreadReport[];
+  removals: readonly Removal[];
 }
 
 export interface SealedVault extends InClear {
@@ -199,6 +205,7 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
       `it belongs to the cluster ${inventory.clusterUid}, but the vault belongs to ${identity.clusterUid}`,
     );
   }
+  for (const one of halves) checkPublicHalf(one);
   const openKey = (armored: string, half: string, where: string): Promise<Secret> =>
     openPair(armored, age, identity, half, where);
   const rotated = {
@@ -242,8 +249,8 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
     rotation,
     keyRotation,
     encryption: await openEncryption(fs, paths.encryption, age, identity),
-    rehearsal: decodeRehearsal((await readOptional(fs, paths.rehearsal).catch(() => null)) ?? '', identity.clusterUid),
-    drill: decodeDrill((await readOptional(fs, paths.drill).catch(() => null)) ?? '', identity.clusterUid),
+    removals: await openRemovals(fs, paths.removals, age),
+    ...(await readReports(fs, paths, identity.clusterUid)),
     ...clear,
     ...authority,
   };
@@ -302,6 +309,29 @@ async function openBackupAccess(fs: FileSystem, path: string, age: AgeIdentity):
   return text === null ? new Map() : decodeBackupAccess(await openSealed(text, age, path), path);
 }
 
+async function openRemovals(fs: FileSystem, path: string, age: AgeIdentity): Promise<readonly Removal[]> {
+  const text = await readOptional(fs, path);
+  return text === null ? [] : decodeRemovals(await openSealed(text, age, path), path);
+}
+
+/** Reads the records of the last drill and rehearsal. A damaged one is only named, because a report must never lock a user out of the vault. */
+async function readReports(fs: FileSystem, paths: { drill: string; rehearsal: string }, clusterUid: string) {
+  const unreadReports: UnreadReport[] = [];
+  const read = async (path: string): Promise<string> => {
+    try {
+      const text = await readOptional(fs, path);
+      if (text !== null) decodeHeader(text, path);
+      return text ?? '';
+    } catch (error) {
+      const { code, message } = asKeelsonError(error);
+      unreadReports.push({ code, message });
+      return '';
+    }
+  };
+  const drill = decodeDrill(await read(paths.drill), clusterUid);
+  return { drill, rehearsal: decodeRehearsal(await read(paths.rehearsal), clusterUid), unreadReports };
+}
+
 async function openEncryption(
   fs: FileSystem,
   path: string,
@@ -336,6 +366,16 @@ function readCa(pem: string, where: string): ParsedCertificate {
   const certificate = tryParseCertificate(pem);
   if (certificate === null) throw damaged(where, 'it is not a PEM certificate');
   return certificate;
+}
+
+/** Names a damaged certificate or public key, so that the intact private key is not blamed. */
+function checkPublicHalf({ name, public: pem, files }: Halves): void {
+  if (pem === null) return;
+  try {
+    createPublicKey(pem);
+  } catch {
+    throw damaged(files.public, `it is not a PEM ${name === 'service-account' ? 'public key' : 'certificate'}`);
+  }
 }
 
 function checkInventory(

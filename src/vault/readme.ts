@@ -26,6 +26,8 @@ encryption.age      Sealed, with spec.encryption: the keys with which API server
                     Lost: "keelson vault recover" takes the present keys from the control planes. Each backup has its own.
 backup-access.age   Sealed. Keys and credentials for the targets of backups, and passwords for registries and the proxy.
                     Lost: "keelson backup access" and "keelson login" ask for them again.
+removals.age        Sealed. Who was removed from vault.recipients or access.admins, and which keys were in use then.
+                    Lost: keelson no longer reminds you to replace those keys.
 recipients.txt      Whose identities can open the sealed files.
 changed-by.txt      The version of the keelson that last changed the cluster. An older one refuses to change it.
                     Lost: an older keelson is not stopped, until the next change writes the file again.

@@ -10,6 +10,7 @@ import type { DrillRecord, RehearsalRecord } from '../ports/drill.ts';
 import { ENCRYPTION_MARK, type EncryptionRecord, encryptionText } from '../ports/encryption.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import type { KeyRotationRecord } from '../ports/key-rotation.ts';
+import type { Removal } from '../ports/removal.ts';
 import { type RotationRecord, rotationPasses } from '../ports/rotation.ts';
 import {
   type AppliedSettings,
@@ -249,6 +250,28 @@ export function decodeRehearsal(text: string, clusterUid: string): RehearsalReco
   return record?.clusterUid === clusterUid ? record.rehearsal : null;
 }
 
+const removalsSchema = z.strictObject({
+  removals: z.array(
+    z.strictObject({
+      list: z.enum(['recipients', 'admins']),
+      id: z.string(),
+      name: z.string().exactOptional(),
+      at: time,
+      keys: keyIds,
+      credentials: z.array(z.string()),
+      returned: isTrue,
+    }),
+  ),
+});
+
+export function encodeRemovals(removals: readonly Removal[]): Secret {
+  return new Secret(encode('removals', { removals }));
+}
+
+export function decodeRemovals(text: Secret, where: string): readonly Removal[] {
+  return decode('removals', removalsSchema, reveal(text), where).removals;
+}
+
 const accessSchema = z.strictObject({ access: z.record(z.string(), z.string()) });
 
 export function encodeBackupAccess(access: ReadonlyMap<string, Secret>): Secret {
@@ -410,6 +433,11 @@ export function decodeCopy(text: Secret, where: string): Readonly<Record<string,
 
 export function encodePlan(digest: Digest, plan: unknown): string {
   return encode('plan', { digest, masked: true, plan });
+}
+
+/** Whether a file that begins with this text is a plan from {@link encodePlan}, and so is masked. */
+export function beginsAsMaskedPlan(head: string): boolean {
+  return /^\{\s+"keelson": "plan",\s+"version": 1,\s+"digest": "[^"]*",\s+"masked": true,/.test(head);
 }
 
 /** `masked` is absent in the plans of earlier versions, which did not mask secrets. */

@@ -5,6 +5,7 @@ import type { Secret } from '../model/secret.ts';
 import type { EncryptionRecord } from '../ports/encryption.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import { type KeyRotationRecord, signersIn } from '../ports/key-rotation.ts';
+import type { Removal } from '../ports/removal.ts';
 import { authoritiesIn, type RotationRecord } from '../ports/rotation.ts';
 import {
   type AppliedSettings,
@@ -38,6 +39,7 @@ import {
   decodeIdentity,
   decodeInventory,
   decodeJoining,
+  decodeRemovals,
   decodeRotation,
   encodeAppliedSettings,
   encodeBackupAccess,
@@ -48,6 +50,7 @@ import {
   encodeJoining,
   encodeKeyRotation,
   encodeRecipients,
+  encodeRemovals,
   encodeRotation,
 } from './records.ts';
 import { checkRecipients, seal, unseal } from './seal.ts';
@@ -58,6 +61,7 @@ interface Records {
   told: AppliedSettings | null;
   backupAccess: ReadonlyMap<string, Secret>;
   encryption?: EncryptionRecord;
+  removals?: readonly Removal[];
 }
 
 /** A vault may be damaged, or impossible to decrypt. These are the parts of it that can still be read. */
@@ -109,6 +113,7 @@ export async function readRemains({
   const key = (await sealed(paths.caKey, decodeCaKey))?.key;
   const rotation = (await sealed(paths.rotation, decodeRotation))?.record;
   const encryption = (await sealed(paths.encryption, decodeEncryption))?.record;
+  const removals = await sealed(paths.removals, decodeRemovals);
   // The new CA of a rotation is not recovered if the old CA has cross-signed it. Members may trust the new CA only through the cross-signed certificate, and a
   // new vault does not keep that certificate. So the new CA counts as lost, and is replaced.
   const pairs =
@@ -120,6 +125,7 @@ export async function readRemains({
     etcdCa: certificate !== null && key !== undefined && isPair(certificate, key) ? { certificate, key } : null,
     ...(rotated.length === 0 ? {} : { rotated }),
     ...(encryption === undefined ? {} : { encryption }),
+    ...(removals === null ? {} : { removals }),
     joining: (await clear(paths.joining, decodeJoining)) ?? [],
     told: await clear(paths.told, decodeAppliedSettings),
     backupAccess: (await sealed(paths.backupAccess, decodeBackupAccess)) ?? new Map(),
@@ -194,6 +200,7 @@ async function contentsOf(
     backupAccess,
     rotation,
     keyRotation,
+    removals,
   }: RecoveredVault,
   recipients: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
@@ -221,6 +228,7 @@ async function contentsOf(
   if (backupAccess.size > 0) files.set(paths.backupAccess, await seal(encodeBackupAccess(backupAccess), recipients));
   if (encryption !== undefined)
     files.set(paths.encryption, await seal(encodeEncryption(encryption, identity.clusterUid), recipients));
+  if (removals !== undefined) files.set(paths.removals, await seal(encodeRemovals(removals), recipients));
   files.set(paths.inventory, encodeInventory(inventory));
   if (joining.length > 0) files.set(paths.joining, encodeJoining(joining));
   if (told !== null) files.set(paths.told, encodeAppliedSettings(told));

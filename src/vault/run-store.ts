@@ -8,7 +8,15 @@ import type { Digest, RunId } from '../model/ids.ts';
 import type { JournalWriter, RunRecord, RunStore } from '../ports/run-store.ts';
 import { ensureFolder, errorCode, type FileSystem, readOptional, realFileSystem, writeAtomic } from './files.ts';
 import { keepAllOutOfGit } from './git-ignore.ts';
-import { checkVersion, damaged, decodeHeader, decodePlan, encodeJournalHeader, encodePlan } from './records.ts';
+import {
+  beginsAsMaskedPlan,
+  checkVersion,
+  damaged,
+  decodeHeader,
+  decodePlan,
+  encodeJournalHeader,
+  encodePlan,
+} from './records.ts';
 
 export interface RunStoreOptions {
   /** `.keelson/<cluster>`: journals are in `runs/`, plans in `plans/`. */
@@ -50,6 +58,7 @@ export function createRunStore<Event, Plan>(options: RunStoreOptions): RunStore<
       for (const name of (await namesIn(fs, plans)).filter((one) => one.endsWith('.json')).sort()) {
         const path = join(plans, name);
         try {
+          if (beginsAsMaskedPlan(await headOf(fs, path))) continue;
           const { masked, plan } = decodePlan((await readOptional(fs, path)) ?? '', path);
           if (masked !== true && matches(plan as Plan)) found.push(path);
         } catch {
@@ -59,6 +68,12 @@ export function createRunStore<Event, Plan>(options: RunStoreOptions): RunStore<
       return found;
     },
   };
+}
+
+async function headOf(fs: FileSystem, path: string): Promise<string> {
+  await using handle = await fs.open(path, 'r');
+  const { buffer, bytesRead } = await handle.read({ buffer: Buffer.alloc(256) });
+  return buffer.toString('utf8', 0, bytesRead);
 }
 
 function namesIn(fs: FileSystem, folder: string): Promise<string[]> {

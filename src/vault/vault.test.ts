@@ -498,6 +498,16 @@ describe('a vault that was checked out of git', () => {
     await made.updateEtcd({ phase: 'founding' });
   });
 
+  it.each([
+    ['kubernetes-ca', 'kubernetes-ca.crt'],
+    ['service-account', 'service-account.pub'],
+  ] as const)('with a truncated public file of %s names that file, not the key', async (key, name) => {
+    const made = await filled();
+    await made.storeClusterKey(key, { public: otherCa.certificate, key: otherCa.key });
+    writeFileSync(file(name), otherCa.certificate.slice(0, 100));
+    await expect(made.read()).rejects.toMatchObject({ code: 'vault.unreadable', details: { where: file(name) } });
+  });
+
   it.each(['recipients.txt', 'inventory.json', 'told.json', 'etcd-ca.crt', 'cluster.age', 'etcd-ca.key.age'])(
     'with a conflict in %s says where, and takes neither side',
     async (name) => {

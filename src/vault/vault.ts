@@ -66,8 +66,10 @@ import {
   encodeKeyRotation,
   encodeRecipients,
   encodeRehearsal,
+  encodeRemovals,
   encodeRotation,
 } from './records.ts';
+import { saveRemovals } from './removals.ts';
 import { beginRotation, endRotation, moveRotation, recordRotation, writeHistory } from './rotation.ts';
 import { checkRecipients, seal, unseal } from './seal.ts';
 
@@ -297,6 +299,7 @@ export function createVault(options: VaultOptions): Vault & { readonly cache: Va
       const vault = await context.open();
       if (vault.is === 'open' && vault.changedBy !== KEELSON_VERSION) await change(() => writeChangedBy(context));
     },
+    saveRemovals: (removals) => change((vault) => saveRemovals(context, vault, removals)),
     recordDrill: (drill) =>
       change(({ identity }) => writeAtomic(fs, paths.drill, encodeDrill(drill, identity.clusterUid))),
     recordRehearsal: (rehearsal) =>
@@ -350,6 +353,8 @@ function stateOf(vault: VaultContent, configured: readonly string[]): VaultState
     clusterKeys,
     reseal: change,
     ...(vault.rehearsal === null ? {} : { rehearsal: vault.rehearsal }),
+    ...(vault.removals.length === 0 ? {} : { removals: vault.removals }),
+    ...(vault.unreadReports.length === 0 ? {} : { unreadReports: vault.unreadReports }),
     ...(vault.drill === null ? {} : { drill: vault.drill }),
     ...(vault.rotation === null ? {} : { rotation: rotationIn(vault.rotation) }),
     ...(vault.keyRotation === null ? {} : { keyRotation: keyRotationIn(vault.keyRotation) }),
@@ -480,6 +485,7 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
   if (vault.encryption !== null)
     await replace(paths.encryption, encodeEncryption(vault.encryption, vault.identity.clusterUid));
   if (vault.backupAccess.size > 0) await replace(paths.backupAccess, encodeBackupAccess(vault.backupAccess));
+  if (vault.removals.length > 0) await replace(paths.removals, encodeRemovals(vault.removals));
   const applied = await openApplied(context, vault);
   if (applied !== null) await replace(paths.applied, applied);
   await replace(paths.cluster, encodeIdentity(vault.identity));
@@ -512,6 +518,7 @@ async function retire(context: Context): Promise<string> {
     for (const path of [
       ...Object.values(cachePaths(options.folder)),
       paths.drill,
+      paths.removals,
       paths.rehearsal,
       paths.changedBy,
       paths.applied,

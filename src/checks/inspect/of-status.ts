@@ -23,6 +23,8 @@ const LEFT_OUT: Readonly<Record<string, readonly Name[]>> = {
     'rotations',
     'leftLock',
     'failedDrill',
+    'unreadReports',
+    'removals',
     'notMade',
   ],
   needPlan: ['mounts', 'lateNodes', 'refusals', 'drift', 'unread'],

@@ -1,14 +1,18 @@
 import type { LiveGrant } from '../../facts/live-grants.ts';
 import { bindingText, grantedBy, subjectText } from '../../model/rbac.ts';
 import { allowsEverything, otherAdministrators } from '../../state/control-plane/administrators.ts';
+import { endingAdvice, keptAccessFinding, keptAccessIn } from '../../state/removals.ts';
 import { NO_API } from './live.ts';
 import type { ProductionInput, Verdict } from './types.ts';
 
 const named = (grants: readonly LiveGrant[]): string =>
   grants.map((grant) => `${subjectText(grant)} (${bindingText(grant)})`).join(', ');
 
-/** Lists all subjects that have full permissions or can escalate to them, except the administrators in cluster.yaml. */
-export function administrators({ view: { desired }, grants }: ProductionInput): Verdict {
+/** Lists all subjects that have full permissions or can escalate to them, except the administrators in cluster.yaml. Removed people who keep access come first. */
+export function administrators({ view, grants }: ProductionInput): Verdict {
+  const { desired } = view;
+  const kept = keptAccessIn(view);
+  if (kept !== null) return { is: 'missing', found: keptAccessFinding(kept).message, next: endingAdvice(kept) };
   if (grants === null) return NO_API;
   const others = otherAdministrators(desired, grants);
   if (others.length === 0)

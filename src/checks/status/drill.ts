@@ -23,3 +23,15 @@ export function failedDrill({ view }: Pick<StatusInput, 'view'>): readonly Findi
   const drill = lastDrill(view);
   return drill?.failure === undefined ? [] : [finding('backup.drill-failed', 'warning', failureText(drill))];
 }
+
+/** Warns of a record that may hide a failed drill or rehearsal. */
+export function unreadReports({ view: { facts } }: Pick<StatusInput, 'view'>): readonly Finding[] {
+  const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : null;
+  const action =
+    'Delete the file. Then repeat keelson backup drill for drill.json, or keelson prepare for rehearsal.json.';
+  return (vault?.unreadReports ?? []).map(({ code, message }) =>
+    finding(code, 'warning', sanitizedLine(`keelson cannot tell whether a test of a backup has failed: ${message}`), {
+      action,
+    }),
+  );
+}

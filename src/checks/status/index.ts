@@ -22,7 +22,7 @@ import { databaseSize, uncompacted } from './database.ts';
 import { room } from './disk-space.ts';
 import { dnsService } from './dns-service.ts';
 import { drift } from './drift.ts';
-import { failedDrill } from './drill.ts';
+import { failedDrill, unreadReports } from './drill.ts';
 import { formerNetwork } from './former-network.ts';
 import { clusterId, founding, mounts, olderKeelson, refusals, replaceable, unopened, vault } from './identity.ts';
 import { incomplete } from './incomplete.ts';
@@ -52,6 +52,7 @@ import { behind } from './outdated-nodes.ts';
 import { podReach } from './pod-reach.ts';
 import { proxies } from './proxies.ts';
 import { reboots } from './reboots.ts';
+import { removals } from './removals.ts';
 import { rotations } from './rotations.ts';
 import { administrators, credentials, networkPolicies, openAccess } from './security.ts';
 import { selfUpkeep } from './self-upkeep.ts';
@@ -85,6 +86,7 @@ export const statusChecks = {
   uncompacted,
   backups,
   failedDrill,
+  unreadReports,
   restoreImages: ({ view }) => lackingRestoreImages(view),
   selfUpkeep,
   metrics,
@@ -134,6 +136,7 @@ export const statusChecks = {
   reboots,
   heldRuntime: ({ view }) => heldRuntime(view, 'info'),
   rotations,
+  removals,
   login,
   openAccess,
   credentials,

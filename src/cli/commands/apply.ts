@@ -13,7 +13,10 @@ type Options = Parameters<Handler>[2];
 export const apply: Handler = async (session, [planFile], options) => {
   const { readSavedPlan } = await import('../../operations/run/saved-plan.ts');
   const approved = typeof planFile === 'string' ? await readSavedPlan(planFile, 'apply') : undefined;
-  return withTarget(session, (target) => applyTo(session, target, options, approved));
+  return withTarget(session, async (target) => {
+    const code = await applyTo(session, target, options, approved);
+    return code === 0 ? (await import('../end-access.ts')).offerRotation(session, target) : code;
+  });
 };
 
 /** Runs apply, and answers its questions from the flags or by asking the user. */

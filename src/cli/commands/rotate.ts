@@ -1,6 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { document } from '../../operations/reports/document.ts';
-import type { RotatedName } from '../../operations/rotate.ts';
+import type { RotatedName, RotateRequest } from '../../operations/rotate.ts';
+import type { Target } from '../../operations/target.ts';
 import type { Handler } from '../define.ts';
 import { openOptions, withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
@@ -36,25 +37,31 @@ export const rotate: Handler = async (session, [named], options) => {
   return withTarget(
     session,
     async (target) => {
-      const operations = await import('../../operations/rotate.ts');
-      const tells = shownBy(session, target);
-      if (options.dryRun === true) {
-        const request = { ...wanted, reading: tells.reading, signal: session.interruption.cancel };
-        return showDryRun(session, await operations.previewRotation(target, request));
-      }
-      const report = await operations.rotate(target, {
-        ...tells,
-        ...wanted,
-        unasked: session.options.yes,
-        clientsReady: options.clientsReady === true,
-        confirm: () => session.confirm(`Run this pass on ${target.kind} ${target.name}?`),
-        signals: session.interruption,
-      });
-      return report === null ? 1 : 0;
+      if (options.dryRun !== true)
+        return runRotation(session, target, { ...wanted, clientsReady: options.clientsReady === true });
+      const { previewRotation } = await import('../../operations/rotate.ts');
+      const request = { ...wanted, reading: shownBy(session, target).reading, signal: session.interruption.cancel };
+      return showDryRun(session, await previewRotation(target, request));
     },
     { lenient: true },
   );
 };
+
+export async function runRotation(
+  session: Session,
+  target: Target,
+  wanted: Pick<RotateRequest, 'names' | 'undo' | 'stolen' | 'clientsReady'>,
+): Promise<number> {
+  const operations = await import('../../operations/rotate.ts');
+  const report = await operations.rotate(target, {
+    ...shownBy(session, target),
+    ...wanted,
+    unasked: session.options.yes,
+    confirm: () => session.confirm(`Run this pass on ${target.kind} ${target.name}?`),
+    signals: session.interruption,
+  });
+  return report === null ? 1 : 0;
+}
 
 function showStatus(session: Session): Promise<number> {
   return withTarget(

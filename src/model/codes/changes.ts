@@ -214,6 +214,12 @@ export const changeCodes = {
     action:
       'Repair what the rehearsal names, and run keelson prepare until it passes. Or upgrade anyway with --ignore-rehearsal VERSION.',
   },
+  'access.not-ended': {
+    exit: 0,
+    when: 'Somebody is removed from spec.vault.recipients or spec.access.admins, but may have copies of keys that the cluster still trusts, or of the credentials of its backup targets.',
+    action:
+      'Run keelson rotate all --stolen. If backup targets have credentials, also run keelson backup access --replace.',
+  },
   'access.editor-root': {
     exit: 5,
     when: 'A new editor or admin of a namespace could become root on a node, and keelson cannot set the Pod Security level baseline by itself. No new permissions are granted until cluster.yaml decides. A new name in spec.access.editors always can, and needs --allow-root NAME.',

@@ -40,6 +40,7 @@ export async function contentsOf(
     ...(await recoverEncryption(view, ports, remains.encryption, signal)),
     joining: remains.joining,
     told: remains.told,
+    ...(remains.removals === undefined ? {} : { removals: remains.removals }),
     // Credentials from the machines take precedence, because they are in use. Credentials from the old vault may be outdated.
     backupAccess: new Map([...remains.backupAccess, ...(await accessOn(view, ports, signal))]),
   };

@@ -37,7 +37,9 @@ export async function changesSinceApply(view: View, vault: Vault): Promise<reado
 export function fieldChanges(before: unknown, after: unknown, path: readonly string[] = []): FieldChange[] {
   if (isDeepStrictEqual(before, after)) return [];
   const isEntry = path.at(-1)?.startsWith('[') === true;
-  const [old, now] = [before, after].map((value) => (value === undefined && !isEntry ? new Map() : partsOf(value)));
+  const [old, now] = [before, after].map((value) =>
+    value === undefined && !isEntry ? new Map() : partsOf(path.join('.') === 'spec.vault' ? byRecipient(value) : value),
+  );
   if (old === undefined || now === undefined || old.size + now.size === 0)
     return [
       {
@@ -51,6 +53,12 @@ export function fieldChanges(before: unknown, after: unknown, path: readonly str
   // If a whole section was added or removed, its empty values are only defaults, and are hidden. Elsewhere an empty list has a meaning, as in `taints: []`.
   const filled = changes.filter((one) => one.path.at(-1)?.startsWith('[') || !isEmpty(one.before ?? one.after));
   return (before === undefined || after === undefined) && filled.length > 0 ? filled : changes;
+}
+
+/** Rewrites `spec.vault` so that each recipient is an entry, and gets its own line. */
+function byRecipient(vault: unknown): unknown {
+  const { recipients = [], names = {} } = vault as Partial<ClusterConfig['spec']['vault']>;
+  return { recipients: [...new Set(recipients)].map((key) => ({ name: key, value: names[key] ?? 'unnamed' })) };
 }
 
 function isEmpty(value: unknown): boolean {

@@ -30,6 +30,8 @@ import { newerMark } from '../../state/vault/marks.ts';
 import { recordJoining } from '../../steps/vault/joining.ts';
 import { recordSecurityFlags } from '../../steps/vault/last-applied-settings.ts';
 import { readWhole } from '../open/whole-view.ts';
+import { accessIn } from '../../state/removals.ts';
+import { recordRemovals } from '../removals.ts';
 import { fetchVault } from '../vault/fetch.ts';
 import { keeperOfRun } from '../vault/in-run.ts';
 import { planWithMembersBack } from './await-members.ts';
@@ -190,6 +192,7 @@ export async function runPlan(
     policy.approves(plan, request.approved);
     await ports.runStore.savePlan(plan.digest, plan);
     await recordKeelson(ports.vault, intent);
+    if (['apply', 'rotate', 'revoke'].includes(intent.kind)) await recordRemovals(ports, accessIn(fresh.view));
     const view = await recorded(ports, fresh.planned, request.intent);
     await keeper.store(newerMark(fresh.view)?.mark.serial);
     engineBegins();

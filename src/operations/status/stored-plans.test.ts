@@ -1,9 +1,10 @@
 import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { digestOf } from '../../model/canonical-json.ts';
 import type { Plan } from '../../plan/types.ts';
+import { realFileSystem } from '../../vault/files.ts';
 import { createRunStore } from '../../vault/run-store.ts';
 import { storedPlanFindings } from './stored-plans.ts';
 
@@ -35,4 +36,14 @@ it('names no plan of the released versions’ clusters, which have no passwords 
   const folders = globSync(join(import.meta.dirname, '../../../test/released/*/*/vault'));
   expect(folders).not.toEqual([]);
   for (const folder of folders) expect(await storedPlanFindings(createRunStore({ folder }))).toEqual([]);
+});
+
+it('reads only the beginning of a plan that is masked', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'keelson-plans-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const readFile = vi.fn();
+  const store = createRunStore<unknown, Plan>({ folder, fs: { ...realFileSystem, readFile } });
+  await store.savePlan(digestOf(1), { steps: [] } as unknown as Plan);
+  expect(await storedPlanFindings(store)).toEqual([]);
+  expect(readFile).not.toHaveBeenCalled();
 });

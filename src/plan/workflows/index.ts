@@ -3,6 +3,7 @@ import { unusedCas } from '../../desired/company-ca-problems.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { historyOf } from '../../state/history.ts';
+import { removalWarnings } from '../../state/removals.ts';
 import { heldRuntime } from '../../state/software/held-runtime.ts';
 import { unheardRegistries } from '../../state/software/unheard-registries.ts';
 import { mistakeWarnings } from '../../state/unusable-settings.ts';
@@ -50,6 +51,7 @@ import { backUpCandidates, checkBackUpUsage } from './back-up.ts';
 import { checkPrepareUsage, prepareCandidates, prepareWarnings } from './prepare.ts';
 import { rebootCandidates, rebootWarnings } from './reboot.ts';
 import { releaseCandidates } from './release.ts';
+import { resealFirst } from './reseal-first.ts';
 import { resetCandidates, resetWarnings } from './reset.ts';
 import { restartStages } from './restart-founding.ts';
 import { discardCandidates, putBackCandidates, restoreCandidates, restoreWarnings } from './restore.ts';
@@ -81,10 +83,14 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
   apply: {
     refusals: withRelocation(applyRefusals),
     stages: (view, intent, { desire }) =>
-      intent.restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view), intent),
+      resealFirst(
+        view,
+        intent.restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view), intent),
+      ),
     followUps: (view) => modeOf(view).followUps,
     warnings: (view, intent) => [
       ...beingAdopted(view).map((found) => ({ ...found, severity: 'warning' as const })),
+      ...removalWarnings(view),
       ...exclusionWarnings(view, intent),
       ...settingWarnings(view.desired.config, view.desired.files.patches),
       ...lackingPatches(view),
@@ -128,6 +134,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
   revoke: {
     refusals: [duplicateHosts, ownership, oldVault],
     stages: (view) => [{ view, candidates: revocationCandidates(view) }],
+    warnings: removalWarnings,
   },
   adopt: {
     refusals: [unreachableHosts, duplicateHosts, ownership, changedSinceAdopt],
@@ -163,7 +170,10 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       ),
     ],
     stages: (view, intent) =>
-      withoutDownloads(afterTheft(view, intent, (known) => rotationOf(intent).stages(known, intent))),
+      resealFirst(
+        view,
+        withoutDownloads(afterTheft(view, intent, (known) => rotationOf(intent).stages(known, intent))),
+      ),
     warnings: etcdOutageWarning,
   },
   'discard-old': {

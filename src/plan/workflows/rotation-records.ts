@@ -5,7 +5,7 @@ import { historyOf } from '../../state/history.ts';
 import { theftRecorded } from '../../steps/rotation/theft-recorded.ts';
 import { vaultCopied, vaultCopyHosts } from '../../steps/vault/vault-copied.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
-import type { Stage } from '../stage.ts';
+import { behind, type Stage } from '../stage.ts';
 import type { IntentOf } from '../types.ts';
 
 /** Returns the stages of a rotation pass, preceded by a stage that records a key theft. No key is replaced before the vault records it as stolen. */
@@ -25,11 +25,7 @@ export function afterTheft(
     ...view,
     facts: { ...view.facts, vault: { ...vault, value: { ...vault.value, identity } } },
   });
-  const waiting = (one: Candidate): Candidate => (one.needs.length === 0 ? { ...one, needs: [recorded] } : one);
-  return [
-    { view, candidates: found },
-    ...later.map((stage) => ({ ...stage, candidates: stage.candidates.map(waiting) })),
-  ];
+  return [{ view, candidates: found }, ...behind(recorded, later)];
 }
 
 /**

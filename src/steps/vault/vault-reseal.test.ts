@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { apply, planOf } from '../../../test/scenarios/sim/apply.ts';
 import { runningCluster } from '../../../test/scenarios/sim/founded.ts';
-import type { Shape } from '../../../test/scenarios/sim/world.ts';
+import { type Shape, subjectOf } from '../../../test/scenarios/sim/world.ts';
+import { makePlan } from '../../operations/run/run.ts';
 import type { Reseal } from '../../ports/vault.ts';
 
 const shape: Shape = { members: 3, source: 'preinstalled' };
@@ -22,7 +23,7 @@ describe('sealing the vault again', () => {
         'safe',
         [
           'let age1new open the vault',
-          'age1old can no longer open the vault; it can still open old copies',
+          'age1old can no longer open the vault, but can still open old copies',
           'seal the CA’s key and the cluster’s identity again',
         ],
       ],
@@ -42,6 +43,19 @@ describe('sealing the vault again', () => {
       ],
     });
   });
+
+  it.each([{ kind: 'rotate', stolen: true, theft: ['etcd-ca:old'] }, { kind: 'rotate' }] as const)(
+    'comes before every step that can make a key: %j',
+    async (intent) => {
+      const { sim } = await planned({ add: [], remove: ['age1old'], own: ['age1me'], listed: true });
+      const { result } = await sim.clock.drive(
+        makePlan(subjectOf(shape), sim.process().ports, intent, new AbortController().signal),
+      );
+      const steps = result.ok ? result.plan.steps : [];
+      expect(steps.map(({ kind }) => kind)).toContain('rotation-moved');
+      expect(steps.filter(({ needs }) => needs.length === 0).map(({ kind }) => kind)).toEqual(['vault-reseal']);
+    },
+  );
 
   it('lets somebody in by such a list', async () => {
     const { shown } = await planned({ add: ['age1new'], remove: [], own: ['age1me'], listed: false });

@@ -1,5 +1,6 @@
 import { type Finding, finding } from '../../model/finding.ts';
 import type { Reseal } from '../../ports/vault.ts';
+import { personText, recipientIn } from '../../state/removals.ts';
 import { defineStep } from '../lib/types.ts';
 
 /**
@@ -12,19 +13,21 @@ export const vaultReseal = defineStep({
   attempts: 2,
   title: () => 'encrypt the vault for the recipients of cluster.yaml',
   reads: () => ['vault'],
-  judge: (_params, { facts }) => {
+  judge: (_params, { facts, desired }) => {
     if (facts.vault.is === 'unknown') throw new Error('the vault is not known');
     const vault = facts.vault.value;
     if (vault.is !== 'open' || vault.reseal === null) return { is: 'satisfied' };
     const unclear = unclearRecipients(vault.reseal);
     if (unclear !== null) return { is: 'blocked', finding: unclear };
     const { add, remove } = vault.reseal;
+    const who = (key: string): string => personText(recipientIn({ vault, config: desired.config }, key));
     return {
       is: 'needed',
       changes: [
-        ...add.map((recipient) => ({ summary: `let ${recipient} open the vault` })),
+        ...add.map((recipient) => ({ summary: `let ${who(recipient)} open the vault`, rights: true as const })),
         ...remove.map((recipient) => ({
-          summary: `${recipient} can no longer open the vault; it can still open old copies`,
+          summary: `${who(recipient)} can no longer open the vault, but can still open old copies`,
+          rights: true as const,
         })),
         { summary: 'seal the CA’s key and the cluster’s identity again' },
       ],

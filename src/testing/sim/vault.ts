@@ -17,6 +17,7 @@ import {
   otherIn,
   signersIn,
 } from '../../ports/key-rotation.ts';
+import type { Removal } from '../../ports/removal.ts';
 import {
   authoritiesIn,
   endedEarly,
@@ -60,6 +61,7 @@ export interface VaultStore extends Cached {
   changedBy?: string;
   drill?: DrillRecord;
   rehearsal?: RehearsalRecord;
+  removals?: readonly Removal[];
   backupAccess?: ReadonlyMap<string, Secret>;
   encryption?: EncryptionRecord;
   /** Set when the recipients in cluster.yaml differ from those for which the vault is encrypted. */
@@ -77,6 +79,7 @@ export function clearVault(store: VaultStore): void {
     'applied',
     'changedBy',
     'drill',
+    'removals',
     'backupAccess',
     'rotation',
     'keyRotation',
@@ -305,6 +308,10 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     recordChange: async () => {
       if (current().identity !== null) current().changedBy = KEELSON_VERSION;
     },
+    // This is no numbered call either.
+    saveRemovals: async (removals) => {
+      current().removals = removals;
+    },
     recordRehearsal: (rehearsal) => store('record rehearsal', () => ({ rehearsal })),
     recordDrill: (drill) => store('record drill', () => ({ drill })),
     recordRelease: (releasedAt) => store('record release', () => ({ identity: { releasedAt, ...identity() } })),
@@ -368,6 +375,7 @@ function stateOf(files: VaultStore): VaultState {
     ...(store.joining.length === 0 ? {} : { joining: store.joining }),
     ...(store.changedBy === undefined ? {} : { changedBy: store.changedBy }),
     ...(store.rehearsal === undefined ? {} : { rehearsal: store.rehearsal }),
+    ...(store.removals === undefined ? {} : { removals: store.removals }),
     ...(store.drill === undefined ? {} : { drill: store.drill }),
     ...(store.told === null ? {} : { told: store.told }),
   };

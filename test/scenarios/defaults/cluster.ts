@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
+import type { Prompter } from '../../../src/cli/prompter.ts';
 import { run } from '../../../src/cli/testing/run.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { Context } from '../../../src/operations/open/context.ts';
@@ -66,14 +67,20 @@ export async function cluster(first = README, directory = 'work') {
     writeFileSync('cluster.yaml', adding('software: { repository: { signingKey: ./key.asc } }', text));
   };
   /** Runs a command. `line` is split at spaces, and each of `more` is one word. */
-  const keelson = async (line: string, ...more: string[]) => {
+  const keelson = (line: string, ...more: string[]) => atTerminal(undefined, line, ...more);
+  /** With a `prompter`, the command has a terminal. */
+  const atTerminal = async (prompter: Prompter | undefined, line: string, ...more: string[]) => {
     const own = sim.process();
     // The simulated vault cannot be sealed, so a backup goes without its copy.
     const unsealed = line.startsWith('backup create') ? { sealedCopy: async () => undefined as never } : {};
     now.ports = { ...own.ports, vault: { ...own.ports.vault, ...unsealed } };
     now.machines = contextOf(own, subject).machines;
-    const io = { env: { ...env, PATH: process.env.PATH }, now: () => sim.clock.now() };
-    const ran = await drive(sim, run([...line.split(' '), ...more], io));
+    const io = {
+      env: { ...env, PATH: process.env.PATH },
+      now: () => sim.clock.now(),
+      interactive: prompter !== undefined,
+    };
+    const ran = await drive(sim, run([...line.split(' '), ...more], io, prompter));
     own.exit();
     return { code: ran.code, out: ran.out, said: ran.out + ran.err };
   };
@@ -82,5 +89,5 @@ export async function cluster(first = README, directory = 'work') {
   if (made.code !== 0) throw new Error(`the cluster was not made:\n${made.said}`);
   const files = (host: string) => sim.machines.get(hostId(host))?.files ?? new Map();
   const put = (object: object) => present(sim)?.put(object as never, 'a user');
-  return { sim, top, edit, keelson, files, put };
+  return { sim, top, edit, keelson, atTerminal, files, put };
 }

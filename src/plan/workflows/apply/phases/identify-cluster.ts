@@ -1,7 +1,6 @@
 import { OPERATOR } from '../../../../model/ids.ts';
 import { unstoredSerial } from '../../../../state/vault/marks.ts';
 import { clusterIdentity } from '../../../../steps/etcd/cluster-identity.ts';
-import { vaultReseal } from '../../../../steps/vault/vault-reseal.ts';
 import { vaultStored } from '../../../../steps/vault/vault-stored.ts';
 import type { StepKey } from '../../../candidate.ts';
 import type { ModeInput } from '../modes.ts';
@@ -13,9 +12,6 @@ export function identifyCluster({ view, after, add }: ModeInput): StepKey {
   const identified = add(clusterIdentity, OPERATOR, after, 'everything else refers to the cluster’s identity');
   const [writable = identified] = clearEtcdAlarms(view, [identified], add);
   revokeRights(view, [writable], add);
-  const { vault } = view.facts;
-  if (vault.is === 'known' && vault.value.is === 'open' && vault.value.reseal !== null)
-    add(vaultReseal, OPERATOR, [writable], 'spec.vault.recipients says who can open it');
   const serial = unstoredSerial(view);
   if (serial !== undefined)
     add(vaultStored, OPERATOR, after, 'colleagues fetch the vault from the machines', { after: String(serial) });

@@ -1,0 +1,68 @@
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { noQuestion } from '../../../src/cli/testing/run.ts';
+import { accessIn } from '../../e2e/api-client.ts';
+import { adding, cluster, README } from './cluster.ts';
+
+const ALICE = 'age1365tafg53anr5cy58ejc3rsw39whmxu0mk53mn88gvlj6tyzpezqga6clm';
+const BOB = `age1${'q'.repeat(58)}`;
+const ETCD = `apiVersion: keelson.dev/v1alpha1
+kind: Cluster
+metadata: { name: lab }
+spec:
+  kubernetesVersion: ${/kubernetesVersion: (\S+)/.exec(README)?.[1]}
+  hosts:
+    - { name: etcd-0, address: 10.77.0.10, roles: [etcd] }
+`;
+const SINGLE = adding('etcd: { topology: stacked }', ETCD).replace(
+  / {4}- .*/,
+  '    - { name: cp-0, address: 10.77.0.20, roles: [control-plane, worker] }',
+);
+
+it('a removed administrator is named, also after a restore, until the offered command has ended the access', async () => {
+  const { keelson, edit, sim } = await cluster(adding('access: { admins: [dora, erin] }', SINGLE));
+  await keelson('kubeconfig --user dora --out dora');
+  expect((await keelson('backup create --out before.backup')).code).toBe(0);
+  edit(adding('access: { admins: [erin] }', SINGLE));
+  expect((await keelson('plan')).said).toContain('the removal alone does not end the access of dora');
+  const applied = await keelson('apply --yes');
+  const command = /next: keelson (rotate .*)/.exec(applied.said)?.[1];
+  expect(command, applied.said).toBe(
+    'rotate etcd-ca kubernetes-ca front-proxy-ca service-account-key encryption-key --stolen',
+  );
+  expect(sim.vault.identity?.history).toBeUndefined();
+  const restored = await keelson('restore before.backup --yes --confirm lab');
+  expect(restored.code, restored.said).toBe(0);
+  const status = await keelson('status');
+  expect(status.code, status.said).toBe(0);
+  for (const { said } of [status, await keelson('production')])
+    expect(said).toMatch(new RegExp(`dora, removed from access.admins[^]*keelson ${command}`));
+
+  const rotated = await keelson(`${command} --yes`);
+  expect(rotated.code, rotated.said).toBe(0);
+  const ca = new X509Certificate(sim.vault.clusterKeys.get('kubernetes-ca')?.public ?? '');
+  expect(new X509Certificate(accessIn(readFileSync('dora', 'utf8')).cert).verify(ca.publicKey)).toBe(false);
+  for (const line of ['status', 'production']) expect((await keelson(line)).said).not.toContain('dora');
+});
+
+it('an etcd offers the rotation at a terminal, after a recipient has left', async () => {
+  const listing = (...more: string[]) => adding(`vault: { recipients: [${[ALICE, ...more].join(', ')}] }`, ETCD);
+  const { keelson, atTerminal, edit, sim } = await cluster(listing(`{ name: bob, key: ${BOB} }`));
+  edit(listing());
+  sim.vault.reseal = { add: [], remove: [BOB], own: [ALICE], listed: true };
+  const plan = (await keelson('plan')).said;
+  expect(plan).toContain(`- vault.recipients[${BOB}]: bob\n`);
+  expect(plan).toMatch(/Changes of permissions\n.*bob \(age1q+…\) can no longer open the vault/);
+  const questions: string[] = [];
+  const answering = (rotates: boolean) => ({
+    ...noQuestion,
+    confirm: async (question: string) => questions.push(question) > 0 && (rotates || question.startsWith('Apply')),
+  });
+  expect((await atTerminal(answering(false), 'apply')).code).toBe(0);
+  expect(questions.at(-1)).toBe('Run keelson rotate etcd-ca --stolen now?');
+  expect((await keelson('status')).said).toMatch(/bob \(age1q+…\), removed from vault.recipients/);
+  const ran = await atTerminal(answering(true), 'apply');
+  expect(ran.code, ran.said).toBe(0);
+  expect((await keelson('status')).said).not.toContain('bob');
+});
