@@ -67,7 +67,8 @@ export function machinesTarget(context: Context, deps: OperationDeps = standardD
       const vault = await ports.vault.read().catch(() => null);
       return vault?.is === 'open' ? theftWork(vault.identity.history ?? NO_HISTORY, vault, names) : null;
     },
-    keptAccess: () => readKeptAccess(ports.vault, subject.config),
+    // A failed read must not fail an apply that has succeeded. `status` warns of the same people.
+    keptAccess: () => readKeptAccess(ports.vault, subject.config).catch(() => null),
     waitsFor: machines.asked,
     layout: () => layoutOf(subject.config),
     status: async (signal) => ({ kind: 'Status', report: await readStatus(context, signal) }),

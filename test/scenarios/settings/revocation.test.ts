@@ -123,10 +123,11 @@ it('the plan lists the other bindings of a name that goes', async () => {
   const sim = await withLeaver(small);
   byHand(sim, binding('default/mine', 'admin', 'leaver', 'oncall'), binding('other', 'view', 'guest'));
   expect((await planned(sim, having(small, STAY))).said).toEqual([
+    expect.stringContaining('the removal alone does not end the access of leaver'),
     'User leaver keeps the permissions of other bindings: default/mine (admin)',
   ]);
   byHand(sim, binding('default/mine', 'admin', 'oncall'));
-  expect((await planned(sim, having(small, STAY))).said).toEqual([]);
+  expect((await planned(sim, having(small, STAY))).said).toEqual([expect.stringContaining('the removal alone')]);
 });
 
 it('a run that ends early gives the permissions that replace the revoked ones, and no others', async () => {
