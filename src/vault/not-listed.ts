@@ -1,6 +1,6 @@
 import { type Finding, finding } from '../model/finding.ts';
 import { joinWords } from '../model/text.ts';
-import type { FileSystem } from './files.ts';
+import { type FileSystem, realFileSystem } from './files.ts';
 import { readIdentity } from './identity.ts';
 import type { FileContent, SealedVault } from './open.ts';
 
@@ -13,7 +13,7 @@ export interface Listing {
  * Tells a person who cannot open the vault what to send to whom. `own` has the public keys of the identity file, and is null if that file does not exist.
  * `changedBy` is the person who changed the cluster last.
  */
-export function notListed(
+function notListed(
   own: readonly string[] | null,
   identityFile: string,
   { spec: { vault } }: Listing,
@@ -41,6 +41,11 @@ export function notListed(
   return { ...finding(code, 'error', message, { action }), code };
 }
 
+/** Returns {@link notListed} for the keys in this identity file. */
+export async function whomToAsk(identityFile: string, config: Listing, changedBy?: string, fs = realFileSystem) {
+  return notListed((await readIdentity(fs, identityFile))?.recipients ?? null, identityFile, config, changedBy);
+}
+
 /** Adds the advice of {@link notListed} to a vault that `open` finds sealed. An EtcdCluster has no recipients, and so no `config`. */
 export function advising(
   open: () => Promise<FileContent>,
@@ -50,8 +55,7 @@ export function advising(
   return async () => {
     const vault = await open();
     if (vault.is !== 'sealed' || config === undefined) return vault;
-    const own = (await readIdentity(fs, identityFile))?.recipients ?? null;
-    const { message, action } = notListed(own, identityFile, config);
+    const { message, action } = await whomToAsk(identityFile, config, undefined, fs);
     return { ...vault, because: message, action };
   };
 }

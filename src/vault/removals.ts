@@ -1,16 +1,14 @@
 import type { Removal } from '../ports/removal.ts';
 import { writeAtomic } from './files.ts';
 import type { OpenVault } from './open.ts';
-import { wantedRecipients } from './recipients.ts';
 import { encodeRemovals } from './records.ts';
 import type { Place } from './rotation.ts';
 import { seal } from './seal.ts';
 
 export async function saveRemovals(
-  { fs, paths, options }: Place,
+  { fs, paths }: Place,
   vault: OpenVault,
   removals: readonly Removal[],
 ): Promise<void> {
-  const recipients = wantedRecipients(vault.age, options.recipients);
-  await writeAtomic(fs, paths.removals, await seal(encodeRemovals(removals), recipients));
+  await writeAtomic(fs, paths.removals, await seal(encodeRemovals(removals), vault.sealsFor));
 }

@@ -20,6 +20,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
 import { type Digest, type HostId, hostId } from '../../model/ids.ts';
 import type { Secret } from '../../model/secret.ts';
+import { plainText } from '../../model/text.ts';
 import { countsForLock } from '../../ports/lock-roles.ts';
 import type { Vault } from '../../ports/vault.ts';
 import type { VaultOptions } from '../../vault/vault.ts';
@@ -274,9 +275,9 @@ export async function openContext(options: OpenOptions): Promise<Context> {
   try {
     // This module is imported after the SSH logins have started. So the time to load the vault and etcd code overlaps with the wait for the machines' first
     // answers.
-    const [{ openPorts }, { fetchVault }] = await Promise.all([import('./ports.ts'), import('../vault/fetch.ts')]);
+    const { openPorts } = await import('./ports.ts');
     const { ports, close } = await openPorts(located, named, reachedOf(config, former), machines);
-    if (options.cached !== true) fetched = await fetchVault(ports, config.metadata.name, options.note, never);
+    if (options.cached !== true) fetched = await fetchFor(located, ports, options);
     // The newer vault may know other machines. No request to etcd or an API server is open yet.
     const mayDiffer = fetched.isChanged || recorded === null;
     if (mayDiffer && !isDeepStrictEqual({ former, hosts }, await machinesOf(await asWritten(), options))) {
@@ -328,8 +329,21 @@ async function machinesOf(located: Located, options: OpenOptions) {
   return { former, hosts: await withOldAddresses(hostTargets(located, former), located.vaultFolder) };
 }
 
-function closedBy({ problem }: Fetched): ReturnType<NonNullable<Located['closed']>> {
-  return problem?.code === 'vault.identity-wrong' ? { code: problem.code, because: problem.message } : undefined;
+/** Fetches the vault. A person who cannot open it is told whom to ask. */
+async function fetchFor({ config, identityFile }: Located, ports: Ports, { note }: OpenOptions): Promise<Fetched> {
+  const [{ fetchVault }, { whomToAsk }] = await Promise.all([
+    import('../vault/fetch.ts'),
+    import('../../vault/not-listed.ts'),
+  ]);
+  const fetched = await fetchVault(ports, config.metadata.name, note, never);
+  if (fetched.closed === undefined) return fetched;
+  return { ...fetched, problem: await whomToAsk(identityFile, config, plainText(fetched.closed.by, 100)) };
+}
+
+function closedBy({ closed, problem }: Fetched): ReturnType<NonNullable<Located['closed']>> {
+  if (closed === undefined || problem === undefined) return undefined;
+  const code = problem.code === 'vault.identity-missing' ? problem.code : 'vault.identity-wrong';
+  return { code, because: problem.message, action: problem.action };
 }
 
 function renewalOf(names: readonly string[], known: readonly HostId[]): Renewal {

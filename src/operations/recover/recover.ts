@@ -82,7 +82,7 @@ export async function makeNewVault(
   const before = await lossOf(subject, ports);
   const { result: present, view } = await makePlan(subject, ports, { kind: 'apply' }, signal);
   const old = present.ok ? undefined : present.refusals.find(({ code }) => code === 'safety.vault-old');
-  const closed = subject.vaultProblem?.code === 'vault.identity-wrong' ? subject.vaultProblem : undefined;
+  const closed = subject.vaultProblem?.code.startsWith('vault.identity-') === true ? subject.vaultProblem : undefined;
   const lost = before ?? (old ?? closed)?.message ?? stranded(view, ports.clock.now());
   if (lost === undefined || isFirstApply(view)) return 'nothing-lost';
   const left = usable(await withOwnCa(await vault.remains(), view, ports), view, (old ?? closed) !== undefined);
