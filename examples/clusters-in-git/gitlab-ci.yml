@@ -1,9 +1,9 @@
 # This is a .gitlab-ci.yml for a repository with clusters.sh and clusters/NAME/cluster.yaml. The runner needs keelson, git and ssh, and a route to the machines.
-# The variables KEELSON_IDENTITY_FILE and SSH_KEY_FILE have the type File. PUSH_URL is the repository's URL, with a token that may push to the default branch.
+# The variables KEELSON_IDENTITY_FILE and SSH_KEY_FILE have the type File.
 stages: [plan, apply]
 
 variables:
-  BRANCH: $CI_DEFAULT_BRANCH
+  # The history shows keelson that a file comes after the last applied one.
   GIT_DEPTH: "0"
 
 default:
@@ -23,16 +23,8 @@ apply:
   needs: [plan]
   resource_group: clusters
   timeout: 6h
-  variables:
-    GIT_AUTHOR_NAME: $GITLAB_USER_NAME
-    GIT_AUTHOR_EMAIL: $GITLAB_USER_EMAIL
-    GIT_COMMITTER_NAME: $GITLAB_USER_NAME
-    GIT_COMMITTER_EMAIL: $GITLAB_USER_EMAIL
-  script:
-    - git remote set-url origin "$PUSH_URL"
-    - ./clusters.sh apply $CLUSTERS
-  # The artifact keeps the encrypted vaults if the push fails.
-  artifacts: { paths: [clusters/*/.keelson/], when: on_failure, access: developer }
+  script: [./clusters.sh apply $CLUSTERS]
+  artifacts: { paths: [clusters/*/.keelson/*/runs/], when: always, access: developer }
   rules:
     - if: $CI_PIPELINE_SOURCE != "schedule" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
       when: manual
@@ -48,13 +40,6 @@ drift:
 drill:
   stage: plan
   resource_group: clusters
-  variables:
-    GIT_AUTHOR_NAME: $GITLAB_USER_NAME
-    GIT_AUTHOR_EMAIL: $GITLAB_USER_EMAIL
-    GIT_COMMITTER_NAME: $GITLAB_USER_NAME
-    GIT_COMMITTER_EMAIL: $GITLAB_USER_EMAIL
-  script:
-    - git remote set-url origin "$PUSH_URL"
-    - ./clusters.sh drill $CLUSTERS
+  script: [./clusters.sh drill $CLUSTERS]
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule" && $TASK == "drill"

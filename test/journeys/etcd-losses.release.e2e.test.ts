@@ -45,12 +45,11 @@ async function withVault(other: string | null, work: () => Promise<void>): Promi
 
 etcdJourney(create, [
   {
-    name: 'without its vault, apply bootstraps nothing over a running etcd',
+    name: 'without its vault’s directory, apply fetches the vault, and bootstraps nothing over a running etcd',
     run: async (cluster) => {
       await withVault(null, async () => {
-        await lossy.expectRefused(['safety.vault-lost']);
-        const status = await cluster.document(3, ['status']);
-        expect(codesOf(status)).toContain('safety.vault-lost');
+        expect(await cluster.document(0, ['apply', '--yes'])).toMatchObject({ outcome: 'nothing-to-do' });
+        await cluster.keelsonEnds(0, ['status']);
       });
     },
   },
@@ -152,8 +151,8 @@ etcdJourney(create, [
       const status = await lossy.expectUnhealthy(names);
       expect(codesOf(status)).toContain('status.quorum-lost');
 
-      await withVault(null, () => lossy.expectRefused(['safety.vault-lost']));
-      await withVault(oldVaultOf(cluster), () => lossy.expectRefused(['safety.vault-old']));
+      for (const other of [null, oldVaultOf(cluster)])
+        await withVault(other, () => lossy.expectRefused(['safety.all-data-gone']));
       expect(lossy.identities.answeredSince(killed)).toEqual([]);
       expect([...lossy.identities.clusters()]).toEqual([lossy.clusterId]);
 

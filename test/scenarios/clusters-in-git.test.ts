@@ -8,6 +8,7 @@ import { parse } from 'yaml';
 import { run } from '../../src/cli/testing/run.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import type { SimProcess } from '../../src/testing/sim/process.ts';
+import { emptyVault } from '../../src/testing/sim/vault.ts';
 import { runningCluster } from './sim/founded.ts';
 import { meanwhile } from './sim/restore.ts';
 import { contextOf } from './sim/target.ts';
@@ -50,17 +51,14 @@ const server = createServer({ allowHalfOpen: true }, (connection) => {
 
 async function keelson(argv: readonly string[]) {
   const cluster = dirname(argv[argv.indexOf('-f') + 1] ?? '');
-  if (argv[1] === 'drill') {
-    // Simulated machines cannot serve a backup. This stands for a drill that fails in the first cluster only.
-    write(join(repository, cluster, '.keelson/lab/drill.json'), cluster);
-    return { code: cluster.endsWith('staging') ? 3 : 0, out: '', err: '' };
-  }
+  // Simulated machines cannot serve a backup. This stands for a drill that fails in the first cluster only.
+  if (argv[1] === 'drill') return { code: cluster.endsWith('staging') ? 3 : 0, out: `drilled ${cluster}\n`, err: '' };
   const sim = sims.get(cluster) as SimCluster;
+  // Each job begins without the vault's directory.
+  sim.vault = emptyVault();
   current = sim.process();
   const ran = await meanwhile(sim, run(argv, { env }));
   current.exit();
-  // The simulation keeps its vault in memory. This file stands for what an apply writes to the real one.
-  if (argv[0] === 'apply') write(join(repository, cluster, '.keelson/lab/runs/last'), `${sim.clock.monotonicMs()}`);
   return ran;
 }
 
@@ -152,22 +150,18 @@ it('clusters whose machines have moved into a file have no drift', async () => {
   expect((await ends(0, 'drift')).match(/== \S+/g)).toEqual(['== a-staging', '== b-production']);
 });
 
-it('a merged change is drift until its saved plan is applied, and the vault is pushed', async () => {
+it('a merged change is drift until its saved plan is applied, and the job pushes nothing', async () => {
   merge('a-staging', labelled('one'));
   await ends(2, 'drift');
   expect(await ends(0, 'plan')).toContain('room');
   expect(existsSync('plans/a-staging.html')).toBe(true);
   await ends(0, 'apply');
-  expect(git('-C', origin, 'log', '--format=%s', '-2')).toBe(
-    'Record the vault of b-production [skip ci]\nRecord the vault of a-staging [skip ci]\n',
-  );
+  expect(git('-C', origin, 'log', '--format=%s', '-1')).toBe('Change a-staging\n');
   await ends(0, 'drift a-staging');
 });
 
-it('a failed drill fails the job, and the results of all clusters are pushed', async () => {
-  await ends(3, 'drill');
-  for (const name of ['a-staging', 'b-production'])
-    expect(git('-C', origin, 'show', `main:clusters/${name}/.keelson/lab/drill.json`)).toContain(name);
+it('a failed drill fails the job, and the other clusters are drilled too', async () => {
+  expect(await ends(3, 'drill')).toContain('drilled clusters/b-production');
 });
 
 it('a plan is not applied after another change, and the next cluster is left alone', async () => {
@@ -176,7 +170,6 @@ it('a plan is not applied after another change, and the next cluster is left alo
   const said = await ends(1, 'apply');
   expect(said).toContain('plan.stale');
   expect(said).not.toContain('b-production');
-  expect(git('-C', origin, 'log', '--format=%s', '-1')).toContain('Record the vault of a-staging');
 });
 
 it('an empty hosts file is an error that takes precedence over drift, and leaves no plan', async () => {

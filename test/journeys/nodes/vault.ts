@@ -2,14 +2,21 @@ import { rmSync } from 'node:fs';
 import { expect } from 'vitest';
 import { hostsOf, type TestCluster } from '../../e2e/harness.ts';
 import { expectUnchanged } from '../../e2e/machine-state.ts';
+import { expectEmptyPlan } from '../commands.ts';
 import type { Case } from '../journey.ts';
 
 export const lostVaultCase: Case = {
-  name: 'the identity, the vault’s directory and both are lost, and the machines have what a new vault needs',
+  name: 'the vault’s directory, the identity and both are lost, and the machines have what is needed',
   run: async (cluster) => {
     const { identityFile, vault } = cluster;
-    for (const lost of [[identityFile], [vault], [identityFile, vault]])
+    rmSync(vault, { recursive: true });
+    await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
+    await expectEmptyPlan(cluster);
+    for (const lost of [[identityFile], [identityFile, vault]]) {
       await expectUnchanged(hostsOf(cluster), () => loseAndRecover(cluster, lost));
+      await cluster.keelsonEnds(0, ['apply', '--yes']);
+      await expectEmptyPlan(cluster);
+    }
   },
 };
 
@@ -17,9 +24,8 @@ async function loseAndRecover(cluster: TestCluster, lost: readonly string[]): Pr
   for (const path of lost) rmSync(path, { recursive: true });
   expect((await cluster.keelson(['plan'])).exitCode).not.toBe(0);
   if (lost.includes(cluster.vault)) await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
-  const { stderr, stdout } = await cluster.keelsonEnds(0, ['vault', 'recover', '--yes']);
+  const { stderr } = await cluster.keelsonEnds(0, ['vault', 'recover', '--yes']);
   expect.soft(stderr).toMatch(/kubernetes-ca +cp-0 +\/etc\/kubernetes\/pki\/ca\.key/);
-  expect.soft(stdout).toContain('There is nothing to apply.');
-  await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
+  expect((await cluster.document(0, ['plan'])).steps).toMatchObject([{ kind: 'vault-stored' }]);
   await cluster.keelsonEnds(0, ['status']);
 }

@@ -54,12 +54,14 @@ export const encryptionCases: readonly Case[] = [
   {
     name: 'that backup is restored on new machines, with a recovered vault that never had its key',
     run: async (cluster) => {
-      await rm(join(cluster.vault, 'encryption.age'));
+      // The machines' copies would repair the vault, so these are lost too.
+      for (const machine of cluster.machines()) await machine.exec(['sh', '-c', 'rm -f /var/lib/keelson/vault*']);
+      for (const name of ['encryption.age', 'version']) await rm(join(cluster.vault, name));
       const { stdout, stderr } = await cluster.keelson(['plan']);
       expect(stdout + stderr).toContain('safety.vault-old');
       await run(cluster, 'vault', 'recover');
       expect(await expectEncrypted(cluster)).toBe(present);
-      await expectEmptyPlan(cluster);
+      expect((await cluster.document(0, ['plan'])).steps).toMatchObject([{ kind: 'vault-stored' }]);
       for (const { name } of cluster.machines()) await cluster.lab.exchange(name);
       await run(cluster, 'hosts', 'trust', '--replace-all');
       await run(cluster, 'restore', backupOf(cluster, 'first'), '--confirm', 'lab');
