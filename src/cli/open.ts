@@ -24,6 +24,14 @@ export async function openOptions(session: Session, text?: string): Promise<Targ
   };
 }
 
+/** Returns the options of a command that has `--revert`. */
+export function revertIn(
+  { options: { argv } }: Session,
+  { revert }: Readonly<Record<string, unknown>>,
+): Pick<OpenOptions, 'revert' | 'invocation'> {
+  return { ...(typeof revert === 'number' && { revert }), ...(argv && { invocation: argv }) };
+}
+
 async function isStream(file: string): Promise<boolean> {
   return file === '-' || (await stat(file).catch(() => null))?.isFIFO() === true;
 }

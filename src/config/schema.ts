@@ -682,7 +682,7 @@ export function completeSsh(common: z.output<typeof Ssh>, own: z.output<typeof H
   } as const;
 }
 
-function publicRepository(version: string): string {
+export function publicRepository(version: string): string {
   return `https://pkgs.k8s.io/core:/stable:/${version.split('.').slice(0, 2).join('.')}/deb/`;
 }
 

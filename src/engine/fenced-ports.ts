@@ -85,6 +85,8 @@ export const vaultCalls: Calls<Vault> = {
   storeEncryption: 'writes',
   saveInventory: 'writes',
   appliedConfig: 'reads',
+  applies: 'reads',
+  recordApplies: 'writes',
   saveJoining: 'writes',
   saveTold: 'writes',
   forgetHostKeys: 'writes',

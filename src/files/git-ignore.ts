@@ -82,14 +82,14 @@ function patternFor(path: string): string {
 }
 
 /** Returns git's output if it exits with 0. Null also if git is not installed, or the directory is no repository yet. */
-function gitSays(folder: string, ...args: readonly string[]): Promise<string | null> {
+export function gitSays(folder: string, ...args: readonly string[]): Promise<string | null> {
   return promisify(execFile)('git', args, { cwd: folder }).then(
     ({ stdout }) => stdout.replace(/\n$/, ''),
     () => null,
   );
 }
 
-async function gitAgrees(folder: string, ...args: readonly string[]): Promise<boolean> {
+export async function gitAgrees(folder: string, ...args: readonly string[]): Promise<boolean> {
   return (await gitSays(folder, ...args)) !== null;
 }
 

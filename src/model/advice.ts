@@ -8,6 +8,7 @@ export type Move =
   | { is: 'remove-host'; host: HostId; called: string }
   | { is: 'put-host-back'; host: HostId }
   | { is: 'add-member' }
+  | { is: 'get-newest-file' }
   | { is: 'revert'; field: string }
   | { is: 'kubectl'; args: readonly string[] }
   | { is: 'bring-back'; host: HostId; called: string }
@@ -49,6 +50,7 @@ export const runAgain: Move = { is: 'run-again' };
 export const removeHost = (host: HostId, called: string = host): Move => ({ is: 'remove-host', host, called });
 export const putHostBack = (host: HostId): Move => ({ is: 'put-host-back', host });
 export const addMember: Move = { is: 'add-member' };
+export const getNewestFile: Move = { is: 'get-newest-file' };
 export const revert = (field: string): Move => ({ is: 'revert', field });
 export const kubectl = (...args: readonly string[]): Move => ({ is: 'kubectl', args });
 export const replaceMachine = (host: HostId): Move => ({ is: 'replace-machine', host });
@@ -77,6 +79,8 @@ export function wordsFor(part: Move | Condition): string {
       return `put ${part.host} back into cluster.yaml`;
     case 'add-member':
       return 'add a machine for a third member to cluster.yaml';
+    case 'get-newest-file':
+      return 'get the newest cluster.yaml with its files';
     case 'revert':
       return `restore the old ${part.field} in cluster.yaml`;
     case 'kubectl':

@@ -12,6 +12,8 @@ export interface Finding extends Advice {
   severity: Severity;
   host?: HostId;
   message: string;
+  /** The lines of a list that belongs below the message. */
+  details?: readonly string[];
   /** Set if a file, a chart or the package repository cannot be used: the titles of the steps that wait for it. Empty if no step needs it now. */
   waiting?: readonly string[];
   /** Set by `status` and `inspect` if the finding follows from another one. */

@@ -44,14 +44,14 @@ export interface ApplyRequest extends Asks, Named, Tells, MachineChoice {
  * last run; null when a plan was not confirmed. Rejects if a part of the cluster still does not match the configuration afterwards.
  */
 export function apply(target: Target, request: ApplyRequest): Promise<RunReport | null> {
-  const { approved, note, signals = UNINTERRUPTED } = request;
+  const { approved, note, remove = [], signals = UNINTERRUPTED } = request;
   // A saved plan allows only its own steps, so no other plan follows it.
   const more = ({ later }: Plan): boolean => later !== undefined && approved === undefined;
   return withRevocation(target, { ...request, signals }, (watched) => {
     let isAnnounced = false;
     const command: Command = {
       name: 'apply',
-      plan: async (asked) => asRequested(await watched.plan(applying(request), asked), request),
+      plan: async (asked) => asRequested(await watched.plan(applying(request), { ...asked, remove }), request),
       isFixed: approved !== undefined,
       needsAll: true,
       next: 'status',
@@ -73,9 +73,7 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
   });
 }
 
-export interface PreviewRequest
-  extends Pick<ApplyRequest, 'restartFounding' | 'only' | 'except' | 'remove'>,
-    Previewing {}
+export interface PreviewRequest extends Pick<ApplyRequest, 'restartFounding' | 'only' | 'except'>, Previewing {}
 
 /** Returns the plan that `apply` would run, without changing anything. `unfit` lists the findings that would make `apply` refuse this plan. */
 export async function preview(target: Target, request: PreviewRequest = {}): Promise<PlanReport> {

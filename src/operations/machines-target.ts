@@ -33,6 +33,7 @@ import { makePlan, runPlan, withoutDead } from './run/run.ts';
 import { stepsNeeding } from './safeguards.ts';
 import { readStatus } from './status/status.ts';
 import type { Planned, PlanRequest, Target, Wanted } from './target.ts';
+import { oldFileIn } from './undo/refusal.ts';
 
 /** Wraps an opened cluster of machines as a {@link Target}. An etcd that runs on Kubernetes has the same interface. */
 export function machinesTarget(context: Context, deps: OperationDeps = standardDeps): Target {
@@ -115,9 +116,10 @@ async function planIntent(
   context: Context,
   deps: OperationDeps,
   intent: PlannedIntent,
-  { signal, onWait }: PlanRequest,
+  { signal, onWait, remove = [] }: PlanRequest,
 ): Promise<Planned> {
-  const { subject, ports } = context;
+  const { ports } = context;
+  const subject = { ...context.subject, meant: { ...context.subject.meant, remove } };
   const { policy, probedRun, saveBeforeUpgrade } = deps;
   const { checkUsage } = workflowOf(intent);
   checkUsage?.(subject.config);
@@ -132,10 +134,12 @@ async function planIntent(
   const isLeftOut = (found: Finding): boolean =>
     holdsSteps(found) || (leavesOut(found) && !held.some((one) => one === found.host));
   let away: readonly Finding[] = oneOfEach([...skipped, ...result.warnings.filter(isLeftOut)]);
-  let kept = intent.kind === 'apply' || intent.kind === 'revoke' ? revokedGrants(view) : [];
+  // An old cluster.yaml says nothing about who should lose permissions.
+  const revokes = (intent.kind === 'apply' || intent.kind === 'revoke') && oldFileIn(result) === undefined;
+  let kept = revokes ? revokedGrants(view) : [];
   const revocation = {
     left: () => kept,
-    plan: (asked: AbortSignal) => planIntent(context, deps, { kind: 'revoke' }, { signal: asked }),
+    plan: (asked: AbortSignal) => planIntent(context, deps, { kind: 'revoke' }, { signal: asked, remove }),
   };
   const before = [
     ...found,

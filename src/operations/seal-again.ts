@@ -3,10 +3,14 @@ import type { Vault } from '../ports/vault.ts';
 import { sealedError } from '../ports/vault.ts';
 import { unclearRecipients } from '../steps/vault/vault-reseal.ts';
 import { locate, type OpenOptions } from './open/context.ts';
-import { systemClock } from './open/local.ts';
+import { operatorName, systemClock } from './open/local.ts';
+import { readNamed } from './open/named-files.ts';
 import { openVault } from './open/ports.ts';
 import { readAccess, recordRemovals } from './removals.ts';
 import { refused } from './run/run.ts';
+import { checkoutOf, meantIn } from './undo/checkout.ts';
+import { recordApply } from './undo/record.ts';
+import { undoneBy } from './undo/refusal.ts';
 
 export interface SealedAgain {
   cluster: string;
@@ -20,8 +24,14 @@ export interface SealedAgain {
 export async function sealVaultAgain(options: OpenOptions): Promise<SealedAgain> {
   const located = await locate(options);
   const vault = openVault(located);
+  const checkout = checkoutOf(located, options.file, await readNamed(located.config, located.folder));
+  const subject = { config: located.config, checkout, meant: meantIn(options) };
+  const old = await undoneBy(subject, vault, ['rotate', 'vault']);
+  if (old.length > 0) throw refused(old);
   await recordRemovals({ vault, clock: systemClock }, await readAccess(vault, located.config));
   const recipients = await sealAgain(vault, located.vaultFolder);
+  const stamp = { who: operatorName(), at: systemClock.now().toISOString(), command: 'rotate vault' };
+  await recordApply(vault, await vault.read(), subject, stamp, ['vault']);
   return { cluster: located.config.metadata.name, folder: located.vaultFolder, recipients };
 }
 

@@ -109,6 +109,8 @@ export interface PlanRequest {
   signal: AbortSignal;
   /** Receives messages about what keelson is waiting for. If this callback is set, keelson retries a plan that was refused only because something is restarting. */
   onWait?: (text: string) => void;
+  /** The machines whose removal the user has confirmed. cluster.yaml may lack them, whoever has added them. */
+  remove?: readonly string[];
 }
 
 /** A plan that keelson has made, with the functions that check, run and verify it. */

@@ -2,6 +2,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { Digest, HostId } from '../model/ids.ts';
 import type { Secret } from '../model/secret.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
+import type { Applies, AppliesHere, RunStamp } from './applies.ts';
 import type { DrillRecord, RehearsalRecord, UnreadReport } from './drill.ts';
 import type { Encryption, EncryptionState } from './encryption.ts';
 import type { History, Theft } from './history.ts';
@@ -283,6 +284,8 @@ export type VaultState =
       unreadReports?: readonly UnreadReport[];
       /** The recipients and administrators that were removed; absent if there were none. */
       removals?: readonly Removal[];
+      /** The last command that had steps; absent if none has recorded itself. */
+      lastRun?: RunStamp;
       /** The change that `reseal` would make. null when the files are already encrypted for exactly the wanted recipients. */
       reseal: Reseal | null;
     });
@@ -396,6 +399,10 @@ export interface Vault {
   readonly saveInventory: (inventory: Inventory, config?: object) => Promise<void>;
   /** Returns the configuration of the last apply. Returns null if it is missing or unreadable, because a plan can be made without it. */
   readonly appliedConfig: () => Promise<unknown>;
+  /** Returns the log of applied changes. It is empty if the vault or the record is missing or unreadable. */
+  readonly applies: () => Promise<AppliesHere>;
+  /** Replaces that log. With `appliedHere`, also replaces this directory's mark. */
+  readonly recordApplies: (applies: Applies, appliedHere?: string) => Promise<void>;
   /** Replaces the list of machines that are joining. */
   readonly saveJoining: (hosts: readonly InventoryHost[]) => Promise<void>;
   /**

@@ -1,12 +1,13 @@
 import { join } from 'node:path';
 import { isTracked } from '../files/git-ignore.ts';
+import { APPLIED_HERE_FILE } from './applies.ts';
 import { type FileSystem, readOptional, writeAtomic } from './files.ts';
 
 const HEAD = '# keelson writes this file. Delete this line to keep your own.\n';
 /** Each fetch changes the cache. If git tracked it, a pull would end in a conflict. */
 const CACHE = '*\n!known_hosts\n';
 /** These concern only this computer. */
-const LOCAL = '.gitignore\napplied-here\nunstored.json\nvault.lock\nset-aside-*/\n';
+const LOCAL = `.gitignore\n${APPLIED_HERE_FILE}\nunstored.json\nvault.lock\nset-aside-*/\n`;
 
 /** Makes git ignore all of a vault's directory but the host keys. A team that commits its vault goes on committing all of it. */
 export async function keepCacheOutOfGit(fs: FileSystem, folder: string): Promise<void> {

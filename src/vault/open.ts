@@ -4,6 +4,7 @@ import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { reveal } from '../model/reveal.ts';
 import type { Secret } from '../model/secret.ts';
 import { type ParsedCertificate, parseCertificate, tryParseCertificate } from '../model/x509.ts';
+import type { Applies } from '../ports/applies.ts';
 import type { DrillRecord, RehearsalRecord, UnreadReport } from '../ports/drill.ts';
 import type { EncryptionRecord } from '../ports/encryption.ts';
 import { reconcile } from '../ports/history-check.ts';
@@ -21,6 +22,7 @@ import {
   type Inventory,
   type InventoryHost,
 } from '../ports/vault.ts';
+import { openApplies } from './applies.ts';
 import { type FileSystem, readOptional } from './files.ts';
 import { type AgeIdentity, readIdentity } from './identity.ts';
 import {
@@ -72,6 +74,7 @@ export function vaultPaths(folder: string) {
     inventory: join(folder, 'inventory.json'),
     joining: join(folder, 'joining.json'),
     applied: join(folder, 'applied.age'),
+    applies: join(folder, 'applies.age'),
     told: join(folder, 'told.json'),
     drill: join(folder, 'drill.json'),
     rehearsal: join(folder, 'rehearsal.json'),
@@ -112,6 +115,7 @@ export interface OpenVault extends InClear {
    */
   keyRotation: KeyRotationRecord | null;
   encryption: EncryptionRecord | null;
+  applies: Applies | null;
   drill: DrillRecord | null;
   rehearsal: RehearsalRecord | null;
   unreadReports: readonly UnreadReport[];
@@ -249,6 +253,7 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
     rotation,
     keyRotation,
     encryption: await openEncryption(fs, paths.encryption, age, identity),
+    applies: await openApplies(fs, paths.applies, age, identity.clusterUid),
     removals: await openRemovals(fs, paths.removals, age),
     ...(await readReports(fs, paths, identity.clusterUid)),
     ...clear,

@@ -33,6 +33,9 @@ changed-by.txt      The version of the keelson that last changed the cluster. An
                     Lost: an older keelson is not stopped, until the next change writes the file again.
 inventory.json      In clear, without secrets: what was applied last. Lost: the next apply writes it again.
 applied.age         Sealed. The configuration of the last apply. Lost: the next plan does not list the changed fields.
+applies.age         Sealed. Who changed which fields, and when. Lost: an old cluster.yaml can undo the earlier changes.
+applied-here        The newest of these changes that this folder has applied. Do not copy it to others.
+                    Lost: a rollback may need --revert.
 joining.json        In clear, without secrets, only while an apply is to be finished: the machines that it has begun to add.
                     Lost: a machine that is taken out of cluster.yaml meanwhile keeps its files and keys.
 told.json           In clear, without secrets, only while an apply is to be finished: what nodes were told since.

@@ -28,6 +28,7 @@ import {
   type VaultState,
 } from '../ports/vault.ts';
 import type { VaultCache } from '../ports/vault-versions.ts';
+import { encodeApplies, withAppliedHere, writeAppliedHere } from './applies.ts';
 import { backupDatabase } from './backup.ts';
 import { renewCa } from './ca-renewal.ts';
 import { cachePaths, fileCache } from './cache.ts';
@@ -279,6 +280,15 @@ export function createVault(options: VaultOptions): Vault & { readonly cache: Va
         if (seed !== undefined || restoredOn !== undefined)
           await writeIdentity(context, vault.sealsFor, { ...identity, etcd: rest });
       }),
+    applies: async () => {
+      const vault = await context.open();
+      return withAppliedHere(fs, options.folder, vault.is === 'open' ? vault.applies : null);
+    },
+    recordApplies: (applies, appliedHere) =>
+      change(async ({ sealsFor, identity }) => {
+        await writeAtomic(fs, paths.applies, await seal(encodeApplies(applies, identity.clusterUid), sealsFor));
+        await writeAppliedHere(fs, options.folder, appliedHere);
+      }),
     saveJoining: (hosts) =>
       change(() =>
         hosts.length === 0 ? removeFile(context, paths.joining) : writeAtomic(fs, paths.joining, encodeJoining(hosts)),
@@ -355,6 +365,7 @@ function stateOf(vault: VaultContent, configured: readonly string[]): VaultState
     ...(vault.rehearsal === null ? {} : { rehearsal: vault.rehearsal }),
     ...(vault.removals.length === 0 ? {} : { removals: vault.removals }),
     ...(vault.unreadReports.length === 0 ? {} : { unreadReports: vault.unreadReports }),
+    ...(vault.applies?.lastRun === undefined ? {} : { lastRun: vault.applies.lastRun }),
     ...(vault.drill === null ? {} : { drill: vault.drill }),
     ...(vault.rotation === null ? {} : { rotation: rotationIn(vault.rotation) }),
     ...(vault.keyRotation === null ? {} : { keyRotation: keyRotationIn(vault.keyRotation) }),
@@ -488,6 +499,7 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
   if (vault.removals.length > 0) await replace(paths.removals, encodeRemovals(vault.removals));
   const applied = await openApplied(context, vault);
   if (applied !== null) await replace(paths.applied, applied);
+  if (vault.applies !== null) await replace(paths.applies, encodeApplies(vault.applies, vault.identity.clusterUid));
   await replace(paths.cluster, encodeIdentity(vault.identity));
   // recipients.txt is written last. Until it is written, the vault counts as not yet encrypted for the new recipients.
   await writeAtomic(fs, paths.recipients, encodeRecipients(recipients));
@@ -522,6 +534,7 @@ async function retire(context: Context): Promise<string> {
       paths.rehearsal,
       paths.changedBy,
       paths.applied,
+      paths.applies,
       paths.told,
       paths.joining,
       paths.inventory,

@@ -4,7 +4,7 @@ import type { Plan } from '../../plan/types.ts';
 import { consentsOf } from '../consents.ts';
 import type { Handler } from '../define.ts';
 import { choiceIn } from '../machine-choice.ts';
-import { withTarget } from '../open.ts';
+import { revertIn, withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
 
@@ -13,10 +13,11 @@ type Options = Parameters<Handler>[2];
 export const apply: Handler = async (session, [planFile], options) => {
   const { readSavedPlan } = await import('../../operations/run/saved-plan.ts');
   const approved = typeof planFile === 'string' ? await readSavedPlan(planFile, 'apply') : undefined;
-  return withTarget(session, async (target) => {
+  const run = async (target: Target): Promise<number> => {
     const code = await applyTo(session, target, options, approved);
     return code === 0 ? (await import('../end-access.ts')).offerRotation(session, target) : code;
-  });
+  };
+  return withTarget(session, run, revertIn(session, options));
 };
 
 /** Runs apply, and answers its questions from the flags or by asking the user. */

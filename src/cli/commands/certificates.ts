@@ -1,6 +1,6 @@
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
-import { withCluster } from '../open.ts';
+import { revertIn, withCluster } from '../open.ts';
 import { certificatesLines } from '../views/human/certificates.ts';
 import { applyTo } from './apply.ts';
 import { exitOf } from './plan.ts';
@@ -29,5 +29,5 @@ export const certificatesRenew: Handler = async (session, [machines], options) =
       const { machinesTarget } = await import('../../operations/machines-target.ts');
       return applyTo(session, machinesTarget(context), options);
     },
-    { leaving: true, lenient: true, renew: machines as readonly string[] },
+    { leaving: true, lenient: true, renew: machines as readonly string[], ...revertIn(session, options) },
   );

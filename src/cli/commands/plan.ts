@@ -4,9 +4,10 @@ import { pathWord, word } from '../../model/shell-word.ts';
 import { withFreeText } from '../../operations/reports/free-text.ts';
 import { planDocument } from '../../operations/reports/plan-document.ts';
 import type { PlanReport } from '../../operations/reports/plan-report.ts';
+import type { Target } from '../../operations/target.ts';
 import type { Handler } from '../define.ts';
 import { choiceIn } from '../machine-choice.ts';
-import { withTarget } from '../open.ts';
+import { revertIn, withTarget } from '../open.ts';
 import { pageWriter } from '../page-writer.ts';
 import { tellRunAtWork } from '../run-at-work.ts';
 import type { Session } from '../session.ts';
@@ -17,7 +18,7 @@ const CHANGES_PENDING = 2;
 
 export const plan: Handler = async (session, _args, options) => {
   const writePage = await pageWriter(session, options);
-  return withTarget(session, async (target) => {
+  const show = async (target: Target): Promise<number> => {
     const { preview } = await import('../../operations/apply.ts');
     const report = await preview(target, {
       restartFounding: options.restartFounding === true,
@@ -42,7 +43,8 @@ export const plan: Handler = async (session, _args, options) => {
     if (refusals.length > 0) return exitOf(refusals);
     if (result.warnings.some(holdsSteps)) return 1;
     return options.detailedExitcode === true && isNeeded ? CHANGES_PENDING : 0;
-  });
+  };
+  return withTarget(session, show, revertIn(session, options));
 };
 
 function viewOf({ out: style, columns, options, io }: Session, diff: boolean): PlanViewOptions {

@@ -12,7 +12,7 @@ import type { TargetOptions } from '../../operations/target.ts';
 import { consentsOf } from '../consents.ts';
 import type { Handler } from '../define.ts';
 import { clusterArguments, nextCommand } from '../next-command.ts';
-import { openOptions } from '../open.ts';
+import { openOptions, revertIn } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
 import { harmlessReport, joinAllWords, pluralize } from '../views/human/text.ts';
@@ -36,7 +36,7 @@ export const restore: Handler = async (session, [named], options) => {
     discardOld: options.discardOld === true,
     destroyed: (options.destroyed ?? []) as readonly string[],
   };
-  const open = { ...(await openOptions(session)), lenient: true };
+  const open = { ...(await openOptions(session)), lenient: true, ...revertIn(session, options) };
   const isUnpacked = which.file !== undefined && (await unpack(session, open, which.file));
   const set = await readEtcdCluster(open);
   checkRestore(set === null ? 'cluster' : 'etcd', which);

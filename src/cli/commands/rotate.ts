@@ -3,7 +3,7 @@ import { document } from '../../operations/reports/document.ts';
 import type { RotatedName, RotateRequest } from '../../operations/rotate.ts';
 import type { Target } from '../../operations/target.ts';
 import type { Handler } from '../define.ts';
-import { openOptions, withTarget } from '../open.ts';
+import { openOptions, revertIn, withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
 import { rotationLines } from '../views/human/rotation.ts';
@@ -19,7 +19,7 @@ export const rotate: Handler = async (session, [named], options) => {
     });
   if (names.includes('vault')) {
     const hasMore = names.length > 1 || options.undo === true || options.dryRun === true || options.stolen === true;
-    return rotateVault(session, hasMore);
+    return rotateVault(session, hasMore, revertIn(session, options));
   }
   if (options.undo === true && options.stolen === true)
     throw new KeelsonError(
@@ -43,7 +43,7 @@ export const rotate: Handler = async (session, [named], options) => {
       const request = { ...wanted, reading: shownBy(session, target).reading, signal: session.interruption.cancel };
       return showDryRun(session, await previewRotation(target, request));
     },
-    { lenient: true },
+    { lenient: true, ...revertIn(session, options) },
   );
 };
 
@@ -76,7 +76,7 @@ function showStatus(session: Session): Promise<number> {
   );
 }
 
-async function rotateVault(session: Session, hasMore: boolean): Promise<number> {
+async function rotateVault(session: Session, hasMore: boolean, revert: ReturnType<typeof revertIn>): Promise<number> {
   if (hasMore)
     throw new KeelsonError(
       'usage',
@@ -87,7 +87,7 @@ async function rotateVault(session: Session, hasMore: boolean): Promise<number> 
       },
     );
   const { sealVaultAgain } = await import('../../operations/seal-again.ts');
-  const report = await sealVaultAgain(await openOptions(session));
+  const report = await sealVaultAgain({ ...(await openOptions(session)), ...revert });
   await session.print(document('VaultSealed', report), () => [
     `The secrets in ${report.folder} have fresh keys. These can open them:`,
     ...report.recipients.map((recipient) => `  ${recipient}`),

@@ -1,5 +1,5 @@
 import type { CommandSpec } from '../define.ts';
-import { collect, login } from './options.ts';
+import { collect, login, revert } from './options.ts';
 
 export const backupCommand: CommandSpec = {
   name: 'backup',
@@ -190,6 +190,7 @@ export const restoreCommand: CommandSpec = {
       description: 'without any backup: take the data of the member with the most recent log',
     },
     { flags: '--skip-backup', description: 'do not back up the current data first' },
+    revert,
     { flags: '--discard-old', description: 'remove from the machines what earlier restores have put aside' },
     {
       flags: '--destroyed <HOST>',

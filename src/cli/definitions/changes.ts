@@ -1,5 +1,5 @@
 import type { CommandSpec } from '../define.ts';
-import { allowDowntime, choice, collect, durationOption, html, until } from './options.ts';
+import { allowDowntime, choice, collect, durationOption, html, revert, until } from './options.ts';
 
 export const planCommand: CommandSpec = {
   name: 'plan',
@@ -18,9 +18,10 @@ export const planCommand: CommandSpec = {
     {
       flags: '--remove <NAME>',
       description:
-        'plan to delete an object with data that a chart no longer has: KIND/NAMESPACE/NAME or KIND/NAME; repeatable',
+        'plan to remove a machine that was added elsewhere, or to delete an object with data that a chart no longer has: KIND/NAMESPACE/NAME or KIND/NAME; repeatable',
       parse: collect,
     },
+    revert,
     { flags: '--restart-founding', description: 'plan to restart a bootstrap that never had a quorum' },
   ],
   examples: [
@@ -50,6 +51,7 @@ export const applyCommand: CommandSpec = {
         'confirm the removal of a machine that cluster.yaml no longer lists; --yes does not cover that; repeatable. With flannel, manifest or a release’s name: confirm that this pod network is replaced. With KIND/NAMESPACE/NAME or KIND/NAME: delete an object with data that a chart no longer has',
       parse: collect,
     },
+    revert,
     allowDowntime,
     {
       flags: '--allow-root <NAME>',

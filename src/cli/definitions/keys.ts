@@ -1,5 +1,5 @@
 import type { CommandSpec } from '../define.ts';
-import { allowDowntime, collect, except } from './options.ts';
+import { allowDowntime, collect, except, revert } from './options.ts';
 
 export const certificatesCommand: CommandSpec = {
   name: 'certificates',
@@ -21,7 +21,11 @@ export const certificatesCommand: CommandSpec = {
       details:
         'Runs an apply that renews every leaf certificate from keelson and kubeadm, except those issued in the last hour. It shows a plan, asks, and then works on one machine after the other. The CAs stay, and so do the kubelets’ own certificates, which renew themselves.',
       arguments: [{ name: '[MACHINE...]', description: 'whose certificates (default: all machines)', values: 'hosts' }],
-      options: [{ flags: '--remove <NAME>', description: 'as for keelson apply', parse: collect }, allowDowntime],
+      options: [
+        { flags: '--remove <NAME>', description: 'as for keelson apply', parse: collect },
+        allowDowntime,
+        revert,
+      ],
       examples: [
         { says: 'After a key may have leaked', line: 'keelson certificates renew' },
         { says: 'Only those of one machine', line: 'keelson certificates renew etcd-0' },
@@ -126,6 +130,7 @@ export const rotateCommand: CommandSpec = {
     { flags: '--stolen', description: 'somebody else has the current keys: do not wait for clients or pods' },
     { flags: '--clients-ready', description: 'with --yes: run pass 2 although the old CA cannot cross-sign' },
     { flags: '--dry-run', description: 'show what the next pass would do; change nothing' },
+    revert,
   ],
   examples: [
     { says: 'What the next pass restarts', line: 'keelson rotate kubernetes-ca --dry-run' },

@@ -63,6 +63,12 @@ export const allowDowntime: OptionSpec = {
   parse: collect,
 };
 
+export const revert: OptionSpec = {
+  flags: '--revert <NUMBER>',
+  description: 'let cluster.yaml undo changes that were applied elsewhere, up to the one with this number',
+  parse: countOption,
+};
+
 /** The flags that accept unknown SSH host keys, which `--yes` does not. */
 export const newKeys: readonly OptionSpec[] = [
   {

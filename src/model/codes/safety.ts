@@ -86,6 +86,12 @@ export const safetyCodes = {
     when: 'This copy of the vault is out of date. The machines or the backup show a change that the vault has no record of, such as the creation of the cluster, a restore or an added machine.',
     action: 'Restore the newest copy of the vault directory. If there is none, run keelson vault recover.',
   },
+  'safety.file-old': {
+    exit: 5,
+    when: 'cluster.yaml, or a file that it names, lacks a change that was applied to the cluster. Nothing shows that this checkout comes after that change, so the command would undo it unnoticed.',
+    action:
+      'Get the newest cluster.yaml with its files. If the rollback is meant, repeat the command with --revert and the number of the change.',
+  },
   'safety.not-mounted': {
     exit: 5,
     when: 'The data directory of etcd on a machine belongs on a disk that /etc/fstab or an enabled mount unit names, but this disk is not mounted. The data may still be there.',

@@ -26,12 +26,13 @@ import type { Vault } from '../../ports/vault.ts';
 import type { VaultOptions } from '../../vault/vault.ts';
 import type { FormerHost } from '../reset.ts';
 import type { Operator, Subject } from '../run/run.ts';
+import { checkoutOf, type Meant, meantIn } from '../undo/checkout.ts';
 import type { Fetched } from '../vault/fetch.ts';
 import { identityFileOf } from './identity-file.ts';
 import { noting } from './inputs.ts';
 import { deadOwner, systemClock, thisOperator } from './local.ts';
 import { parseWithNames } from './look-up.ts';
-import { namedFiles } from './named-files.ts';
+import { forBackup, readNamed } from './named-files.ts';
 import { atOldLogins, bootAtOldLogin, withOldAddresses } from './old-logins.ts';
 import { filesOf, readNamedFile } from './operator-files.ts';
 import { resolvePath, withHome } from './paths.ts';
@@ -39,7 +40,7 @@ import type { ReachedHost } from './ports.ts';
 import { readForeignText, readText } from './read-text.ts';
 import { softwareOf } from './software.ts';
 
-export interface OpenOptions {
+export interface OpenOptions extends Pick<Meant, 'revert' | 'invocation'> {
   /** The path of cluster.yaml; `-` for standard input, whose content is then in `text`. */
   file: string;
   text?: string;
@@ -287,9 +288,10 @@ export async function openContext(options: OpenOptions): Promise<Context> {
     if (installs && options.lenient !== true && fetched.problem === undefined) await refuseAsNew(located, options.file);
     const software = options.offline === true ? named : await withOffered(named, located);
     const opened = await withItsDefaults(located, ports.vault, options);
+    const read = await readNamed(config, folder);
     const files = {
       ...listed,
-      ...(opened.config.spec.backup && { configuration: located.text, named: await namedFiles(config, folder) }),
+      ...(opened.config.spec.backup && { configuration: located.text, named: forBackup(read) }),
       ...(unusable.length > 0 && { unusable: [...unusable, ...(listed.unusable ?? [])] }),
     };
     return {
@@ -300,6 +302,8 @@ export async function openContext(options: OpenOptions): Promise<Context> {
         software,
         configuredCa,
         files,
+        checkout: checkoutOf(located, options.file, read),
+        meant: meantIn(options),
         ...(options.renew === undefined ? {} : { renewal: renewalOf(options.renew, ids) }),
         ...(unread === undefined ? {} : { softwareUnread: unread }),
         ...(fetched.problem && { vaultProblem: fetched.problem }),

@@ -35,34 +35,45 @@ export function namedPaths(config: ClusterConfig): Record<'plain' | 'secret', re
   };
 }
 
-export async function namedFiles(config: ClusterConfig, folder: string): Promise<NamedFiles> {
+type Read = readonly [name: string, { path: string; bytes: Buffer }];
+
+/** The content of the files that {@link namedPaths} lists, by their paths in cluster.yaml. */
+export interface NamedBytes extends Pick<NamedFiles, 'unread'> {
+  plain: readonly Read[];
+  secret: readonly Read[];
+}
+
+export async function readNamed(config: ClusterConfig, folder: string): Promise<NamedBytes> {
   const unread: string[] = [];
-  const read = async (paths: readonly string[], encoding: BufferEncoding): Promise<(readonly [string, string])[]> => {
-    const found: (readonly [string, string])[] = [];
-    for (const path of paths) {
-      const place = resolvePath(path, folder);
+  const read = async (names: readonly string[]): Promise<Read[]> => {
+    const found: Read[] = [];
+    for (const name of names) {
+      const path = resolvePath(name, folder);
       try {
-        if ((await stat(place)).isFile()) found.push([path, await readFile(place, encoding)]);
-        else
-          found.push(
-            ...(await read(
-              (await namesIn(place)).map((name) => join(path, name)),
-              encoding,
-            )),
-          );
+        if ((await stat(path)).isFile()) found.push([name, { path, bytes: await readFile(path) }]);
+        else found.push(...(await read((await namesIn(path)).map((inner) => join(name, inner)))));
       } catch {
-        unread.push(path);
+        unread.push(name);
       }
     }
     return found;
   };
   const paths = namedPaths(config);
-  const [plain, secret] = [await read(paths.plain, 'utf8'), await read(paths.secret, 'base64')];
+  return { plain: await read(paths.plain), secret: await read(paths.secret), unread };
+}
+
+export function forBackup({ plain, secret, unread }: NamedBytes): NamedFiles {
+  const texts = (files: readonly Read[], encoding: BufferEncoding) =>
+    Object.fromEntries(files.map(([name, { bytes }]) => [name, bytes.toString(encoding)]));
   return {
-    plain: Object.fromEntries(plain),
-    ...(secret.length > 0 && { secret: new Secret(JSON.stringify(Object.fromEntries(secret))) }),
+    plain: texts(plain, 'utf8'),
+    ...(secret.length > 0 && { secret: new Secret(JSON.stringify(texts(secret, 'base64'))) }),
     unread,
   };
+}
+
+export async function namedFiles(config: ClusterConfig, folder: string): Promise<NamedFiles> {
+  return forBackup(await readNamed(config, folder));
 }
 
 async function namesIn(directory: string): Promise<readonly string[]> {

@@ -1,5 +1,5 @@
-import { isDeepStrictEqual } from 'node:util';
 import { asWritten } from '../../config/defaults.ts';
+import { type Difference, differences, inDetail, isElement } from '../../config/differences.ts';
 import { configDigest } from '../../config/digest.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { appliedInventory } from '../../facts/inventory.ts';
@@ -11,7 +11,7 @@ import type { Vault } from '../../ports/vault.ts';
 
 /** A field of cluster.yaml that has changed since the last apply. Secrets in its values are masked. */
 export interface FieldChange {
-  /** The field's path. A list entry is written as `[NAME]`: `['spec', 'hosts', '[cp-0]', 'address']`. */
+  /** The field's path. A list entry is written as `[NAME]`: `['spec', 'hosts', '[cp-0]', 'address']`. `[]` stands for one element of a list without names. */
   path: readonly string[];
   /** Absent if the field is new. */
   before?: unknown;
@@ -34,47 +34,25 @@ export async function changesSinceApply(view: View, vault: Vault): Promise<reado
   return changes.filter(({ path }) => !path.join('.').startsWith('spec.software.repository'));
 }
 
-export function fieldChanges(before: unknown, after: unknown, path: readonly string[] = []): FieldChange[] {
-  if (isDeepStrictEqual(before, after)) return [];
-  const isEntry = path.at(-1)?.startsWith('[') === true;
-  const [old, now] = [before, after].map((value) =>
-    value === undefined && !isEntry ? new Map() : partsOf(path.join('.') === 'spec.vault' ? byRecipient(value) : value),
-  );
-  if (old === undefined || now === undefined || old.size + now.size === 0)
-    return [
-      {
-        path,
-        ...(before === undefined ? {} : { before: withoutSecretFields(before, path) }),
-        ...(after === undefined ? {} : { after: withoutSecretFields(after, path) }),
-      },
-    ];
-  const names = new Set([...now.keys(), ...old.keys()]);
-  const changes = [...names].flatMap((name) => fieldChanges(old.get(name), now.get(name), [...path, name]));
-  // If a whole section was added or removed, its empty values are only defaults, and are hidden. Elsewhere an empty list has a meaning, as in `taints: []`.
-  const filled = changes.filter((one) => one.path.at(-1)?.startsWith('[') || !isEmpty(one.before ?? one.after));
-  return (before === undefined || after === undefined) && filled.length > 0 ? filled : changes;
+export function fieldChanges(before: unknown, after: unknown): FieldChange[] {
+  return differences(byRecipient(before), byRecipient(after))
+    .flatMap((one) => inDetail(one))
+    .map(masked);
 }
 
-/** Rewrites `spec.vault` so that each recipient is an entry, and gets its own line. */
-function byRecipient(vault: unknown): unknown {
-  const { recipients = [], names = {} } = vault as Partial<ClusterConfig['spec']['vault']>;
-  return { recipients: [...new Set(recipients)].map((key) => ({ name: key, value: names[key] ?? 'unnamed' })) };
+/** Rewrites `spec.vault` so that each recipient is an entry, whose line has the name. */
+function byRecipient(config: unknown): unknown {
+  if (!isMap(config) || !isMap(config.spec) || config.spec.vault === undefined) return config;
+  const { recipients = [], names = {} } = config.spec.vault as Partial<ClusterConfig['spec']['vault']>;
+  const vault = { recipients: [...new Set(recipients)].map((key) => ({ name: key, value: names[key] ?? 'unnamed' })) };
+  return { ...config, spec: { ...config.spec, vault } };
 }
 
-function isEmpty(value: unknown): boolean {
-  return typeof value === 'object' && value !== null && Object.keys(value).length === 0;
-}
-
-/** Returns the fields of a map, or the entries of a list by their names. Returns undefined for a value that is compared as a whole. */
-function partsOf(value: unknown): ReadonlyMap<string, unknown> | undefined {
-  if (isMap(value)) return new Map(Object.entries(value));
-  if (!Array.isArray(value) || !value.every((entry) => isMap(entry) && typeof entry.name === 'string'))
-    return undefined;
-  const entries = new Map(
-    value.map(({ name, ...rest }) => [
-      `[${name}]`,
-      isDeepStrictEqual(Object.keys(rest), ['value']) ? rest.value : rest,
-    ]),
-  );
-  return entries.size === value.length ? entries : undefined;
+export function masked({ path, before, after }: Difference): FieldChange {
+  const field = path.filter((part) => !isElement(part));
+  return {
+    path: path.map((part) => (isElement(part) ? '[]' : part)),
+    ...(before === undefined ? {} : { before: withoutSecretFields(before, field) }),
+    ...(after === undefined ? {} : { after: withoutSecretFields(after, field) }),
+  };
 }

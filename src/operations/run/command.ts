@@ -116,7 +116,7 @@ export async function runCommand(target: Target, command: Command, request: Comm
   }
 }
 
-export interface Previewing extends Pick<Tells, 'reading'> {
+export interface Previewing extends Pick<Tells, 'reading'>, Pick<PlanRequest, 'remove'> {
   signal?: AbortSignal;
 }
 
@@ -124,9 +124,9 @@ export interface Previewing extends Pick<Tells, 'reading'> {
 export async function previewCommand(
   target: Target,
   wanted: Wanted,
-  { reading = (work) => work, signal = never }: Previewing,
+  { reading = (work) => work, signal = never, remove = [] }: Previewing,
 ): Promise<PlanReport> {
-  const { report, unfit, saveFirst } = await reading(target.plan(wanted, { signal }));
+  const { report, unfit, saveFirst } = await reading(target.plan(wanted, { signal, remove }));
   return { ...report, unfit: await reading(unfit(signal)), ...(saveFirst === undefined ? {} : { savesFirst: true }) };
 }
 

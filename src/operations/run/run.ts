@@ -32,6 +32,9 @@ import { recordJoining } from '../../steps/vault/joining.ts';
 import { recordSecurityFlags } from '../../steps/vault/last-applied-settings.ts';
 import { readWhole } from '../open/whole-view.ts';
 import { recordRemovals } from '../removals.ts';
+import type { Checkout, Meant } from '../undo/checkout.ts';
+import { recordingFirstRun, recordRun } from '../undo/record.ts';
+import { unlessUndoing } from '../undo/refusal.ts';
 import { fetchVault } from '../vault/fetch.ts';
 import { keeperOfRun } from '../vault/in-run.ts';
 import { planWithMembersBack } from './await-members.ts';
@@ -49,6 +52,8 @@ export interface Subject {
   configuredCa: string | null;
   files: OperatorFiles;
   renewal?: Renewal;
+  checkout?: Checkout;
+  meant?: Meant;
   /** The reason why the software source or the files could not be read. If set, `software` or `files` is a placeholder, and every plan is refused. */
   softwareUnread?: Finding;
   /** The reason why the vault's directory may lack the newest version. If set, every plan but a reset is refused. */
@@ -100,7 +105,14 @@ export async function makePlan(
   const { result, view: planned } = view === read ? draft : planWith(view);
   const { vault } = view.facts;
   const allowed = unlessOlder(result, vault.is === 'known' ? vault.value : null, intent.kind);
-  return { result: allowed, view, planned, readView };
+  const isOpen = vault.is === 'known' && vault.value.is === 'open';
+  const hasNewestLog = isOpen && vaultProblem === undefined && newerVersion(view, intent).length === 0;
+  return {
+    result: hasNewestLog ? await unlessUndoing(allowed, subject, ports.vault, intent) : allowed,
+    view,
+    planned,
+    readView,
+  };
 }
 
 function readerOf(subject: Subject, ports: Ports, policy: Policy): ReadView {
@@ -177,7 +189,18 @@ export async function runPlan(
   const locking = { cluster, locks, lockable, operator, leftoverMs: limits.leftoverMs, note, signals };
   return runLocked(ports, locking, async ({ run, lock, locked, journal, engineBegins }) => {
     const signal = AbortSignal.any([cancel, stop]);
-    const keeper = await keeperOfRun(ports, { subject, intent, seen, locks, lock, locked, limits, note, signal: stop });
+    const recording = { ...ports, vault: recordingFirstRun(ports.vault, subject, intent, lock.holder) };
+    const keeper = await keeperOfRun(recording, {
+      subject,
+      intent,
+      seen,
+      locks,
+      lock,
+      locked,
+      limits,
+      note,
+      signal: stop,
+    });
     const kept = { ...ports, vault: keeper.vault };
     const fresh = await planWithMembersBack(
       () => makePlan(subject, kept, request.intent, signal, policy, request.seen),
@@ -193,6 +216,7 @@ export async function runPlan(
     await ports.runStore.savePlan(plan.digest, plan);
     await recordKeelson(ports.vault, intent);
     if (['apply', 'rotate', 'revoke'].includes(intent.kind)) await recordRemovals(ports, accessIn(fresh.view));
+    await recordRun(ports.vault, fresh.view.facts.vault, subject, intent, lock.holder);
     const view = await recorded(ports, fresh.planned, request.intent);
     await keeper.store(newerMark(fresh.view)?.mark.serial);
     engineBegins();

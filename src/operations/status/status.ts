@@ -41,6 +41,7 @@ import { readHolders } from '../lock.ts';
 import type { Context } from '../open/context.ts';
 import type { KubernetesReport, StatusReport } from '../report-types.ts';
 import { type MadePlan, makePlan, readAll, type Subject } from '../run/run.ts';
+import { withOldFile } from '../undo/status.ts';
 import { gatherLogs } from './logs.ts';
 import { storedPlanFindings } from './stored-plans.ts';
 import { foreignHolders } from './virtual-ip-strangers.ts';
@@ -230,7 +231,8 @@ export function statusReport(
         ? { ...one, severity: 'warning' }
         : one,
   );
-  const findings = rankByCause(found, hosts).map((one) => withDrift(withLoad(one, view), made.result));
+  const ranked = rankByCause(found, hosts).map((one) => withDrift(withLoad(one, view), made.result));
+  const findings = withOldFile(ranked, made.result);
   const isWell = isHealthy(view, observed, joining) && isAllReady(kubernetes, joining);
   return {
     cluster: cluster.name,

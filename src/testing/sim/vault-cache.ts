@@ -86,7 +86,7 @@ export function simVaultCache(sim: SimCluster): VaultCache {
     },
     take: async (version, _seen, keeps) => {
       const before = sim.vault;
-      const { reseal, appliedHere } = before as VaultStore & { appliedHere?: unknown };
+      const { reseal, appliedHere } = before;
       const local = { ...(reseal && { reseal }), ...(appliedHere !== undefined && { appliedHere }) };
       sim.vault = { ...(contents.get(version) as VaultStore), ...local, version } as VaultStore;
       sim.note(`the operator fetches version ${version.mark.serial} of the vault`);

@@ -3,6 +3,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { KEELSON_VERSION } from '../../model/keelson-version.ts';
 import { Secret } from '../../model/secret.ts';
 import { parseCertificate } from '../../model/x509.ts';
+import type { Applies } from '../../ports/applies.ts';
 import type { DrillRecord, RehearsalRecord } from '../../ports/drill.ts';
 import { changedRecord, type EncryptionRecord, encryptionIn } from '../../ports/encryption.ts';
 import { type AnyRecord, type KeyName, withRenewal, withRotation, withTheft } from '../../ports/history.ts';
@@ -58,6 +59,9 @@ export interface VaultStore extends Cached {
   joining: readonly InventoryHost[];
   told: AppliedSettings | null;
   applied?: unknown;
+  applies?: Applies;
+  /** It belongs to the directory, and to no version of the vault. */
+  appliedHere?: string;
   changedBy?: string;
   drill?: DrillRecord;
   rehearsal?: RehearsalRecord;
@@ -77,6 +81,8 @@ export function clearVault(store: VaultStore): void {
     'version',
     'overrules',
     'applied',
+    'applies',
+    'appliedHere',
     'changedBy',
     'drill',
     'removals',
@@ -312,6 +318,15 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     saveRemovals: async (removals) => {
       current().removals = removals;
     },
+    applies: async () => {
+      const { applies = { log: [] }, appliedHere } = current();
+      return { ...applies, ...(appliedHere === undefined ? {} : { appliedHere }) };
+    },
+    // This is no numbered call either.
+    recordApplies: async (applies, appliedHere) => {
+      identity();
+      Object.assign(current(), { applies }, appliedHere === undefined ? {} : { appliedHere });
+    },
     recordRehearsal: (rehearsal) => store('record rehearsal', () => ({ rehearsal })),
     recordDrill: (drill) => store('record drill', () => ({ drill })),
     recordRelease: (releasedAt) => store('record release', () => ({ identity: { releasedAt, ...identity() } })),
@@ -376,6 +391,7 @@ function stateOf(files: VaultStore): VaultState {
     ...(store.changedBy === undefined ? {} : { changedBy: store.changedBy }),
     ...(store.rehearsal === undefined ? {} : { rehearsal: store.rehearsal }),
     ...(store.removals === undefined ? {} : { removals: store.removals }),
+    ...(store.applies?.lastRun === undefined ? {} : { lastRun: store.applies.lastRun }),
     ...(store.drill === undefined ? {} : { drill: store.drill }),
     ...(store.told === null ? {} : { told: store.told }),
   };

@@ -36,9 +36,10 @@ export function nextAction(action: string): Html {
 const SEVERITIES = { error: 'bad', warning: 'warn', info: 'plain' } as const;
 
 export function findingEntries(findings: readonly Finding[]): Html[] {
-  return fold(findings).map(({ finding: { severity, code, host, message, action }, others }) =>
+  return fold(findings).map(({ finding: { severity, code, host, message, details = [], action }, others }) =>
     entry(SEVERITIES[severity], [
       html`<p>${host !== undefined && !message.includes(host) && `${host}: `}${message}</p>`,
+      details.map((line) => html`<p>${line}</p>`),
       others.length > 0 && html`<p>The same on ${names(others)}.</p>`,
       nextAction(action),
       html`<p class="quiet small">${severity} · <code>${code}</code></p>`,

@@ -24,6 +24,7 @@ export function errorLines(error: ErrorJson, { style, columns, verbose }: ErrorV
     ];
 
   const [first = '', ...rest] = escapeControls(error.message).split('\n');
+  rest.push(...(findings[0]?.details ?? []));
   // Further lines may quote foreign text, so they are marked, and none can pass for the next action.
   // Configuration errors are not wrapped, so that paths and positions can be copied in one piece.
   const lines = code.startsWith('config.')

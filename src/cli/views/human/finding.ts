@@ -14,13 +14,14 @@ export function moreOf(code: ErrorCode): string | undefined {
 
 /** Formats a finding: first the machine and the problem, then the next action, then the error code. */
 export function findingLines({ finding, others }: Folded, style: Style, columns: number): string[] {
-  const { severity, code, host, message, action } = finding;
+  const { severity, code, host, message, action, details = [] } = finding;
   const paint = severity === 'error' ? style.red : severity === 'warning' ? style.yellow : style.dim;
   const where = host === undefined || message.includes(host) ? '' : `${host}: `;
   const [first = '', ...rest] = wrap(`${where}${escapeControls(message)}`, columns - 4);
   return [
     `  ${paint(MARK[severity])} ${first}`,
     ...rest.map((line) => `    ${line}`),
+    ...details.flatMap((line) => wrap(line, columns - 2, '    | ')),
     ...(others.length === 0 ? [] : wrap(`the same on ${joinAllWords(others)}`, columns - 2, '    ')),
     ...wrap(`next: ${escapeControls(action)}`, columns - 2, '    ').map((line) => style.dim(line)),
     style.dim(`    ${moreOf(code) ?? `[${code}]`}`),
