@@ -2,6 +2,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { RunEvent } from '../model/events.ts';
 import type { RunId } from '../model/ids.ts';
 import type { Plan } from '../plan/types.ts';
+import type { RunStamp } from '../ports/applies.ts';
 import type { RunRecord, RunStore } from '../ports/run-store.ts';
 import { createRunStore } from '../vault/run-store.ts';
 import { journalFolder } from './etcd-cluster/folder.ts';
@@ -10,7 +11,7 @@ import { locate, type OpenOptions } from './open/context.ts';
 import { isRunEvent } from './run/journal-event.ts';
 
 export { type ProcessState, processStates } from './open/local.ts';
-export type { RunRecord };
+export type { RunRecord, RunStamp };
 
 type Runs = Pick<RunStore<RunEvent, Plan>, 'list' | 'read'>;
 
@@ -19,6 +20,20 @@ export async function openRuns(options: OpenOptions): Promise<Runs> {
   const etcd = await readEtcdCluster(options);
   const folder = etcd === null ? (await locate(options)).vaultFolder : journalFolder({ config: etcd, ...options });
   return createRunStore<RunEvent, Plan>({ folder, isEvent: isRunEvent });
+}
+
+/** Returns who has last changed the cluster, from any computer. Undefined for an EtcdCluster, and if the vault does not say or cannot be opened. */
+export async function readLastChange(options: OpenOptions): Promise<RunStamp | undefined> {
+  if ((await readEtcdCluster(options)) !== null) return undefined;
+  const [{ locateNewest }, { openVault }] = await Promise.all([
+    import('./vault/with-vault.ts'),
+    import('./open/ports.ts'),
+  ]);
+  const vault = openVault(await locateNewest(options));
+  return vault.applies().then(
+    ({ lastRun }) => lastRun,
+    () => undefined,
+  );
 }
 
 /** Returns the newest runs, newest first. A run with an unreadable journal has no events. */

@@ -2,7 +2,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { Vault } from '../ports/vault.ts';
 import { sealedError } from '../ports/vault.ts';
 import { unclearRecipients } from '../steps/vault/vault-reseal.ts';
-import { locate, type OpenOptions } from './open/context.ts';
+import type { Located, OpenOptions } from './open/context.ts';
 import { operatorName, systemClock } from './open/local.ts';
 import { readNamed } from './open/named-files.ts';
 import { openVault } from './open/ports.ts';
@@ -11,6 +11,7 @@ import { refused } from './run/run.ts';
 import { checkoutOf, meantIn } from './undo/checkout.ts';
 import { recordApply } from './undo/record.ts';
 import { undoneBy } from './undo/refusal.ts';
+import { changeVault } from './vault/with-vault.ts';
 
 export interface SealedAgain {
   cluster: string;
@@ -20,9 +21,12 @@ export interface SealedAgain {
   recipients: readonly string[];
 }
 
-/** Encrypts all secrets in the vault again with fresh keys, for the recipients in cluster.yaml. Connects to no machine. */
-export async function sealVaultAgain(options: OpenOptions): Promise<SealedAgain> {
-  const located = await locate(options);
+/** Encrypts all secrets in the vault again with fresh keys, for the recipients in cluster.yaml. */
+export function sealVaultAgain(options: OpenOptions): Promise<SealedAgain> {
+  return changeVault(options, 'rotate vault', (located) => sealFor(located, options));
+}
+
+async function sealFor(located: Located, options: OpenOptions): Promise<SealedAgain> {
   const vault = openVault(located);
   const checkout = checkoutOf(located, options.file, await readNamed(located.config, located.folder));
   const subject = { config: located.config, checkout, meant: meantIn(options) };

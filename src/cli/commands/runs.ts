@@ -8,15 +8,17 @@ import { pageWriter } from '../page-writer.ts';
 import { runLines, runListLines } from '../views/human/runs.ts';
 
 export const runs: Handler = async (session, _args, options) => {
-  const { mapRuns, openRuns, processStates } = await import('../../operations/runs.ts');
+  const { mapRuns, openRuns, processStates, readLastChange } = await import('../../operations/runs.ts');
   const limit = typeof options.limit === 'number' ? options.limit : undefined;
   const stateOf = await processStates();
   const asked = { limit, signal: session.interruption.cancel };
-  const listed = await mapRuns(await openRuns(await openOptions(session)), asked, (r) =>
-    listedRun(asReport(r, stateOf)),
-  );
+  const open = await openOptions(session);
+  const listed = await mapRuns(await openRuns(open), asked, (r) => listedRun(asReport(r, stateOf)));
   const runs = listed.map(({ run }) => run);
-  await session.print(document('RunList', { runs }), () => runListLines(listed, session.out, session.columns));
+  const lastChange = await readLastChange(open);
+  await session.print(document('RunList', { runs, ...(lastChange && { lastChange }) }), () =>
+    runListLines(listed, session.out, session.columns, lastChange),
+  );
   return 0;
 };
 

@@ -9,13 +9,22 @@ import {
   shownState,
   tookMs,
 } from '../../../operations/reports/run-report.ts';
+import type { RunStamp } from '../../../operations/runs.ts';
 import { nameOf } from './live-frame.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
 import { duration, harmlessReport, moment, pluralize, wrapped } from './text.ts';
 
-export function runListLines(runs: readonly ListedRun[], style: Style, columns: number): string[] {
-  if (runs.length === 0) return ['No runs yet.'];
+/** `last` is the cluster's last change. It gets a line if this directory has no journal of it. */
+export function runListLines(runs: readonly ListedRun[], style: Style, columns: number, last?: RunStamp): string[] {
+  if (last === undefined || runs.some(({ run }) => run.run === last.run))
+    return runs.length === 0 ? ['No runs yet.'] : runTable(runs, style, columns);
+  const { who, command, at } = harmlessReport(last);
+  const own = runs.length === 0 ? ['This directory has no journals.'] : runTable(runs, style, columns);
+  return [`${who} changed the cluster last, with keelson ${command} at ${moment(at)}.`, ...own];
+}
+
+function runTable(runs: readonly ListedRun[], style: Style, columns: number): string[] {
   return table<ListedRun>(
     [
       { head: 'RUN', cell: ({ run }) => run.run ?? '?' },
