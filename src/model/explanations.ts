@@ -222,7 +222,8 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     '    keelson hosts trust\n    keelson vault recover',
   ],
   'safety.vault-old': [
-    'Look for the newest copy of the vault first: in git, or with the colleague who ran keelson last. Without one, the way depends on what the message names.',
+    'keelson fetches the newest vault from the control planes and etcd’s machines of cluster.yaml. So get the newest cluster.yaml first, and bring these machines back. Or copy the vault’s directory from the colleague who ran keelson last. If it has set newer files aside, put them back, and run keelson vault choose local.',
+    'If the newest vault is permanently lost, the way depends on what the message names. If it names a version, run keelson vault choose local.',
     'If the backup that you restore has keys that this vault lacks, move the vault’s directory away. keelson restore FILE then uses the vault in the backup.',
     'If a machine has keys or members that this vault lacks, run keelson vault recover. In a restore, name the addresses of lost members with --destroyed.',
   ],

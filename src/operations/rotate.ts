@@ -44,8 +44,7 @@ type Rotate = IntentOf<'rotate'>;
 
 const WAITS_FOR_OTHERS = 'The rotation is paused, because keelson does not know etcd’s other clients.';
 const WHEN_READY = 'When the clients are ready, run the same command with --clients-ready.';
-const COPY_NOW =
-  '\nThe keys have changed, so older copies of the vault are useless. Copy or commit its whole directory now, and run keelson backup create.';
+const BACK_UP_NOW = '\nThe keys have changed. Run keelson backup create, so that a backup has the new ones.';
 const FOR_OTHERS: Readonly<Record<Target['kind'], string>> = {
   cluster: 'Give them the files of keelson certificates client, and restart them. Then run the same command again.',
   etcd: 'Give them the files that the plan names, then run the same command again.',
@@ -69,7 +68,7 @@ export async function rotate(target: Target, request: RotateRequest): Promise<Ru
       const later = intents.slice(n + 1);
       if (state.pause !== undefined) request.note?.(state.pause);
       else if (state.isOver && later[0] !== undefined) request.note?.(nextFollows(later[0], later));
-      else if (state.isOver && target.kind === 'cluster') request.note?.(COPY_NOW);
+      else if (state.isOver && target.kind === 'cluster') request.note?.(BACK_UP_NOW);
     }
     waiting = state.waiting ?? [];
     if (!state.isOver) break;

@@ -3,9 +3,12 @@ export function vaultReadme(cluster: string): string {
   return `keelson vault, version 1, of the cluster "${cluster}"
 ${'='.repeat(41 + cluster.length)}
 
-This folder is keelson's only memory. Everything else it reads from the machines. Back the folder up, together with the age
-identity that opens it, but not in the same place: both together are as good as root on every machine of the cluster.
+This folder has the cluster's keys and keelson's records. The control planes and etcd's machines keep them too, so keelson
+fetches lost or old files again. Only an etcd on Kubernetes has no other copy. Back up the age identity that opens the folder,
+but not beside a copy of it: both together are as good as root on every machine of the cluster.
 
+version             The newest version of all these files, sealed, as the machines keep it. "Lost" below means: lost with it.
+set-aside-*/        Files that a newer or a chosen version has displaced. They may hold keys.
 cluster.age         Sealed. The cluster's unique id, etcd's initial cluster token, how far the cluster has come, and all rotations and thefts.
                     Lost: keelson refuses to touch the machines, because it cannot know the cluster as its own, and it
                     never founds a cluster over data that is there. Restore it from a backup, or run

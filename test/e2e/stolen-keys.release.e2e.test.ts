@@ -64,7 +64,7 @@ describe('a cluster in use, with encrypted Secrets and scheduled backups, whose 
     const { stderr } = await survives(cluster, () =>
       cluster.keelsonEnds(0, ['rotate', 'all', '--stolen', '--yes'], LONG),
     );
-    expect(stderr).toContain('Copy or commit its whole directory now');
+    expect(stderr).toContain('so that a backup has the new ones');
     await expectThiefLockedOut();
     await expectRotationOver(cluster);
     await backUp('newer');

@@ -82,8 +82,7 @@ async function rotateVault(session: Session, hasMore: boolean, revert: ReturnTyp
       'usage',
       'keelson rotate vault takes no other argument, and no --undo, --dry-run or --stolen',
       {
-        action:
-          'Run keelson rotate vault alone. It re-encrypts the vault’s files without asking for confirmation, and changes no machine.',
+        action: 'Run keelson rotate vault alone. It re-encrypts the vault’s files without asking for confirmation.',
       },
     );
   const { sealVaultAgain } = await import('../../operations/seal-again.ts');

@@ -30,7 +30,7 @@ export const kubeconfigCommand: CommandSpec = {
   name: 'kubeconfig',
   summary: 'Write a kubeconfig for yourself or for somebody else, or merge it into yours',
   details:
-    'Issues a client certificate from the Kubernetes CA in the vault. By default it is an administrator’s, through the ClusterRoleBinding keelson:kubeconfigs, which keelson reads or creates over SSH; --revoke and every restore revoke it. With --user, --login or --super-admin, keelson logs in to no machine. In a git checkout, the file is added to .gitignore. A new file has mode 0600; with --merge, an existing file keeps its owner and mode. An entry of another cluster with the same name is never replaced. -o json prints paths and names, but never the key.',
+    'Issues a client certificate from the Kubernetes CA in the vault. By default it is an administrator’s, through the ClusterRoleBinding keelson:kubeconfigs, which keelson reads or creates over SSH; --revoke and every restore revoke it. With --user, --login or --super-admin, it also works when no machine answers. In a git checkout, the file is added to .gitignore. A new file has mode 0600; with --merge, an existing file keeps its owner and mode. An entry of another cluster with the same name is never replaced. -o json prints paths and names, but never the key.',
   options: [
     {
       flags: '--out <FILE>',

@@ -4,6 +4,7 @@ import { countOption, except, html } from './options.ts';
 export const runsCommand: CommandSpec = {
   name: 'runs',
   summary: 'List the journal: what ran, when, by whom, how it ended',
+  details: 'Journals stay in the vault’s directory. The last change is also named if it was made on another computer.',
   options: [
     {
       flags: '--limit <N>',

@@ -77,7 +77,7 @@ export const safetyCodes = {
   },
   'safety.vault-lost': {
     exit: 5,
-    when: 'The machines belong to a cluster, but the vault of this cluster was not found. The vault is the directory .keelson/CLUSTER next to cluster.yaml.',
+    when: 'The machines belong to a cluster, but neither they nor the directory .keelson/CLUSTER next to cluster.yaml have its vault. Machines get the vault with the first apply of a keelson after 0.3.0.',
     action:
       'Restore the vault directory from its backup, or give its place with --vault. If there is no copy, run keelson vault recover.',
   },

@@ -48,7 +48,7 @@ export const vaultCodes = {
     exit: 1,
     when: 'The command needs the vault (the directory with the keys and records of the cluster), but the vault or a part of it does not exist.',
     action:
-      'For a new cluster, run keelson apply: it creates the vault. If there was a vault, check that you are in the right directory, or restore the vault directory from its backup.',
+      'For a new cluster, run keelson apply: it creates the vault. If there was a vault, check that you are in the right directory, and run keelson status: it fetches the vault from the machines, or says why it cannot.',
   },
   'vault.unreadable': {
     exit: 1,
@@ -60,7 +60,7 @@ export const vaultCodes = {
     exit: 1,
     when: 'A file of the vault contains conflict markers from git: two people have changed the vault, and nobody has resolved the conflict.',
     action:
-      'Take all files of the vault from one branch: the branch on which keelson apply ran last. Use git checkout --ours FILE, or git checkout --theirs FILE. In known_hosts you can keep the lines of both branches, but remove the markers.',
+      'Take all files of the vault from the branch on which keelson last changed the cluster, with any command: rotate and restore count too. Use git checkout --ours FILE, or git checkout --theirs FILE, and keep the other branch. In known_hosts you can keep the lines of both branches, but remove the markers.',
   },
   'vault.version': {
     exit: 1,

@@ -50,7 +50,7 @@ export async function openEtcdClient(options: OpenOptions, request: EtcdClientRe
   );
 }
 
-/** Issues a certificate for a client of etcd, and writes it with its key and the CA's certificate. Connects to no machine. */
+/** Issues a certificate for a client of etcd, and writes it with its key and the CA's certificate. */
 export async function makeEtcdClient(
   { config, vault, issuer, clock }: EtcdClientSources,
   { name, validity, out }: EtcdClientRequest,

@@ -105,8 +105,7 @@ export async function makePlan(
   const { result, view: planned } = view === read ? draft : planWith(view);
   const { vault } = view.facts;
   const allowed = unlessOlder(result, vault.is === 'known' ? vault.value : null, intent.kind);
-  const isOpen = vault.is === 'known' && vault.value.is === 'open';
-  const hasNewestLog = isOpen && vaultProblem === undefined && newerVersion(view, intent).length === 0;
+  const hasNewestLog = isOpen(view) && vaultProblem === undefined && newerVersion(view, intent).length === 0;
   return {
     result: hasNewestLog ? await unlessUndoing(allowed, subject, ports.vault, intent) : allowed,
     view,
@@ -260,8 +259,7 @@ export async function runPlan(
  * records the machines.
  */
 async function recorded({ vault }: Ports, view: View, { kind }: Intent): Promise<View> {
-  const isOpen = view.facts.vault.is === 'known' && view.facts.vault.value.is === 'open';
-  if (!isOpen || (kind !== 'apply' && kind !== 'rotate' && kind !== 'restore')) return view;
+  if (!isOpen(view) || (kind !== 'apply' && kind !== 'rotate' && kind !== 'restore')) return view;
   return recordSecurityFlags(vault, kind === 'rotate' ? view : await recordJoining(vault, view));
 }
 
@@ -305,6 +303,10 @@ function limitsOf(config: ClusterConfig) {
   };
 }
 
+function isOpen({ facts: { vault } }: View): boolean {
+  return vault.is === 'known' && vault.value.is === 'open';
+}
+
 const MOST_FETCHES = 3;
 
 /** Reads all facts. They are read once more in the rare case that they show other defaults to suit the cluster. */
@@ -320,7 +322,7 @@ async function readCluster(
   // A colleague's run may have gone on since the vault was fetched.
   for (let tries = 0; tries < MOST_FETCHES && subject.vaultProblem === undefined; tries += 1) {
     const newer = newerMark(read);
-    if (newer === undefined) break;
+    if (newer === undefined || !isOpen(read)) break;
     await fetchVault(ports, subject.config.metadata.name, undefined, signal);
     if (((await ports.vaultCache.state()).known?.mark.serial ?? 0) < newer.mark.serial) break;
     read = await readWhole(first, null, ports.clock, signal);

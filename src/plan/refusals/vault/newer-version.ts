@@ -16,15 +16,17 @@ const AFTER_LOSSES: readonly Intent['kind'][] = ['restore', 'survivors', 'put-ba
 export function newerVersion(view: View, { kind }: Intent): Finding[] {
   const newer = newerMark(view);
   const { vault } = view.facts;
-  if (newer === undefined || vault.is !== 'known' || vault.value.is !== 'open') return [];
+  if (newer === undefined || vault.is !== 'known' || vault.value.is === 'sealed') return [];
+  const open = vault.value.is === 'open' ? vault.value : undefined;
   const { host, mark } = newer;
-  const known = new Set([...view.desired.config.spec.hosts, ...recordedHosts(vault.value)].map((one) => one.address));
+  const known = new Set([...view.desired.config.spec.hosts, ...recordedHosts(open ?? {})].map((one) => one.address));
   const unknown = mark.keepers.filter(({ address }) => !known.has(address));
-  if (unknown.length === 0 && (AFTER_LOSSES.includes(kind) || vault.value.identity.seed !== undefined)) return [];
+  if (unknown.length === 0 && (AFTER_LOSSES.includes(kind) || open === undefined || open.identity.seed !== undefined))
+    return [];
   const names = (unknown.length > 0 ? unknown : mark.keepers).map(({ name, address }) => `${name} (${address})`);
   const where = plainText(joinWords(names), 300);
   const changed = `${host} was changed with a newer vault, ${describeVersion(mark)}`;
-  const goOn = run('vault', 'choose', 'local');
+  const goOn = open === undefined ? run('restore', 'FILE') : run('vault', 'choose', 'local');
   if (unknown.length > 0)
     return [
       {
