@@ -13,10 +13,10 @@ import { person, serialOn } from './team/people.ts';
 const create = () =>
   createNodes({
     name: 'team',
-    machines: ['cp-0', 'cp-1', 'cp-2', 'worker-0', 'worker-1'].map((name) => ({ name })),
+    machines: ['cp-0', 'cp-1', 'cp-2', 'worker-0'].map((name) => ({ name })),
     config: (file, lab) => {
       withVirtualIp(file, lab);
-      file.spec.hosts = file.spec.hosts.filter(({ name }: ClusterYaml) => name !== 'worker-1');
+      file.spec.hosts = file.spec.hosts.filter(({ name }: ClusterYaml) => name !== 'worker-0');
     },
   });
 
@@ -46,19 +46,21 @@ journey(create, [
       await cluster.install();
       for (const name of ['bob', 'eve']) await person(cluster, name).pull().ends(0, 'plan', '--detailed-exitcode');
       const newcomer = person(cluster, 'newcomer').pull();
-      expect(await newcomer.ends(1, 'plan')).toMatch(/keelson identity.* ann, bob, ci and eve/);
+      expect(await newcomer.ends(1, 'plan')).toMatch(/keelson identity.*ann, bob, ci and eve/);
     },
   },
   {
     name: 'a worker that the job has joined stays, although an old checkout lacks it',
+    needed: true,
     run: async (cluster) => {
-      const { address } = cluster.machine('worker-1');
-      cluster.editConfig(({ spec }) => spec.hosts.push({ name: 'worker-1', address, roles: ['worker'] }));
+      const before = await serialOn(cluster, 'cp-0');
+      const { address } = cluster.machine('worker-0');
+      cluster.editConfig(({ spec }) => spec.hosts.push({ name: 'worker-0', address, roles: ['worker'] }));
       await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
       await job(cluster).ends(0, 'apply', '--yes');
-      expect(await serialOn(cluster, 'worker-1')).toBeGreaterThan(await serialOn(cluster, 'worker-0'));
+      expect(await serialOn(cluster, 'worker-0')).toBeGreaterThan(before);
       const bob = person(cluster, 'bob');
-      expect(await bob.ends(5, 'apply', '--yes')).toMatch(/worker-1.*--revert/);
+      expect(await bob.ends(5, 'apply', '--yes')).toMatch(/worker-0.*--revert/);
       expect((await bob.json('runs')).lastChange).toMatchObject({ command: 'apply' });
       await bob.pull().ends(0, 'plan', '--detailed-exitcode');
     },
