@@ -1,4 +1,5 @@
 import { makePlan } from '../../src/operations/run/run.ts';
+import { type Fetched, fetchVault } from '../../src/operations/vault/fetch.ts';
 import type { IntentOf, PlanResult } from '../../src/plan/types.ts';
 import { clusterKeyNames } from '../../src/ports/vault.ts';
 import type { ProcessOptions } from '../../src/testing/sim/process.ts';
@@ -10,6 +11,15 @@ export const intent = { kind: 'apply' } as const;
 const never = new AbortController().signal;
 /** Unused: what is to be made stands in the configuration's file. */
 const noShape: Shape = { members: 0, source: 'preinstalled' };
+
+/** Fetches the newest vault, as each command does when it opens the cluster. */
+export async function fetchStored({ sim, open, process }: StoredCluster): Promise<Fetched> {
+  await using context = await open('cluster.yaml');
+  const { ports, exit } = process(context);
+  const fetched = await sim.clock.drive(fetchVault(ports, context.subject.config.metadata.name, undefined, never));
+  exit();
+  return fetched;
+}
 
 /** `keelson plan -f FILE` */
 export async function planStored({ sim, open, process }: StoredCluster, file: string): Promise<PlanResult> {

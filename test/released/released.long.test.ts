@@ -7,17 +7,20 @@ import { interruption } from '../../src/cli/interruption.ts';
 import { recorder } from '../../src/cli/io.ts';
 import { main } from '../../src/cli/main.ts';
 import { parseEtcdCluster } from '../../src/config/parse.ts';
+import { paths } from '../../src/desired/paths.ts';
 import { etcdSetObjects } from '../../src/etcd-cluster/render/index.ts';
+import { hostId } from '../../src/model/ids.ts';
 import { publicHalvesIn } from '../../src/model/trusted.ts';
 import { readSavedPlan } from '../../src/operations/run/saved-plan.ts';
+import { countsForLock } from '../../src/ports/lock-roles.ts';
 import { yamlText } from '../../src/render/yaml.ts';
 import { checkMade } from '../../src/testing/sim/invariants.ts';
 import { expectGolden } from '../golden.ts';
 import { memoryFolder } from '../memory-folder.ts';
 import { describeApplied } from '../scenarios/sim/apply.ts';
-import { applyStored, pausedRotations, planStored } from './apply-stored.ts';
+import { applyStored, fetchStored, pausedRotations, planStored } from './apply-stored.ts';
 import { readMachines } from './machines-file.ts';
-import { openStoredCluster, type StoredCluster } from './stored-cluster.ts';
+import { openStoredCluster, type StoredCluster, storedIn } from './stored-cluster.ts';
 
 /** The kinds of step that today's plans have for clusters of older versions, under the sentence of CHANGELOG.md that announces them. */
 type Announced = Readonly<Record<string, readonly string[]>>;
@@ -32,20 +35,22 @@ const TIMERS: Announced = {
     'backup-schedule',
   ],
 };
+const CARRIED: Announced = { 'The machines get a sealed copy of the vault': ['vault-stored'] };
+const SINCE_0_3: Announced = { ...TIMERS, ...CARRIED };
 
 /** The goldens have each cluster's exact steps. */
 const announced: Readonly<Record<string, Announced>> = {
-  c6ae39d: { ...TIMERS, ...DNS_SIZED },
+  c6ae39d: { ...SINCE_0_3, ...DNS_SIZED },
   e65270f9: {
-    ...TIMERS,
+    ...SINCE_0_3,
     ...DNS_SIZED,
     'Only root can read the systemd drop-in of a proxy with a password': ['machine-proxy'],
   },
   // `rotate` has the steps of this sentence, not `apply`.
-  ae86eed2: { ...TIMERS, 'The pod network restarts when a new service account key signs': [] },
-  caff0fb0: TIMERS,
-  '0.2.0': TIMERS,
-  '0.3.0': TIMERS,
+  ae86eed2: { ...SINCE_0_3, 'The pod network restarts when a new service account key signs': [] },
+  caff0fb0: SINCE_0_3,
+  '0.2.0': SINCE_0_3,
+  '0.3.0': SINCE_0_3,
 };
 
 const releases = Object.keys(announced);
@@ -61,7 +66,13 @@ const paused = clusters.flatMap((one) => {
   const intent = pausedRotations[one.cluster];
   return intent === undefined ? [] : [{ ...one, intent }];
 });
+/** Between them, these have every kind of record. */
+const newest = whole.filter(
+  ({ release, cluster }) => release === '0.3.0' && /^(adopted|external|kept|paused-.*|trial)$/.test(cluster),
+);
 const changed = withFile('changed.plan.json');
+
+const OF_ONE_DIRECTORY = ['README.txt', 'known_hosts'];
 
 const folder = mkdtempSync(join(memoryFolder, 'keelson-released-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -86,6 +97,24 @@ async function stepsOf(stored: StoredCluster, file = 'cluster.yaml'): Promise<re
   const result = await planStored(stored, file);
   if (!result.ok) return result.refusals.map(({ code, message }) => `${code}: ${message}`);
   return result.plan.steps.map(({ kind, on }) => `${kind} on ${on}`);
+}
+
+/** Expects that the directory has a serial, and that exactly the machines of the lock have its version. */
+async function expectCarried({ sim, open }: StoredCluster): Promise<void> {
+  await using context = await open('cluster.yaml');
+  const { known, files } = await context.ports.vaultCache.state();
+  expect([files, known?.mark.serial]).toEqual(['stored', expect.any(Number)]);
+  for (const { name, roles } of context.subject.config.spec.hosts) {
+    const copy = sim.machines.get(hostId(name))?.files.get(paths.vaultCopy)?.content;
+    expect([name, copy]).toEqual([name, countsForLock(roles) ? known?.text : undefined]);
+  }
+}
+
+/** Returns the files of a vault by name, without those that belong to one directory. */
+function recordsIn(copy: string): Record<string, string> {
+  const entries = readdirSync(join(copy, 'vault'), { withFileTypes: true }).filter((entry) => entry.isFile());
+  const names = entries.map(({ name }) => name).filter((name) => !OF_ONE_DIRECTORY.includes(name));
+  return Object.fromEntries(names.map((name) => [name, readFileSync(join(copy, 'vault', name), 'utf8')]));
 }
 
 it('every release that was recorded is looked at', () => {
@@ -113,6 +142,21 @@ it.each(whole)('$release, $cluster: nothing is to be done but what the changelog
     kind === 'machine-proxy' ? [] : changes.map(({ summary }) => summary),
   );
   expect(summaries.filter((summary) => summary.startsWith('restart'))).toEqual([]);
+  expect(lines).toContain('vault-stored on operator\n');
+  expect(describeApplied(await applyStored(stored, 'cluster.yaml'))).toBe('done');
+  await expectCarried(stored);
+  expect(await stepsOf(stored)).toEqual([]);
+});
+
+it.each(newest)('$release, $cluster: an empty directory fetches the whole vault from the machines', async (one) => {
+  const [first, second] = [copyOf(one), copyOf(one)];
+  const stored = await opened(first);
+  expect(describeApplied(await applyStored(stored, 'cluster.yaml'))).toBe('done');
+  rmSync(join(second, 'vault'), { recursive: true });
+  const other = storedIn(second, stored.sim);
+  expect(await fetchStored(other)).toEqual({ isChanged: true });
+  expect(recordsIn(second)).toEqual(recordsIn(first));
+  expect(await stepsOf(other)).toEqual([]);
 });
 
 it.each(changed)('$release, $cluster: a saved plan runs, unless today’s plan has further steps', async (one) => {
@@ -135,6 +179,7 @@ it.each(halfMade)('$release, $cluster: what was interrupted goes on to its end',
   const stored = await opened(copyOf(one));
   expectGolden(import.meta.dirname, `${one.release}-${one.cluster}-plan`, `${(await stepsOf(stored)).join('\n')}\n`);
   expect(describeApplied(await applyStored(stored, 'cluster.yaml'))).toBe('done');
+  await expectCarried(stored);
   expect(await stepsOf(stored)).toEqual([]);
   expect([...stored.sim.check(), ...checkMade(stored.sim)]).toEqual([]);
 });

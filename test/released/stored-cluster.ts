@@ -24,8 +24,10 @@ export interface StoredCluster {
   process: (context: Context, options?: ProcessOptions) => SimProcess;
 }
 
+/** With `cached`, opening the cluster sends no real SSH to the simulated addresses. */
 export function filesIn(folder: string, file: string): OpenOptions {
-  return { file: join(folder, file), vault: join(folder, 'vault'), identity: join(folder, 'identity.txt') };
+  const identity = join(folder, 'identity.txt');
+  return { file: join(folder, file), vault: join(folder, 'vault'), identity, cached: true };
 }
 
 export async function openStoredCluster(folder: string, recorded?: RecordedCluster): Promise<StoredCluster> {
@@ -54,7 +56,7 @@ export function storedIn(folder: string, sim: SimCluster): StoredCluster {
     process: ({ ports, subject }, options) => {
       sim.reconfigure(subject.config);
       const process = sim.process(options);
-      return { ...process, ports: { ...process.ports, ...storedBeside(process.ports, ports, sim.clock.outside) } };
+      return { ...process, ports: { ...process.ports, ...storedBeside(process.ports, ports, sim) } };
     },
   };
 }
@@ -100,8 +102,16 @@ function formerAndNext(state: RotationState, trusted: string | undefined, other:
 type Outside = SimCluster['clock']['outside'];
 
 /** Vault and journals on the disk, which answer. The simulation's own are kept beside them: its invariants look there. */
-function storedBeside(simulated: Ports, stored: Ports, outside: Outside): Pick<Ports, 'vault' | 'runStore'> {
+function storedBeside(simulated: Ports, stored: Ports, sim: SimCluster): Pick<Ports, 'vault' | 'vaultCache' | 'runStore'> {
+  const { outside } = sim.clock;
+  const take: Ports['vaultCache']['take'] = async (...given) => {
+    const aside = await stored.vaultCache.take(...given);
+    sim.vault = await contentOf(stored.vault);
+    return aside;
+  };
   return {
+    // Only the vault on the disk has versions.
+    vaultCache: both<Ports['vaultCache']>({}, { ...stored.vaultCache, take }, outside),
     // Simulated machines know a backup’s data by its checksum.
     vault: { ...both(simulated.vault, stored.vault, outside), backupDatabase: simulated.vault.backupDatabase },
     runStore: {
@@ -115,7 +125,7 @@ function storedBeside(simulated: Ports, stored: Ports, outside: Outside): Pick<P
 }
 
 /** The simulation first: in a process that dies with the call nothing more happens. */
-function both<T extends object>(simulated: T, stored: T, outside: Outside): T {
+function both<T extends object>(simulated: Partial<T>, stored: T, outside: Outside): T {
   type Method = (...given: readonly unknown[]) => Promise<unknown>;
   const methods = Object.entries(stored as Record<string, Method>).map(([name, method]) => [
     name,

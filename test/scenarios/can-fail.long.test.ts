@@ -97,7 +97,7 @@ const planted: readonly Planted[] = [
     born: etcd,
     events: () => [
       ...['etcd-0', 'etcd-1', 'etcd-2'].map((host) => strikes({ is: 'wipe', host })),
-      strikes({ is: 'vault', to: 'before the founding' }),
+      strikes({ is: 'vault', to: 'without a serial' }),
       apply(),
       strikes({ is: 'vault', to: 'right' }),
     ],

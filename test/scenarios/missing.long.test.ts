@@ -148,6 +148,7 @@ async function siteWith(changes: readonly Change[], { isNew = false } = {}) {
     text,
     identity: own.identityFile,
     lenient,
+    cached: true,
   });
   const { config, software } = context.subject;
   const sim = new SimCluster({ config: plain, software, seed: 1, issuer, ...(base && { from: base.sim }) });

@@ -6,6 +6,7 @@ import { makePlan } from '../../src/operations/run/run.ts';
 import { statusReport } from '../../src/operations/status/status.ts';
 import { FREE_TEXT } from '../../src/steps/lib/types.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
+import { asStored } from './sim/stored-vault.ts';
 import { apply, planOf } from './sim/apply.ts';
 import { type Drift, driftNames, nodeDriftNames, spoil } from './sim/drift.ts';
 import { strike } from './sim/fault.ts';
@@ -149,11 +150,12 @@ describe('the plan for', () => {
     { name: 'two wiped', befalls: (s) => wipe(s, ['etcd-0', 'etcd-1']) },
     { name: 'all wiped', befalls: (s) => wipe(s, [...s.machines.keys()]) },
     { name: 'vault lost', befalls: (s) => strike(s, { is: 'vault', to: 'lost' }) },
-    { name: 'vault old', befalls: (s) => strike(s, { is: 'vault', to: 'before the founding' }) },
+    { name: 'vault behind', befalls: (s) => strike(s, { is: 'vault', to: 'before the founding' }) },
+    { name: 'vault old', befalls: (s) => strike(s, { is: 'vault', to: 'without a serial' }) },
     {
       name: 'vault old and all wiped',
       befalls: (s) => {
-        strike(s, { is: 'vault', to: 'before the founding' });
+        strike(s, { is: 'vault', to: 'without a serial' });
         wipe(s, [...s.machines.keys()]);
       },
     },
@@ -248,6 +250,7 @@ describe('the plan for', () => {
     const { inventory } = sim.vault;
     if (inventory === null) throw new Error('there is no inventory');
     sim.vault.inventory = change(inventory);
+    await asStored(sim);
     compare(`changed ${name}`, await planText(sim, shape));
   });
 });

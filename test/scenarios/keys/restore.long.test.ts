@@ -4,6 +4,7 @@ import { edited } from '../life/edits.ts';
 import { present } from '../sim/versions.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
 import { ALL_STOLEN, CA, ENCRYPTED, operatorOf } from './operator.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 describe('a restore refuses a vault from before a rotation', () => {
   it('on new machines, by the keys that the backup names', async () => {
@@ -23,10 +24,22 @@ describe('a restore refuses a vault from before a rotation', () => {
       const [copy, backup] = [{ ...sim.vault }, await backUp()];
       expect(await rotate({ names: [name], stolen: true })).toBe('done');
       sim.vault = copy;
+      withoutVersions(sim);
       lose('etcd');
       expect(await restore(backup)).toMatch(/^safety\.vault-old/);
     },
   );
+});
+
+it('a restore from an old checkout takes the rotated keys from the control planes, when only etcd is lost', async () => {
+  const { sim, rotate, backUp, restore, lose, apply } = await operatorOf('external-1+2+1', ENCRYPTED);
+  const [copy, backup] = [{ ...sim.vault }, await backUp()];
+  expect(await rotate(ALL_STOLEN)).toBe('done');
+  const { clusterKeys, ca } = sim.vault;
+  sim.vault = copy;
+  lose('etcd');
+  expect([await restore(backup), sim.kube.staleClients(), await apply()]).toEqual(['done', [], 'nothing-to-do']);
+  expect([sim.vault.clusterKeys, sim.vault.ca]).toEqual([clusterKeys, ca]);
 });
 
 it('a restore refuses a checkout that lacks members which the API servers use', async () => {
@@ -34,6 +47,7 @@ it('a restore refuses a checkout that lacks members which the API servers use', 
   const [checkout, backup] = [{ ...sim.vault }, await backUp()];
   expect(await apply(shapeOf('external-3+1+1', 'preinstalled'))).toBe('done');
   sim.vault = checkout;
+  withoutVersions(sim);
   sim.wipe(hostId('etcd-0'), '/var/lib/etcd');
   await sim.clock.advance(30_000);
   expect(await restore(backup, shape)).toMatch(/^safety\.vault-old: the API server on cp-0 uses etcd at 10\.77\.0\.11/);

@@ -19,6 +19,7 @@ import { founded, runningCluster } from '../sim/founded.ts';
 import { halfFounded } from '../sim/half-founded.ts';
 import { differencesFromNew, reset, shownReset } from '../sim/reset.ts';
 import { newCluster, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const HOUR = 3_600_000;
 const three: Shape = { members: 3, source: 'preinstalled' };
@@ -88,12 +89,13 @@ describe.each(sources)('the whole cluster, software from %s', (source) => {
       expect(step.quorum).toBeUndefined();
       expect(step.needs).toEqual([]);
       const text = step.changes.map((c) => c.summary).join('\n');
+      expect(text).toContain('remove /var/lib/keelson, except the fencing number');
       const fresh = newCluster(shape, 1);
       const placed = [...machine(sim, step.on).files].filter(
         ([path, file]) =>
           file.type === 'file' &&
           !fresh.machines.get(step.on)?.files.has(path) &&
-          !/^\/(?:var\/lib\/etcd|var\/lib\/containerd|etc\/keelson)\//.test(path) &&
+          !/^\/(?:var\/lib\/etcd|var\/lib\/containerd|var\/lib\/keelson|etc\/keelson)\//.test(path) &&
           // The kubelet writes its checkpoints itself. They go with its folder, unless the kubelet is preinstalled.
           !path.endsWith('_manager_state') &&
           !(source === 'packages' && path.startsWith('/usr/')),
@@ -535,14 +537,19 @@ describe('a vault whose identity is lost', () => {
 it.each([
   ['3', '4', 'etcd-3'],
   ['stacked-1+1', 'stacked-1+2', 'worker-1'],
-])('an old checkout of %s is warned of the machine that a colleague has added', async (before, after, added) => {
+])('an old checkout of %s resets the machine that a colleague has added, or warns', async (before, after, added) => {
   const [old, grown] = [shapeOf(before, 'preinstalled'), shapeOf(after, 'preinstalled')];
   const sim = await runningCluster(old, 1);
   const vault = { ...sim.vault };
   expect(await applyOnce(sim, grown)).toBe('done');
   expect((await shown(sim, subjectOf(grown))).warnings).toEqual([]);
-  sim.vault = vault;
+  sim.vault = { ...vault };
   become(sim, old);
+  const fetched = await shown(sim, subjectOf(old));
+  expect(fetched.warnings).toEqual([]);
+  expect(fetched.plan?.steps.map(({ kind, on }) => `${kind} ${on}`)).toContain(`reset-host ${added}`);
+  sim.vault = vault;
+  withoutVersions(sim);
   expect((await shown(sim, subjectOf(old))).warnings).toMatchObject([
     { code: 'reset.unknown-machine', message: expect.stringContaining(`keys on ${added}:`) },
   ]);

@@ -11,6 +11,7 @@ import { apply, codeOf, describeApplied, planOf } from '../sim/apply.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Backups, backUp, backups, putBack, restore, saveFirst, saveSurvivor } from '../sim/restore.ts';
 import { configOf, type Shape, shapeOf } from '../sim/world.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const DATA = '/var/lib/etcd';
 const HOURS = 6 * 3_600_000;
@@ -185,6 +186,7 @@ describe('data that alone has acknowledged writes is put aside, and never remove
     expect(sim.etcd.clientPut(first ?? hostId(''), 'since', 'there')).toBe(true);
     await sim.clock.advance(5_000);
     sim.vault = old;
+    withoutVersions(sim);
     await restore(sim, sim.process(), shape, file, own);
     expect(keeps(sim, first)).toBe(true);
   });

@@ -7,6 +7,7 @@ import { applyOnce, applyUntil } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Backups, backUp, backups, putBack, restore, restoreAnew } from '../sim/restore.ts';
 import { configOf, type Shape, shapeOf } from '../sim/world.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 // A restore ends the cluster that is there. It is refused while that cluster could go on elsewhere, and on machines that are not this cluster’s.
 
@@ -214,7 +215,7 @@ describe('a machine that belongs to another cluster by now', () => {
 });
 
 it.each(['1', 'stacked-1+1', '3'])(
-  'a vault from before the last restore is refused by apply and restore (%s)',
+  'a vault from before the last restore is fetched anew, and without a serial it is refused by apply and restore (%s)',
   async (text) => {
     const sim = await runningCluster(shape(text), 1);
     const file = await backUp(sim, shape(text), own);
@@ -223,8 +224,12 @@ it.each(['1', 'stacked-1+1', '3'])(
     sim.stopClients();
     expect(describeApplied(await restore(sim, sim.process(), shape(text), file, own))).toBe('done');
     expect(await putBack(sim, shape(text))).toBe('nothing-to-do');
-    const serving = sim.etcd.serving();
+    const [serving, { identity }] = [sim.etcd.serving(), sim.vault];
+    sim.vault = { ...old };
+    expect(await planOf(sim, shape(text))).toMatchObject({ plan: { steps: [] } });
+    expect(sim.vault.identity).toBe(identity);
     sim.vault = old;
+    withoutVersions(sim);
     expect(await planOf(sim, shape(text))).toMatchObject({ refusals: [{ code: 'safety.vault-old' }] });
     expect(codeOf(await restore(sim, sim.process(), shape(text), file, own))).toBe('safety.vault-old');
     expect(sim.etcd.serving()).toEqual(serving);
@@ -241,6 +246,7 @@ it.each(['3', 'stacked-3+1'])(
     expect(describeApplied(await restore(sim, sim.process(), shape(text), file, own))).toBe('done');
     const present = sim.vault;
     sim.vault = old;
+    withoutVersions(sim, present);
     expect(await planOf(sim, shape(text))).toMatchObject({ refusals: [{ code: 'safety.vault-old' }] });
     const undo = apply(sim.process(), shape(text), { intent: { kind: 'put-back' } });
     expect(codeOf(await sim.clock.drive(undo))).toBe('safety.vault-old');
@@ -273,6 +279,7 @@ it.each([
   sim.powerOn(late);
   await sim.clock.advance(30_000);
   sim.vault = old;
+  withoutVersions(sim);
   sim.reconfigure(configOf(all));
   expect(await planOf(sim, all)).toMatchObject({ refusals: [{ code: 'safety.vault-old' }] });
   expect(codeOf(await restore(sim, sim.process(), all, file, own))).toBe('safety.vault-old');

@@ -30,8 +30,15 @@ const steps = async (sim: SimCluster, shape: Shape) => {
   return 'plan' in made ? made.plan.steps.map(({ title, on }) => `${on}: ${title}`) : made.refusals;
 };
 
+/** Expects that `apply` only stores the recovered vault on the machines, and that nothing is left to do then. */
+async function expectOnlyStored(sim: SimCluster, shape: Shape, subject = subjectOf(shape)): Promise<void> {
+  expect(await planOf(sim, shape, undefined, subject)).toMatchObject({ plan: { steps: [{ kind: 'vault-stored' }] } });
+  expect(await sim.clock.drive(apply(sim.process(), shape, { subject }))).toEqual({ is: 'done' });
+  expect(await planOf(sim, shape, undefined, subject)).toMatchObject({ plan: { steps: [] } });
+}
+
 it.each(['stacked-3+1', 'stacked-1+1', 'stacked-3+1@services', 'stacked-3+1@pods'])(
-  'a lost vault comes back from the machines of %s, and there is nothing to apply',
+  'a lost vault comes back from the machines of %s, and apply only stores it',
   async (text) => {
     const shape = shapeOf(text, 'preinstalled');
     const sim = await runningCluster(shape, 1);
@@ -43,7 +50,7 @@ it.each(['stacked-3+1', 'stacked-1+1', 'stacked-3+1@services', 'stacked-3+1@pods
     expect(keysIn(sim.vault)).toEqual(keysIn(before));
     const { appliedAt: _at, ...inventory } = sim.vault.inventory ?? {};
     expect(before.inventory).toMatchObject(inventory);
-    expect(await steps(sim, shape)).toEqual([]);
+    await expectOnlyStored(sim, shape);
   },
 );
 
@@ -110,7 +117,7 @@ describe('the CA of an external etcd', () => {
     const before = lose(sim);
     expect(await recover(sim, external, { remains: { etcdCa: before.ca } })).toMatchObject({ findings: [] });
     expect(keysIn(sim.vault)).toEqual(keysIn(before));
-    expect(await steps(sim, external)).toEqual([]);
+    await expectOnlyStored(sim, external);
   });
 
   it.each(['external-3+2+1', '3'])('comes from the first machine of %s where cluster.yaml has put it', async (text) => {
@@ -123,7 +130,7 @@ describe('the CA of an external etcd', () => {
     const before = lose(sim);
     expect(await recover(sim, shape, { subject })).toMatchObject({ findings: [] });
     expect(keysIn(sim.vault)).toEqual(keysIn(before));
-    expect(await planOf(sim, shape, undefined, subject)).toMatchObject({ plan: { steps: [] } });
+    await expectOnlyStored(sim, shape, subject);
   });
 });
 
@@ -136,7 +143,7 @@ it('an old copy of the vault gives way to a new one', async () => {
   expect(await steps(sim, stacked)).toMatchObject([{ code: 'safety.vault-old' }]);
   const remains = { identity: sim.vault.identity, inventory: sim.vault.inventory };
   expect(await recover(sim, stacked, { remains })).toMatchObject({ lost: expect.stringContaining('knows only abc') });
-  expect(await steps(sim, stacked)).toEqual([]);
+  await expectOnlyStored(sim, stacked);
 });
 
 describe('while somebody replaces etcd’s CA', () => {
@@ -250,7 +257,7 @@ it('nodes that cluster.yaml does not list are named, and leave after they were l
   lose(sim);
   const fewer = shapeOf('stacked-3+1-worker-0', 'preinstalled');
   sim.reconfigure(subjectOf(fewer).config);
-  expect(await recover(sim, fewer)).toMatchObject({ unlisted: ['worker-0'], next: { steps: 0 } });
+  expect(await recover(sim, fewer)).toMatchObject({ unlisted: ['worker-0'], next: { steps: 1 } });
   for (const shape of [stacked, fewer]) {
     sim.reconfigure(subjectOf(shape).config);
     expect(await sim.clock.drive(apply(sim.process(), shape), 6 * 3_600_000)).toEqual({ is: 'done' });
@@ -291,7 +298,7 @@ it('a copy of the vault from the first pass of a rotation has the key that signs
   const { ca } = lose(sim);
   expect(await recover(sim, shape, { remains })).toMatchObject({ findings: [] });
   expect(sim.vault.ca?.certificate).toBe(ca?.certificate);
-  expect(await steps(sim, shape)).toEqual([]);
+  await expectOnlyStored(sim, shape);
 });
 
 it('the vault of an earlier cluster of the same name is named as such', async () => {

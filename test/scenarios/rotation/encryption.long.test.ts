@@ -21,6 +21,7 @@ import { onePass } from '../sim/rotation.ts';
 import { targetOf } from '../sim/target.ts';
 import { otherVersions, present } from '../sim/versions.ts';
 import { newCluster, policy, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const HOURS = 12 * 3_600_000;
 const SECRETS = 5;
@@ -430,6 +431,7 @@ describe('a vault without the present encryption keys', () => {
     const older = { ...sim.vault };
     for (let n = 0; n < 2; n += 1) expect(await pass(sim, stacked)).toBe('done');
     const key = keyOf(sim);
+    withoutVersions(sim, earliest, older);
     for (const [vault, shape] of [
       [earliest, plain],
       [earliest, stacked],

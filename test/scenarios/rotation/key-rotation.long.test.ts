@@ -26,6 +26,7 @@ import { onePass, rotate } from '../sim/rotation.ts';
 import { targetOf } from '../sim/target.ts';
 import { present } from '../sim/versions.ts';
 import { policy, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const stacked = shapeOf('stacked-3+1', 'preinstalled');
 const all = { keys: clusterKeyNames };
@@ -231,6 +232,7 @@ describe('a rotation of Kubernetes’ keys', () => {
     await passes(sim, stacked, 1, { keys: ['front-proxy-ca'] });
     await passes(sim, stacked, 1, { keys: ['front-proxy-ca'], undo: true });
     sim.vault = old;
+    withoutVersions(sim);
     expect(await keep(sim, stacked)).toMatch(/^safety\.vault-old/);
   });
 
@@ -240,6 +242,7 @@ describe('a rotation of Kubernetes’ keys', () => {
     const old = { ...sim.vault };
     await passes(sim, stacked, 1, { keys: ['service-account'] });
     sim.vault = old;
+    withoutVersions(sim);
     const shown = await planOf(sim, stacked);
     expect('refusals' in shown && shown.refusals.map(({ code }) => code)).toEqual(['safety.vault-old']);
     await expect(status(sim, stacked)).rejects.toMatchObject({ code: 'safety.vault-old' });

@@ -11,6 +11,7 @@ import { runningCluster } from '../sim/founded.ts';
 import { recover } from '../sim/recovering.ts';
 import { notOf, onePass, rotate } from '../sim/rotation.ts';
 import { issuer, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const shapes = ['3', 'external-3+2+1', 'stacked-3+1'].map((text) => [text, shapeOf(text, 'preinstalled')] as const);
 const [[, three]] = shapes as [(typeof shapes)[number]];
@@ -100,11 +101,23 @@ describe('a rotation of etcd’s CA', () => {
     expect(notOf(sim, caOf(sim))).toEqual([]);
   });
 
-  it('is known to the machines: an older copy of the vault is refused, before anything changes', async () => {
+  it('goes on from a copy of the vault that is older than its first pass', async () => {
+    const sim = await runningCluster(three, 13);
+    const [copy, former] = [{ ...sim.vault }, caOf(sim)];
+    for (let pass = 0; pass < 3; pass += 1) {
+      sim.vault = { ...copy };
+      expect(describeApplied(await onePass(sim, three))).toBe('done');
+    }
+    await sim.clock.advance(20_000);
+    expect([caOf(sim) === former, sim.vault.rotation ?? null, notOf(sim, caOf(sim))]).toEqual([false, null, []]);
+  });
+
+  it('is known to the machines: an older copy without a serial is refused, before anything changes', async () => {
     const sim = await runningCluster(three, 13);
     const copies = [{ ...sim.vault }];
     const refused = async () => {
       const present = sim.vault;
+      withoutVersions(sim, ...copies);
       for (const [n, copy] of copies.entries()) {
         sim.vault = { ...copy };
         const before = sim.fingerprint();
@@ -157,6 +170,7 @@ describe('a rotation of etcd’s CA', () => {
     expect(notOf(sim, own.certificate)).toEqual([]);
     const present = sim.vault;
     sim.vault = copy;
+    withoutVersions(sim, present);
     expect(await keep(sim, three)).toMatch(/^safety\.vault-old: /);
     sim.vault = present;
     expect(describeApplied(await rotate(sim, three))).toBe('done');

@@ -8,6 +8,7 @@ import type { Away } from '../../../src/testing/sim/links.ts';
 import type { CommandFault } from '../../../src/testing/sim/machine.ts';
 import { emptyVault } from '../../../src/testing/sim/vault.ts';
 import { type Drift, type NodeDrift, spoil } from './drift.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 /** Every command that can run on a machine. */
 export const builders = Object.keys(handlers) as BuilderName[];
@@ -34,8 +35,10 @@ export type Fault =
   | { is: 'unmount'; host: string }
   /** The leader, whichever it is, loses power for a while. */
   | { is: 'restart-leader'; backMs: number }
-  /** The operator's vault directory is lost, or is an old copy; or it is the right one again. */
-  | { is: 'vault'; to: 'lost' | 'before the founding' | 'right' };
+  /** The operator's vault directory is lost, or is an old copy; or it is the right one again. `without a serial` is the old copy in a cluster of keelson 0.3.0. */
+  | { is: 'vault'; to: VaultFate };
+
+type VaultFate = 'lost' | 'before the founding' | 'without a serial' | 'right';
 
 export const inKubeadm = ['kill-kubeadm', 'kill-keelson', 'power-off'] as const;
 export type InKubeadm = (typeof inKubeadm)[number];
@@ -90,12 +93,13 @@ export function unlabelNode(sim: SimCluster, name: string, label: string): void 
   }
 }
 
-function changeVault(sim: SimCluster, to: 'lost' | 'before the founding' | 'right'): void {
+function changeVault(sim: SimCluster, to: VaultFate): void {
   const { backups } = sim;
   const old = backups.findLast(
     ({ identity, ca }) => identity !== null && ca !== null && !isBootstrapped(identity.etcd.phase),
   );
   const copy = to === 'right' ? backups.at(-1) : to === 'lost' ? undefined : old;
   sim.vault = { ...emptyVault(), ...copy };
+  if (to === 'without a serial') withoutVersions(sim);
   sim.note(`the vault is ${to}`);
 }

@@ -7,6 +7,7 @@ import { runningCluster } from '../sim/founded.ts';
 import { kubeadmReset } from '../sim/kubeadm-reset.ts';
 import { type Backups, backUp, backups, putBack, restore } from '../sim/restore.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 // keelson helps a cluster that has lost machines. It must not take a cluster for lost that only the operator does not reach, or that an old vault does not know.
 
@@ -62,7 +63,10 @@ it('an old copy of the vault, from when the cluster was rebuilt, founds no secon
   await putBack(sim, one);
   expect(await applyOnce(sim, three)).toBe('done');
   await afterReset(sim, 'cp-0');
+  sim.vault = { ...copy };
+  expect(await applyOnce(sim, one)).toMatch(/^safety\.all-data-gone: /);
   sim.vault = copy;
+  withoutVersions(sim);
   expect(await applyOnce(sim, one)).toMatch(/^safety\.vault-old: cp-0 /);
   expect(sim.etcd.serving()).toEqual(['cp-1', 'cp-2']);
 });

@@ -12,6 +12,7 @@ import { runningCluster } from '../sim/founded.ts';
 import { settingsNotApplied } from '../sim/settings.ts';
 import { otherVersions } from '../sim/versions.ts';
 import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const FROM = 'v1.35.4';
 const TO = 'v1.36.3';
@@ -125,6 +126,7 @@ it('an operator with an old vault and an old cluster.yaml does not take the vers
   const old = { ...sim.vault };
   expect(await applyOnce(sim, to)).toBe('done');
   sim.vault = old;
+  withoutVersions(sim);
   become(sim, from);
   expect(await stepsOf(sim, from)).toEqual([
     'change.kubernetes-version: all control planes have v1.36.3, and their data may no longer be compatible with v1.35.4',

@@ -1,0 +1,18 @@
+import { paths } from '../../../src/desired/paths.ts';
+import { markLine } from '../../../src/ports/vault-versions.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { simVaultCache } from '../../../src/testing/sim/vault-cache.ts';
+
+/** Makes a test's edit of the vault part of the newest version, as if the last run had written it. */
+export async function asStored(sim: SimCluster): Promise<void> {
+  const { mark } = sim.vault.version ?? {};
+  if (mark === undefined) throw new Error('the vault has no serial');
+  const cache = simVaultCache(sim);
+  const version = await cache.seal({ ...mark, serial: mark.serial + 1 }, []);
+  await cache.stored(version);
+  for (const machine of sim.machines.values()) {
+    if (!machine.files.has(paths.vaultCopy)) continue;
+    machine.alter(paths.vaultCopy, { content: version.text });
+    machine.alter(paths.vaultSerial, { content: `${markLine(version.mark)}\n` });
+  }
+}
