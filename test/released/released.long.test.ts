@@ -142,7 +142,7 @@ it.each(whole)('$release, $cluster: nothing is to be done but what the changelog
     kind === 'machine-proxy' ? [] : changes.map(({ summary }) => summary),
   );
   expect(summaries.filter((summary) => summary.startsWith('restart'))).toEqual([]);
-  expect(lines).toContain('vault-stored on operator\n');
+  expect(lines).toContain('vault-stored on the operator\n');
   expect(describeApplied(await applyStored(stored, 'cluster.yaml'))).toBe('done');
   await expectCarried(stored);
   expect(await stepsOf(stored)).toEqual([]);
