@@ -8,7 +8,7 @@ import { liveCluster } from '../../state/cluster-view.ts';
 import { currentLists } from '../../state/etcd/member-lists.ts';
 import { remainsOf } from '../../state/nodes/reset-inventory.ts';
 import { resetHost } from '../../steps/machine/reset-host.ts';
-import { isLeftAlone } from '../../steps/machine/reset-problem.ts';
+import { hasOnlyVault, isLeftAlone } from '../../steps/machine/reset-problem.ts';
 import { vaultRetire } from '../../steps/vault/vault-retire.ts';
 import { type Candidate, candidateList, type StepKey } from '../candidate.ts';
 import type { Intent } from '../types.ts';
@@ -76,6 +76,7 @@ function adoptedWarnings({ desired: { cluster } }: View): Finding[] {
 }
 
 function hostWarnings(view: View, on: HostId, { scope }: ResetIntent): Finding[] {
+  if (hasOnlyVault(view, on)) return [];
   if (isLeftAlone(view, on, scope === 'hosts' ? 'host' : scope))
     return [
       finding('reset.nothing-there', 'info', `${on} carries no record of keelson: there is nothing to do`, {

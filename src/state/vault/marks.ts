@@ -13,7 +13,7 @@ function openIn({ facts: { vault } }: View): OpenVault | undefined {
   return vault.is === 'known' && vault.value.is === 'open' ? vault.value : undefined;
 }
 
-function markOn(view: View, host: HostId): VersionMark | null {
+export function markOn(view: View, host: HostId): VersionMark | null {
   return markIn(factIfKnown(view.facts, host, 'files')?.text.get(paths.vaultSerial) ?? '');
 }
 

@@ -37,15 +37,18 @@ import { recordAgain } from './host-record.ts';
 import { previousSysctls, restoreSysctls } from './node-system.ts';
 import { othersContainers } from './other-containers.ts';
 import { dataLines, removeMemberData } from './reset-data.ts';
-import { isLeftAlone, type ResetScope, resetProblem } from './reset-problem.ts';
+import { hasOnlyVault, isLeftAlone, type ResetScope, resetProblem } from './reset-problem.ts';
 
 type Params = { scope: ResetScope };
+
+/** The serial goes last, because only it tells a plan that the machine has a copy. */
+const VAULT_FILES = [paths.vaultCopy, paths.vaultSerial];
 
 /**
  * Removes what keelson has created or adopted on a machine, and nothing else. `kubeadm reset` is not used, because it also removes what others have created,
  * and leaves the pod network behind.
  * The file host.json marks the machine as keelson's. It is removed last, so that keelson can recognise and continue an interrupted reset. A machine without
- * host.json is left untouched. The exception is a machine that has merely lost the file: the vault knows the machine, and the machine still has the cluster's
+ * host.json loses only its copy of the vault. The exception is a machine that has merely lost the file: the vault knows the machine, and the machine still has the cluster's
  * CA.
  */
 export const resetHost = defineStep<Params, Params>({
@@ -71,6 +74,8 @@ export const resetHost = defineStep<Params, Params>({
     ...(scope === 'host' ? (['etcd', 'kube'] as const) : []),
   ],
   judge: ({ scope }, view, on) => {
+    if (hasOnlyVault(view, on))
+      return { is: 'needed', changes: VAULT_FILES.map((path) => ({ summary: `remove ${path}` })) };
     if (isLeftAlone(view, on, scope)) return { is: 'satisfied' };
     const remains = remainsOf(view, on);
     const stopped = remains.balancer
@@ -83,6 +88,7 @@ export const resetHost = defineStep<Params, Params>({
     return { is: 'needed', changes, ...(isAdopted && { title: `remove the cluster’s data and keys from ${on}` }) };
   },
   apply: async ({ scope }, ctx, view, on) => {
+    if (hasOnlyVault(view, on)) return runOrThrow(ctx, removePaths(VAULT_FILES));
     const remains = remainsOf(view, on);
     const clear = () => removeMemberData(ctx, view, on, scope);
     if (hasLostRecord(view, on)) await recordAgain(ctx, view, on);

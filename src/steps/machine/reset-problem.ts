@@ -6,6 +6,7 @@ import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { factOf } from '../../state/fact.ts';
 import { hasLostRecord } from '../../state/nodes/known-machine.ts';
 import { trustsAnother, wasNode } from '../../state/nodes/node-remains.ts';
+import { markOn } from '../../state/vault/marks.ts';
 
 /**
  * The reason for a reset, which a safety rule verifies:
@@ -18,6 +19,11 @@ export type ResetScope = 'cluster' | 'host' | 'leaving';
 /** Whether a reset skips the machine because it has no host.json. A machine of the cluster that has only lost this file is still reset. */
 export function isLeftAlone(view: View, on: HostId, scope: ResetScope): boolean {
   return factOf(view, on, 'record').is === 'absent' && (scope === 'host' || !hasLostRecord(view, on));
+}
+
+/** Whether a machine that a reset otherwise skips has this cluster's vault or its serial. A run stores these before it claims a new machine. */
+export function hasOnlyVault(view: View, on: HostId): boolean {
+  return isLeftAlone(view, on, 'cluster') && markOn(view, on)?.clusterUid === clusterUid(view);
 }
 
 /** Returns why a machine must not be reset; null when it may be. */
