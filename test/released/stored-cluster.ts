@@ -102,7 +102,11 @@ function formerAndNext(state: RotationState, trusted: string | undefined, other:
 type Outside = SimCluster['clock']['outside'];
 
 /** Vault and journals on the disk, which answer. The simulation's own are kept beside them: its invariants look there. */
-function storedBeside(simulated: Ports, stored: Ports, sim: SimCluster): Pick<Ports, 'vault' | 'vaultCache' | 'runStore'> {
+function storedBeside(
+  simulated: Ports,
+  stored: Ports,
+  sim: SimCluster,
+): Pick<Ports, 'vault' | 'vaultCache' | 'runStore'> {
   const { outside } = sim.clock;
   const take: Ports['vaultCache']['take'] = async (...given) => {
     const aside = await stored.vaultCache.take(...given);

@@ -6,11 +6,11 @@ import { makePlan } from '../../src/operations/run/run.ts';
 import { statusReport } from '../../src/operations/status/status.ts';
 import { FREE_TEXT } from '../../src/steps/lib/types.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
-import { asStored } from './sim/stored-vault.ts';
 import { apply, planOf } from './sim/apply.ts';
 import { type Drift, driftNames, nodeDriftNames, spoil } from './sim/drift.ts';
 import { strike } from './sim/fault.ts';
 import { runningCluster } from './sim/founded.ts';
+import { asStored } from './sim/stored-vault.ts';
 import {
   type ConfigChange,
   configChangeNames,

@@ -181,7 +181,10 @@ function checkLeft({ destroyed, etcd, vault }: SimCluster, machine: SimMachine):
   if (destroyed.has(id)) return found;
   if (files.has('/etc/keelson/host.json')) found.push(`${id} still carries its record`);
   for (const [path, file] of files) {
-    if (file.content.includes('PRIVATE KEY') || /^\/etc\/kubernetes\/.*\.(?:conf|yaml)$|^\/var\/lib\/keelson\/vault/.test(path))
+    if (
+      file.content.includes('PRIVATE KEY') ||
+      /^\/etc\/kubernetes\/.*\.(?:conf|yaml)$|^\/var\/lib\/keelson\/vault/.test(path)
+    )
       found.push(`${path} is left on ${id}`);
   }
   if (etcd.process(id) !== null) found.push(`etcd still runs on ${id}`);

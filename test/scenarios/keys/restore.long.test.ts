@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { hostId } from '../../../src/model/ids.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 import { edited } from '../life/edits.ts';
 import { present } from '../sim/versions.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
 import { ALL_STOLEN, CA, ENCRYPTED, operatorOf } from './operator.ts';
-import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 describe('a restore refuses a vault from before a rotation', () => {
   it('on new machines, by the keys that the backup names', async () => {

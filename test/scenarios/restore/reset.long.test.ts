@@ -13,13 +13,14 @@ import { cutForms } from '../../../src/testing/sim/gate.ts';
 import type { SimMachine } from '../../../src/testing/sim/machine.ts';
 import type { SimProcess } from '../../../src/testing/sim/process.ts';
 import { emptyVault } from '../../../src/testing/sim/vault.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 import { apply, codeOf, describeApplied } from '../sim/apply.ts';
 import { applyOnce, become } from '../sim/changing.ts';
 import { founded, runningCluster } from '../sim/founded.ts';
 import { halfFounded } from '../sim/half-founded.ts';
 import { differencesFromNew, reset, shownReset } from '../sim/reset.ts';
+import { fetchNewest } from '../sim/stored-vault.ts';
 import { newCluster, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
-import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const HOUR = 3_600_000;
 const three: Shape = { members: 3, source: 'preinstalled' };
@@ -545,6 +546,7 @@ it.each([
   expect((await shown(sim, subjectOf(grown))).warnings).toEqual([]);
   sim.vault = { ...vault };
   become(sim, old);
+  await fetchNewest(sim);
   const fetched = await shown(sim, subjectOf(old));
   expect(fetched.warnings).toEqual([]);
   expect(fetched.plan?.steps.map(({ kind, on }) => `${kind} ${on}`)).toContain(`reset-host ${added}`);

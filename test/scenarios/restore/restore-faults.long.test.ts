@@ -6,12 +6,12 @@ import { restoreIntent } from '../../../src/operations/backup/restore.ts';
 import { clearData } from '../../../src/ports/commands/reset/reset.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 import { simulatedSubject } from '../../contract/handler-subject.ts';
 import { apply, codeOf, describeApplied, planOf } from '../sim/apply.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Backups, backUp, backups, putBack, restore, saveFirst, saveSurvivor } from '../sim/restore.ts';
 import { configOf, type Shape, shapeOf } from '../sim/world.ts';
-import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const DATA = '/var/lib/etcd';
 const HOURS = 6 * 3_600_000;

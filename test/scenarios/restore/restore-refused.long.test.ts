@@ -2,12 +2,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type HostId, hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 import { apply, codeOf, describeApplied, planOf } from '../sim/apply.ts';
 import { applyOnce, applyUntil } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Backups, backUp, backups, putBack, restore, restoreAnew } from '../sim/restore.ts';
 import { configOf, type Shape, shapeOf } from '../sim/world.ts';
-import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 // A restore ends the cluster that is there. It is refused while that cluster could go on elsewhere, and on machines that are not this cluster’s.
 

@@ -12,6 +12,7 @@ import { cutForms } from '../../../src/testing/sim/gate.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
 import type { ProcessOptions } from '../../../src/testing/sim/process.ts';
 import { emptyVault } from '../../../src/testing/sim/vault.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 import { apply, describeApplied } from '../sim/apply.ts';
 import { become } from '../sim/changing.ts';
 import { founded } from '../sim/founded.ts';
@@ -21,7 +22,6 @@ import { onePass } from '../sim/rotation.ts';
 import { targetOf } from '../sim/target.ts';
 import { otherVersions, present } from '../sim/versions.ts';
 import { newCluster, policy, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
-import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const HOURS = 12 * 3_600_000;
 const SECRETS = 5;

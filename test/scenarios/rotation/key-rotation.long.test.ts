@@ -16,6 +16,7 @@ import { cutForms } from '../../../src/testing/sim/gate.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
 import { clusterInfo } from '../../../src/testing/sim/kubeadm-objects.ts';
 import { authorityIn, KUBELET_CERTIFICATE } from '../../../src/testing/sim/kubelet.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 import { edited } from '../life/edits.ts';
 import { apply, codeOf, describeApplied, planOf } from '../sim/apply.ts';
 import { become } from '../sim/changing.ts';
@@ -26,7 +27,6 @@ import { onePass, rotate } from '../sim/rotation.ts';
 import { targetOf } from '../sim/target.ts';
 import { present } from '../sim/versions.ts';
 import { policy, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
-import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const stacked = shapeOf('stacked-3+1', 'preinstalled');
 const all = { keys: clusterKeyNames };

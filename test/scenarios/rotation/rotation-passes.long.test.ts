@@ -6,12 +6,12 @@ import type { HostId } from '../../../src/model/ids.ts';
 import { reveal } from '../../../src/model/reveal.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { emptyVault } from '../../../src/testing/sim/vault.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 import { apply, codeOf, describeApplied } from '../sim/apply.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { recover } from '../sim/recovering.ts';
 import { notOf, onePass, rotate } from '../sim/rotation.ts';
 import { issuer, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
-import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const shapes = ['3', 'external-3+2+1', 'stacked-3+1'].map((text) => [text, shapeOf(text, 'preinstalled')] as const);
 const [[, three]] = shapes as [(typeof shapes)[number]];

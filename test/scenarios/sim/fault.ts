@@ -7,8 +7,8 @@ import type { KubeadmPlace } from '../../../src/testing/sim/kubeadm-places.ts';
 import type { Away } from '../../../src/testing/sim/links.ts';
 import type { CommandFault } from '../../../src/testing/sim/machine.ts';
 import { emptyVault } from '../../../src/testing/sim/vault.ts';
-import { type Drift, type NodeDrift, spoil } from './drift.ts';
 import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
+import { type Drift, type NodeDrift, spoil } from './drift.ts';
 
 /** Every command that can run on a machine. */
 export const builders = Object.keys(handlers) as BuilderName[];

@@ -149,7 +149,10 @@ const verbs: readonly (readonly [RegExp, Verb])[] = [
     /^restart the leader for (\d+) s$/,
     (s, [, seconds]) => strike(s.sim, { is: 'restart-leader', backMs: Number(seconds) * 1000 }),
   ],
-  [/^vault (lost|before the founding|without a serial|right)$/, (s, [, to]) => strike(s.sim, { is: 'vault', to: to as 'lost' })],
+  [
+    /^vault (lost|before the founding|without a serial|right)$/,
+    (s, [, to]) => strike(s.sim, { is: 'vault', to: to as 'lost' }),
+  ],
   [
     /^drift (\S+): (.+)$/,
     (s, [, host = '', name]) =>

@@ -17,7 +17,7 @@ export const keyMutations = {
     ports: (ports) => ({ ...ports, vault: forgetting(ports.vault) }),
     policy: { ...policy, kinds: policy.kinds.map((kind) => (kind.kind === 'theft-recorded' ? satisfied(kind) : kind)) },
   },
-  'a restore accepts an old vault': unrefused('restore', 'safety.vault-old'),
+  'a restore accepts an old vault': { ...unrefused('restore', 'safety.vault-old'), ports: fetchingNothing },
   'a stolen CA waits for a third member': {
     policy: {
       ...policy,
@@ -31,6 +31,20 @@ export const keyMutations = {
   },
   'the pod network keeps its token': { ports: (ports) => ({ ...ports, kube: restartingNoDaemonSet(ports.kube) }) },
 } satisfies Record<string, Mutation>;
+
+/** Returns ports that open no machine's copy of the vault, and that take no recorded serial for a newer one. */
+function fetchingNothing(ports: Ports): Ports {
+  const read: Ports['vault']['read'] = async () => {
+    const state = await ports.vault.read();
+    if (state.is !== 'open' || state.version === undefined) return state;
+    return { ...state, version: { ...state.version, overrules: Number.MAX_SAFE_INTEGER } };
+  };
+  return {
+    ...ports,
+    vault: { ...ports.vault, read },
+    vaultCache: { ...ports.vaultCache, open: async () => 'damaged' },
+  };
+}
 
 function forgetting(vault: Ports['vault']): Ports['vault'] {
   const read: typeof vault.read = async () => {

@@ -1,7 +1,15 @@
 import { paths } from '../../../src/desired/paths.ts';
+import { fetchVault } from '../../../src/operations/vault/fetch.ts';
 import { markLine } from '../../../src/ports/vault-versions.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { simVaultCache } from '../../../src/testing/sim/vault-cache.ts';
+
+/** Fetches the newest vault, as a command does before it chooses its machines. */
+export async function fetchNewest(sim: SimCluster): Promise<void> {
+  const { ports, exit } = sim.process();
+  await sim.clock.drive(fetchVault(ports, sim.options.config.metadata.name, undefined, new AbortController().signal));
+  exit();
+}
 
 /** Makes a test's edit of the vault part of the newest version, as if the last run had written it. */
 export async function asStored(sim: SimCluster): Promise<void> {

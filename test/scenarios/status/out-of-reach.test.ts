@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 import { describeApplied } from '../sim/apply.ts';
 import { applyOnce, applyUntil, become } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { kubeadmReset } from '../sim/kubeadm-reset.ts';
 import { type Backups, backUp, backups, putBack, restore } from '../sim/restore.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
-import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 // keelson helps a cluster that has lost machines. It must not take a cluster for lost that only the operator does not reach, or that an old vault does not know.
 

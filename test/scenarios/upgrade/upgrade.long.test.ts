@@ -5,6 +5,7 @@ import { hostId } from '../../../src/model/ids.ts';
 import { planReport } from '../../../src/operations/reports/plan-report.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 import { expectGolden } from '../../golden.ts';
 import { planOf } from '../sim/apply.ts';
 import { applyOnce, applyUntil, become } from '../sim/changing.ts';
@@ -12,7 +13,6 @@ import { runningCluster } from '../sim/founded.ts';
 import { settingsNotApplied } from '../sim/settings.ts';
 import { otherVersions } from '../sim/versions.ts';
 import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
-import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 
 const FROM = 'v1.35.4';
 const TO = 'v1.36.3';
