@@ -15,6 +15,7 @@ import { fieldOf, LAST_CA, type Signed, sign } from '../../company.ts';
 import { apply as applyIn, describeApplied } from '../sim/apply.ts';
 import { applyOnce, become } from '../sim/changing.ts';
 import { recover } from '../sim/recovering.ts';
+import { expectOnlyStored } from '../sim/stored-vault.ts';
 import { present } from '../sim/versions.ts';
 import { configOf, newCluster, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
 import { CA, operatorOf } from './operator.ts';
@@ -77,6 +78,7 @@ it('a new cluster keeps the chain in a join, an upgrade, a new vault and on new 
   expectInUse(own, ca, ['cp-1', 'cp-2']);
   own.sim.vault = emptyVault();
   await recover(own.sim, grown);
+  await expectOnlyStored(own.sim, grown);
   expect(await own.apply(grown)).toBe('nothing-to-do');
   const backup = await own.backUp(grown);
   own.lose();

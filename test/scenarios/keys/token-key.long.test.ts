@@ -4,6 +4,7 @@ import { publicHalvesIn } from '../../../src/model/trusted.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import { emptyVault } from '../../../src/testing/sim/vault.ts';
 import { recover } from '../sim/recovering.ts';
+import { expectOnlyStored } from '../sim/stored-vault.ts';
 import { type Shape, subjectOf } from '../sim/world.ts';
 import { operatorOf } from './operator.ts';
 
@@ -49,6 +50,7 @@ it('an RSA key beside ECDSA certificates stays RSA in a new vault and in a rotat
   const { tokenKey: _, ...silent } = shape;
   sim.vault = emptyVault();
   await recover(sim, silent);
+  await expectOnlyStored(sim, silent);
   expect([await apply(silent), await advice(silent)]).toEqual(['nothing-to-do', []]);
   expect([await rotate(KEY, silent), accepted()]).toEqual(['done', ['rsa']]);
 });

@@ -11,6 +11,7 @@ import { apply, planOf } from '../sim/apply.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { recover } from '../sim/recovering.ts';
 import { notOf, onePass, rotate } from '../sim/rotation.ts';
+import { expectOnlyStored } from '../sim/stored-vault.ts';
 import { issuer, newCluster, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
 
 function lose(sim: SimCluster): VaultStore {
@@ -29,13 +30,6 @@ const steps = async (sim: SimCluster, shape: Shape) => {
   const made = await planOf(sim, shape);
   return 'plan' in made ? made.plan.steps.map(({ title, on }) => `${on}: ${title}`) : made.refusals;
 };
-
-/** Expects that `apply` only stores the recovered vault on the machines, and that nothing is left to do then. */
-async function expectOnlyStored(sim: SimCluster, shape: Shape, subject = subjectOf(shape)): Promise<void> {
-  expect(await planOf(sim, shape, undefined, subject)).toMatchObject({ plan: { steps: [{ kind: 'vault-stored' }] } });
-  expect(await sim.clock.drive(apply(sim.process(), shape, { subject }))).toEqual({ is: 'done' });
-  expect(await planOf(sim, shape, undefined, subject)).toMatchObject({ plan: { steps: [] } });
-}
 
 it.each(['stacked-3+1', 'stacked-1+1', 'stacked-3+1@services', 'stacked-3+1@pods'])(
   'a lost vault comes back from the machines of %s, and apply only stores it',

@@ -13,6 +13,7 @@ import { agent, deploy } from '../busy/workloads.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { cordoned } from '../sim/reboot.ts';
 import { recover } from '../sim/recovering.ts';
+import { expectOnlyStored } from '../sim/stored-vault.ts';
 import { reset } from '../sim/reset.ts';
 import { rotate } from '../sim/rotation.ts';
 import {
@@ -215,6 +216,7 @@ it('a group’s settings survive a rotation, and can be removed after the vault 
   expect((await rotate(sim, file.shape, { subject: file.subject, keys: ['kubernetes-ca'] })).is).toBe('done');
   sim.vault = emptyVault();
   await recover(sim, file.shape, { subject: file.subject });
+  await expectOnlyStored(sim, file.shape, file.subject);
   expect([(await planFile(sim, file)).lines, stateOf(sim)]).toEqual([[], IN_GROUP]);
   await converges(sim, withGroup(null));
   expect(stateOf(sim)).toEqual(PLAIN);
