@@ -57,6 +57,8 @@ for (const cluster of ['adopted', ...readdirSync(inputs)]) {
   if (violations.length > 0) throw new Error(violations.join('\n'));
   writeMachines('.', sim.recorded());
   if (existsSync('changed.yaml')) await savePlan(stored);
+  // This file keeps a vault out of git, but a recording must be committed whole.
+  rmSync(join('vault', '.gitignore'), { force: true });
   process.stdout.write(`${folder}\n`);
 }
 

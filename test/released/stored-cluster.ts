@@ -52,7 +52,12 @@ export async function openStoredCluster(folder: string, recorded?: RecordedClust
 export function storedIn(folder: string, sim: SimCluster): StoredCluster {
   return {
     sim,
-    open: (file) => openContext(filesIn(folder, file)),
+    open: async (file) => {
+      const context = await openContext(filesIn(folder, file));
+      // With a checkout, a run starts git. The simulated clock cannot wait for that, and a recording would name a commit of this repository.
+      const { checkout: _checkout, ...subject } = context.subject;
+      return { ...context, subject };
+    },
     process: ({ ports, subject }, options) => {
       sim.reconfigure(subject.config);
       const process = sim.process(options);

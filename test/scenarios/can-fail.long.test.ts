@@ -311,6 +311,7 @@ const planted: readonly Planted[] = [
       { is: 'colleague', at: 'desk-2', takes: 'nothing' },
       strikes({ is: 'wipe', host: 'etcd-0' }),
       restore,
+      { is: 'colleague', at: 'desk', takes: 'nothing' },
     ],
   },
   {
