@@ -57,8 +57,8 @@ for (const cluster of ['adopted', ...readdirSync(inputs)]) {
   if (violations.length > 0) throw new Error(violations.join('\n'));
   writeMachines('.', sim.recorded());
   if (existsSync('changed.yaml')) await savePlan(stored);
-  // This file keeps a vault out of git, but a recording must be committed whole.
-  rmSync(join('vault', '.gitignore'), { force: true });
+  // These files keep a vault out of git, but a recording must be committed whole.
+  for (const below of ['.', 'plans', 'runs']) rmSync(join('vault', below, '.gitignore'), { force: true });
   process.stdout.write(`${folder}\n`);
 }
 

@@ -64,7 +64,7 @@ it('an old copy of the vault, from when the cluster was rebuilt, founds no secon
   expect(await applyOnce(sim, three)).toBe('done');
   await afterReset(sim, 'cp-0');
   sim.vault = { ...copy };
-  expect(await applyOnce(sim, one)).toMatch(/^safety\.all-data-gone: /);
+  expect(await applyOnce(sim, one)).toMatch(/^safety\.file-old: /);
   sim.vault = copy;
   withoutVersions(sim);
   expect(await applyOnce(sim, one)).toMatch(/^safety\.vault-old: cp-0 /);

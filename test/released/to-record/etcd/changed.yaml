@@ -8,6 +8,8 @@ spec:
   software:
     source: bundle
     bundle: bundle
+  # The bundle has no age.
+  disable: [backups]
   etcd:
     topology: external
     extraArgs:
