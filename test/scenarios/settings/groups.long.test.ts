@@ -13,9 +13,9 @@ import { agent, deploy } from '../busy/workloads.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { cordoned } from '../sim/reboot.ts';
 import { recover } from '../sim/recovering.ts';
-import { expectOnlyStored } from '../sim/stored-vault.ts';
 import { reset } from '../sim/reset.ts';
 import { rotate } from '../sim/rotation.ts';
+import { expectOnlyStored } from '../sim/stored-vault.ts';
 import {
   applyFile,
   type ClusterFile,
