@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { findAtOldAddresses } from '../../../src/operations/findings/old-addresses.ts';
 import { makePlan } from '../../../src/operations/run/run.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import { withRelocation } from '../../../src/plan/refusals/changes/relocation.ts';
+import { markIn } from '../../../src/ports/vault-versions.ts';
 import { factOf } from '../../../src/state/fact.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { adopted, applyIn, subjectIn } from '../adoption/adopting.ts';
@@ -54,8 +56,13 @@ async function expectAtRest(sim: SimCluster, shape: Shape, old: RegExp): Promise
   const members = sim.etcd.serving().flatMap((id) => sim.etcd.data(id) ?? []);
   expect(members.map((data) => sim.etcd.raft.missingIn(data))).toEqual(Array(shape.members).fill(0));
   const machines = [...sim.machines.values()].filter(({ id }) => sim.lists(id));
+  // A machine that the move has not changed still records an earlier version of the vault, with the addresses of that time.
+  const isEarlierMark = (path: string, text: string): boolean =>
+    path === paths.vaultSerial && Number(markIn(text)?.serial) < Number(sim.vault.version?.mark.serial);
   const texts = [
-    ...machines.flatMap(({ id, files }) => [...files].map(([path, { content }]) => [`${id} ${path}`, content])),
+    ...machines.flatMap(({ id, files }) =>
+      [...files].map(([path, { content }]) => [`${id} ${path}`, isEarlierMark(path, content) ? '' : content]),
+    ),
     ...storeOf(sim)
       .all('ConfigMap')
       .map((map) => [map.metadata.name, JSON.stringify(map)]),
