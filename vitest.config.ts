@@ -38,9 +38,18 @@ const needLinux = process.platform === 'linux' ? [] : [...linuxOnly];
 /** `expect.poll` gives up after one second by default, which a busy computer may need for a single process. */
 const patient = { poll: { timeout: 30_000 } };
 
+/** No test without machines may send SSH to the addresses of its fixtures. */
+const env = { PATH: `${import.meta.dirname}/test/loopback-ssh:${process.env.PATH}` };
+
 // By default one processor is left to vitest itself, which hardly works; of two that is half. There is one worker more, because some tests wait for time limits.
 // The time limits only end tests that hang: a computer in the cloud can be many times slower for a while.
-const fast = { maxWorkers: availableParallelism() + 1, testTimeout: 180_000, hookTimeout: 180_000, expect: patient };
+const fast = {
+  maxWorkers: availableParallelism() + 1,
+  testTimeout: 180_000,
+  hookTimeout: 180_000,
+  expect: patient,
+  env,
+};
 
 // Each file starts a control plane of its own. Its cases mostly wait for controllers, so many can run at once.
 const onControlPlane = {

@@ -26,7 +26,14 @@ const job = (cluster: TestCluster) => person(cluster, 'ci').forget().pull();
 async function asksWith(cluster: TestCluster, kubeconfig: string): Promise<number> {
   const machine = cluster.machine('cp-0');
   await machine.writeFile('/tmp/kubeconfig', readFileSync(kubeconfig, 'utf8'));
-  const command = ['kubectl', '--kubeconfig=/tmp/kubeconfig', '--insecure-skip-tls-verify', 'get', 'secrets', '-A'];
+  const command = [
+    'kubectl',
+    '--kubeconfig=/tmp/kubeconfig',
+    '--insecure-skip-tls-verify',
+    'get',
+    'secrets',
+    '-A',
+  ] as const;
   await machine.exec(['sed', '-i', '/certificate-authority-data/d', '/tmp/kubeconfig']);
   return (await machine.exec(command, { check: false })).code;
 }

@@ -281,8 +281,6 @@ function written(copy: string, name: string): unknown {
 }
 
 async function keelson(copy: string, ...argv: readonly string[]): Promise<string> {
-  // With host keys, a command would fetch the vault over real SSH.
-  rmSync(join(copy, 'vault', 'known_hosts'), { force: true });
   const [stdout, stderr] = [recorder(), recorder()];
   const io = { stdout, stderr, readStdin: async () => '', interactive: false, env: {}, now: () => new Date(0) };
   const noQuestion = () => Promise.reject(new Error('a question'));

@@ -1,4 +1,3 @@
-import { readKnownHosts } from '../../host/known-hosts.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Context, type Located, locate, type OpenOptions, openContext } from '../open/context.ts';
 import { refused } from '../run/run.ts';
@@ -6,9 +5,9 @@ import { shareVault } from './share.ts';
 
 // These functions serve the commands that need the vault, but no machine. They also work when no machine answers.
 
-/** Opens the cluster only for its vault; null if no machine can be asked, for example without host keys or without ssh. */
-export async function openForVault(options: OpenOptions): Promise<Context | null> {
-  if (options.cached === true || (await readKnownHosts((await locate(options)).knownHostsFile)) === '') return null;
+/** Opens the cluster only for its vault; null if no machine can be asked, for example without ssh. */
+async function openForVault(options: OpenOptions): Promise<Context | null> {
+  if (options.cached === true) return null;
   const light = { software: 'unread', lenient: true, offline: true, connect: false, leaving: true } as const;
   return openContext({ ...options, ...light }).catch((error: unknown) => {
     if (error instanceof KeelsonError) return null;
