@@ -12,8 +12,11 @@
 set -u
 
 plan() {
-  rm -f "plans/$1.plan"
-  mkdir -p plans && keelson plan -f "$2" --out "plans/$1.plan" --html "plans/$1.html" ${REVERT:+--revert "$REVERT"}
+  name=$1 config=$2
+  rm -f "plans/$name.plan"
+  set -- ${REVERT:+--revert "$REVERT"}
+  for machine in ${REMOVE:-}; do set -- "$@" --remove "$machine"; done
+  mkdir -p plans && keelson plan -f "$config" --out "plans/$name.plan" --html "plans/$name.html" "$@"
 }
 
 drift() {

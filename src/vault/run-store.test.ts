@@ -196,7 +196,7 @@ describe('a saved plan', () => {
     expect(await store().readPlan(DIGEST)).toBeNull();
     await store().savePlan(DIGEST, { steps: ['one'] });
     expect(await store().readPlan(DIGEST)).toEqual({ steps: ['one'] });
-    expect(readdirSync(join(folder, 'plans'))).toEqual([`${'ab'.repeat(32)}.json`]);
+    expect(readdirSync(join(folder, 'plans'))).toEqual(['.gitignore', `${'ab'.repeat(32)}.json`]);
   });
 
   it('is refused when it is another’s or damaged', async () => {

@@ -125,6 +125,8 @@ describe('a vault', () => {
       clusterKeys: new Map(),
       backupAccess: new Map(),
       recipients: [expect.stringMatching(/^age1/)],
+      sealsFor: [expect.stringMatching(/^age1/)],
+      version: { isStored: false, overrules: 0 },
       inventory: inventory(),
       reseal: null,
     });

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { run } from '../../src/cli/testing/run.ts';
+import { fetchVault } from '../../src/operations/vault/fetch.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import type { SimProcess } from '../../src/testing/sim/process.ts';
 import { emptyVault } from '../../src/testing/sim/vault.ts';
@@ -54,8 +55,9 @@ async function keelson(argv: readonly string[]) {
   // Simulated machines cannot serve a backup. This stands for a drill that fails in the first cluster only.
   if (argv[1] === 'drill') return { code: cluster.endsWith('staging') ? 3 : 0, out: `drilled ${cluster}\n`, err: '' };
   const sim = sims.get(cluster) as SimCluster;
-  // Each job begins without the vault's directory.
+  // Each job begins without the vault's directory. A simulated process knows its machines from the start, so another one fetches first.
   sim.vault = emptyVault();
+  await meanwhile(sim, fetchVault(sim.process().ports, 'lab', undefined, new AbortController().signal));
   current = sim.process();
   const ran = await meanwhile(sim, run(argv, { env }));
   current.exit();

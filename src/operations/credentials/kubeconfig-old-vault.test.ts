@@ -31,7 +31,7 @@ async function warningsWith(ca: CertificatePair): Promise<readonly string[]> {
   given.key = { public: ca.certificate, key: ca.key };
   const warnings: string[] = [];
   await openKubeconfig(
-    { file: 'cluster.yaml', text },
+    { cached: true, file: 'cluster.yaml', text },
     { user: 'alice', superAdmin: false, to: { is: 'output', write: () => {} }, warn: (one) => warnings.push(one) },
   );
   return warnings;

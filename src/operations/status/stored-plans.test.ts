@@ -44,6 +44,7 @@ it('reads only the beginning of a plan that is masked', async () => {
   const readFile = vi.fn();
   const store = createRunStore<unknown, Plan>({ folder, fs: { ...realFileSystem, readFile } });
   await store.savePlan(digestOf(1), { steps: [] } as unknown as Plan);
+  readFile.mockClear();
   expect(await storedPlanFindings(store)).toEqual([]);
   expect(readFile).not.toHaveBeenCalled();
 });
