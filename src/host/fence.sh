@@ -45,9 +45,15 @@ if [ "$present" != "$number" ]; then
   [ -f "$folder/lock" ] && printf 'holder|%s\n' "$(base64 -w0 "$folder/lock")" >&2
   exit 98
 fi
+before=
+[ ! -f "$folder/last" ] || read -r before <"$folder/last"
 printf '%s %s %s -\n' "$number" "$run" "$step" >"$folder/last" || give_up state 74
 recorded=
 [ -z "$mark" ] || [ ! -f "$folder/vault-serial" ] || read -r recorded <"$folder/vault-serial"
+had=${recorded#*\"serial\":}
+serial=${mark#*\"serial\":}
+# A step may have begun before its run stored a newer version here. The run's first write replaces any mark, also a forged one.
+[ "${before%% *}" = "$number" ] && [ "${had%%,*}" -gt "${serial%%,*}" ] 2>/dev/null && mark=$recorded
 if [ "$recorded" != "$mark" ]; then
   printf '%s\n' "$mark" >"$folder/.vault-serial.new" && mv -f "$folder/.vault-serial.new" "$folder/vault-serial" || give_up state 74
 fi

@@ -71,9 +71,9 @@ describe.runIf(isRoot).each(['dash', 'bash'])('writing through %s', (shell) => {
 
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  function bind(fence: number): WriteHost {
+  function bind(fence: number, vaultMark?: string): WriteHost {
     const read: ReadHost = { id: testHost, runAll: (commands, signal) => connection.run('main', commands, signal) };
-    return createWriteHost(read, connection, { run, step, fence }, state, clock);
+    return createWriteHost(read, connection, { run, step, fence, vaultMark }, state, clock);
   }
 
   const file = (name: string, content: string | Secret = 'text\n', mode = '644'): FileSpec => ({
@@ -92,6 +92,17 @@ describe.runIf(isRoot).each(['dash', 'bash'])('writing through %s', (shell) => {
       expect(result).toEqual({ exitCode: 5, stdout: 'out\n', stderr: 'err\n' });
       expect(last()).toBe(`7 ${run} ${step} 5\n`);
       expect(statSync(state).mode & 0o777).toBe(0o755);
+    });
+
+    test('lets no slow step take the serial of the vault back', async () => {
+      const mark = (serial: number): string => `{"serial":${serial},"by":"dora"}`;
+      writeFileSync(join(state, 'vault-serial'), `${mark(99)}\n`);
+      const recorded: string[] = [];
+      for (const serial of [9, 10, 9]) {
+        await bind(7, mark(serial)).run(command('true'), never);
+        recorded.push(readFileSync(join(state, 'vault-serial'), 'utf8').trim());
+      }
+      expect(recorded).toEqual([9, 10, 10].map(mark));
     });
 
     test.each([6, 8])('refuses number %i before anything is done, and names the holder', async (fence) => {

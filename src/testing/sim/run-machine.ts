@@ -5,6 +5,7 @@ import type { WriteCommand } from '../../ports/command.ts';
 import type { CommandResult, WriteHost } from '../../ports/host.ts';
 import { lockHostOver } from '../../ports/lock-host.ts';
 import type { Machine, WriteBinding } from '../../ports/machine.ts';
+import { markIn } from '../../ports/vault-versions.ts';
 import type { Actor } from './etcd.ts';
 import type { Call } from './gate.ts';
 import { fail, type HandlerWorld, ok } from './handler.ts';
@@ -97,7 +98,11 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
           throw new KeelsonError('lock.lost', `another run has taken over ${id}`, { host: id });
         sim.watch.received(id, binding, what);
         const mark = binding.vaultMark === undefined ? undefined : `${binding.vaultMark}\n`;
-        if (mark !== undefined && machine.files.get(paths.vaultSerial)?.content !== mark)
+        const recorded = machine.files.get(paths.vaultSerial)?.content;
+        const isOlder = (): boolean =>
+          machine.last?.fence === binding.fence &&
+          (markIn(recorded ?? '')?.serial ?? 0) > (markIn(mark ?? '')?.serial ?? 0);
+        if (mark !== undefined && recorded !== mark && !isOlder())
           machine.putFile(paths.vaultSerial, mark, '600', now());
         // The check visits all machines, and a write to a plain worker changes nothing that it reads.
         if (!outlineOf(machine).isPlain) for (const both of separateHolders(sim)) sim.violate('one-virtual-ip', both);
