@@ -3,6 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import { rebuildRefusals } from '../../plan/refusals/etcd/rebuild.ts';
+import { newerVersion } from '../../plan/refusals/vault/newer-version.ts';
 import { backupWarnings } from '../../plan/workflows/restore.ts';
 import type { InventoryHost, Seed, VaultState } from '../../ports/vault.ts';
 import { wasCleared } from '../../state/control-plane/control-plane.ts';
@@ -49,7 +50,8 @@ export async function planRebirth(
   { view, intent }: Pick<PlannedRestore, 'view' | 'intent'>,
   signal: AbortSignal,
 ): Promise<Rebirth> {
-  const refusals = rebuildRefusals.flatMap((refusal) => refusal(view, intent));
+  const old = newerVersion(view, intent);
+  const refusals = old.length > 0 ? old : rebuildRefusals.flatMap((refusal) => refusal(view, intent));
   if (refusals.length > 0) throw refused(refusals);
   const { backup } = intent;
   const path = backup.file;

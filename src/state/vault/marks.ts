@@ -34,6 +34,20 @@ export function newerMark(view: View): { host: HostId; mark: VersionMark } | und
   return newest;
 }
 
+/** Returns the mark of a machine that belongs to a cluster of this name. */
+export function claimedMark(view: View): { host: HostId; mark: VersionMark } | undefined {
+  for (const host of view.facts.hosts.keys()) {
+    const [mark, record] = [markOn(view, host), factIfKnown(view.facts, host, 'record')];
+    if (
+      mark?.cluster === view.desired.cluster.name &&
+      record?.is === 'record' &&
+      record.record.clusterUid === mark.clusterUid
+    )
+      return { host, mark };
+  }
+  return undefined;
+}
+
 /** Returns the highest serial that any machine records for this cluster, proven or not; 0 if there is none. */
 export function highestSerial(view: View, clusterUid: string): number {
   const marks = [...view.facts.hosts.keys()].map((host) => markOn(view, host));

@@ -1,10 +1,13 @@
 import type { View } from '../../../facts/types.ts';
-import { advise, run } from '../../../model/advice.ts';
+import { advise, getNewestFile, run } from '../../../model/advice.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
+import { hostId } from '../../../model/ids.ts';
 import { joinWords, plainText } from '../../../model/text.ts';
+import { countsForLock } from '../../../ports/lock-roles.ts';
 import { recordedHosts } from '../../../ports/vault.ts';
-import { describeVersion } from '../../../ports/vault-versions.ts';
-import { newerMark } from '../../../state/vault/marks.ts';
+import { describeVersion, type Keeper } from '../../../ports/vault-versions.ts';
+import { factIfKnown } from '../../../state/fact.ts';
+import { claimedMark, newerMark } from '../../../state/vault/marks.ts';
 import type { Intent } from '../../types.ts';
 
 const AFTER_LOSSES: readonly Intent['kind'][] = ['restore', 'survivors', 'put-back', 'reset'];
@@ -16,6 +19,7 @@ const AFTER_LOSSES: readonly Intent['kind'][] = ['restore', 'survivors', 'put-ba
 export function newerVersion(view: View, { kind }: Intent): Finding[] {
   const newer = newerMark(view);
   const { vault } = view.facts;
+  if (vault.is === 'known' && vault.value.is === 'absent' && kind !== 'reset') return keptElsewhere(view);
   if (newer === undefined || vault.is !== 'known' || vault.value.is === 'sealed') return [];
   const open = vault.value.is === 'open' ? vault.value : undefined;
   const { host, mark } = newer;
@@ -23,15 +27,14 @@ export function newerVersion(view: View, { kind }: Intent): Finding[] {
   const unknown = mark.keepers.filter(({ address }) => !known.has(address));
   if (unknown.length === 0 && (AFTER_LOSSES.includes(kind) || open === undefined || open.identity.seed !== undefined))
     return [];
-  const names = (unknown.length > 0 ? unknown : mark.keepers).map(({ name, address }) => `${name} (${address})`);
-  const where = plainText(joinWords(names), 300);
+  const where = placesOf(unknown.length > 0 ? unknown : mark.keepers);
   const changed = `${host} was changed with a newer vault, ${describeVersion(mark)}`;
   const goOn = open === undefined ? run('restore', 'FILE') : run('vault', 'choose', 'local');
   if (unknown.length > 0)
     return [
       {
         ...refusal('safety.vault-old', `${changed}. The cluster has moved to ${where}, which cluster.yaml lacks`, host),
-        ...advise`Get the newest cluster.yaml and host keys. Only if these machines are permanently lost, ${goOn}.`,
+        ...advise`${getNewestFile}, and the host keys. ${advise`Only if these machines are permanently lost, ${goOn}.`}`,
       },
     ];
   return [
@@ -40,4 +43,20 @@ export function newerVersion(view: View, { kind }: Intent): Finding[] {
       ...advise`Bring one of these machines back, or copy the vault’s directory from that computer. Only if all of these are permanently lost, ${goOn}.`,
     },
   ];
+}
+
+/** Without a vault, refuses a cluster.yaml whose control planes and etcd machines are bare, while a worker names other machines that keep the vault. */
+function keptElsewhere(view: View): Finding[] {
+  const { host, mark } = claimedMark(view) ?? {};
+  const listed = view.desired.config.spec.hosts;
+  const unknown = mark?.keepers.filter(({ address }) => !listed.some((one) => one.address === address)) ?? [];
+  const isBare = (name: string): boolean => factIfKnown(view.facts, hostId(name), 'record')?.is === 'absent';
+  if (unknown.length === 0 || !listed.every(({ name, roles }) => !countsForLock(roles) || isBare(name))) return [];
+  const message = `${host} says that the vault is on ${placesOf(unknown)}, which cluster.yaml lacks`;
+  const advice = advise`${getNewestFile}, and the host keys. If these machines are permanently lost, restore the vault’s directory from a backup.`;
+  return [{ ...refusal('safety.vault-lost', message, host), ...advice }];
+}
+
+function placesOf(keepers: readonly Keeper[]): string {
+  return plainText(joinWords(keepers.map(({ name, address }) => `${name} (${address})`)), 300);
 }
