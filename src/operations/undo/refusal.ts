@@ -1,4 +1,4 @@
-import { type Advice, advise, getNewestFile, run } from '../../model/advice.ts';
+import { type Advice, advise, getNewestFile, run, runAgain } from '../../model/advice.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { moment, sanitizedLine, shortened } from '../../model/text.ts';
 import type { Intent, PlanResult } from '../../plan/types.ts';
@@ -30,10 +30,22 @@ export async function unlessUndoing(
   vault: Vault,
   { kind }: Intent,
 ): Promise<PlanResult> {
-  const found = GUARDED.has(kind) ? await undoneBy(subject, vault, kind === 'apply' ? ['apply'] : undefined) : [];
+  const found = GUARDED.has(kind)
+    ? await undoneBy(subject, vault, kind === 'apply' ? ['apply'] : undefined)
+    : kind === 'reboot'
+      ? await missedByReboot(subject, vault)
+      : [];
   if (found.length === 0) return result;
   if (!result.ok) return { ...result, refusals: [...found, ...result.refusals] };
   return { ok: false, refusals: found, warnings: [], wanted: result.plan.steps };
+}
+
+/** A reboot undoes nothing. But it takes the machines from cluster.yaml, and waits for the load balancer that the file names. */
+async function missedByReboot(subject: Configured, vault: Vault): Promise<readonly Finding[]> {
+  const matters = ({ path }: Lacking): boolean => /^spec\.(?:hosts|controlPlane\.loadBalancer)\b/.test(path.join('.'));
+  const message = 'cluster.yaml lacks changes that were applied to the machines';
+  const advice = advise`${getNewestFile}, and ${runAgain}.`;
+  return (await undoneBy(subject, vault, undefined, matters)).map((one) => ({ ...one, message, ...advice }));
 }
 
 /** Returns a refusal if the configuration would undo changes that this checkout may not know. `command` serves the advice if the subject has no invocation. */
@@ -41,6 +53,7 @@ export async function undoneBy(
   { config, checkout, meant = {} }: Configured,
   vault: Pick<Vault, 'applies'>,
   command?: readonly string[],
+  matters: (lacking: Lacking) => boolean = () => true,
 ): Promise<readonly Finding[]> {
   const { fields, log, appliedHere } = await vault.applies();
   const [recorded, newest] = [asFields(fields), log.at(-1)];
@@ -59,7 +72,7 @@ export async function undoneBy(
     return git.shows(sourceOf(path, checkout), by.git, former?.git);
   };
   const lacking: Lacking[] = [];
-  for (const one of lackingIn(here, recorded, log)) if (!(await isMeant(one))) lacking.push(one);
+  for (const one of lackingIn(here, recorded, log).filter(matters)) if (!(await isMeant(one))) lacking.push(one);
   const [first] = lacking;
   if (first === undefined) return [];
   const message = 'cluster.yaml lacks changes that were applied to the cluster, and would undo them';
