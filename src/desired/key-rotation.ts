@@ -29,9 +29,13 @@ export function rotates({ keyRotation }: Rotating, name: ClusterKeyName): boolea
 }
 
 /** Returns the command that continues a rotation of Kubernetes' CAs or service account key. */
-export function commandOf({ others, back, stolen }: KeyRotation): string {
-  const flag = back === true ? ' --undo' : stolen === true ? ' --stolen' : '';
-  return `keelson rotate ${[...others.keys()].map((name) => keyWords[name]).join(' ')}${flag}`;
+export function commandOf(rotation: KeyRotation): string {
+  return ['keelson', ...argumentsOf(rotation)].join(' ');
+}
+
+export function argumentsOf({ others, back, stolen }: KeyRotation): readonly string[] {
+  const flags = back === true ? ['--undo'] : stolen === true ? ['--stolen'] : [];
+  return ['rotate', ...[...others.keys()].map((name) => keyWords[name]), ...flags];
 }
 
 /** Returns the public part of the key pair `name` that currently signs; empty when the vault has no such key. */

@@ -137,7 +137,7 @@ export const changeCodes = {
   'change.address': {
     exit: 5,
     when: 'The address of a machine was changed in cluster.yaml. Either keelson apply has not moved the cluster there yet, or it cannot, for example because the old address still answers.',
-    action: 'If the machine has moved, run keelson apply first. Otherwise correct its address in cluster.yaml.',
+    ...advise`If the machine has moved, ${run('apply')} first. Otherwise correct its address in cluster.yaml.`,
   },
   'change.name': {
     exit: 5,

@@ -2,6 +2,7 @@ import { ENCRYPTION_FLAG, encryptionFile, serialOf } from '../../../desired/encr
 import { secretKeysFile } from '../../../desired/secret-keys.ts';
 import { appliedInventory } from '../../../facts/inventory.ts';
 import type { FilesFact, View } from '../../../facts/types.ts';
+import { advise, run } from '../../../model/advice.ts';
 import { type Finding, finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { pathWord } from '../../../model/shell-word.ts';
@@ -120,10 +121,12 @@ export const rotateEncryption: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }
     return [notNow('cluster.yaml has no spec.encryption, so the vault has no key to replace', action)];
   }
   if ((encryption?.wanted ?? null) === null)
-    return [notNow('the encryption is not switched on yet', 'Run keelson apply.')];
+    return [notNow('the encryption is not switched on yet', advise`${run('apply')}.`)];
   if (keyRotation !== undefined) return [rotationInProgress(keyRotation)];
   if (rotation !== undefined)
-    return [notNow('etcd’s CA is being replaced, and one rotation runs at a time', 'Run keelson rotate etcd-ca.')];
+    return [
+      notNow('etcd’s CA is being replaced, and one rotation runs at a time', advise`${run('rotate', 'etcd-ca')}.`),
+    ];
   const pending = otherChangesPending(view, 'the encryption key');
   if (pending.length > 0) return pending;
   if (noteIn(view) === undefined) return [notNow('etcd does not answer', 'Run keelson status.')];

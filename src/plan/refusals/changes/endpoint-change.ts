@@ -5,6 +5,7 @@ import { controlPlaneEndpoint } from '../../../desired/kubeadm-cluster.ts';
 import { bypassesProxy } from '../../../desired/proxy.ts';
 import type { Leaving } from '../../../desired/types.ts';
 import type { View } from '../../../facts/types.ts';
+import { advise, run } from '../../../model/advice.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { joinWords } from '../../../model/text.ts';
 import { liveNodeNamed } from '../../../state/cluster-view.ts';
@@ -70,10 +71,10 @@ export const rotationInEndpointChange: PlanRefusal = (view) =>
   endpointChange(view) === null
     ? []
     : [
-        refused(
-          'not all nodes have moved to the new endpoint yet',
-          'Run keelson apply first, while all machines are up.',
-        ),
+        {
+          ...refusal('change.endpoint', 'not all nodes have moved to the new endpoint yet'),
+          ...advise`${run('apply')} first, while all machines are up.`,
+        },
       ];
 
 /** Refuses a virtual IP of the other IP family, because the load balancer cannot serve both at once. */

@@ -1,6 +1,6 @@
 import { commandOf, keyTitles, signerOf } from '../../../desired/key-rotation.ts';
 import type { View } from '../../../facts/types.ts';
-import { adviceOf } from '../../../model/advice.ts';
+import { adviceOf, advise, run } from '../../../model/advice.ts';
 import { hasExpired } from '../../../model/authority.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { joinWords } from '../../../model/text.ts';
@@ -46,7 +46,7 @@ export const upgradeInRotation: PlanRefusal = (view) => {
   return [{ ...refusal('change.kubernetes-version', 'keys of Kubernetes are being replaced'), action }];
 };
 
-const ETCD = 'Run keelson rotate etcd-ca.';
+const ETCD = advise`${run('rotate', 'etcd-ca')}.`;
 
 /** Refuses to begin a rotation that could not finish its first pass. After a theft, that pass is worth running on the other machines. */
 function leftBehind({ desired }: View, keys: readonly string[], what: string): Finding[] {

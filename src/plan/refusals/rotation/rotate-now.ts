@@ -1,7 +1,7 @@
-import { caTitles, commandOf, keyTitles } from '../../../desired/key-rotation.ts';
+import { argumentsOf, caTitles, keyTitles } from '../../../desired/key-rotation.ts';
 import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
-import { advise, run } from '../../../model/advice.ts';
+import { type Advice, advise, run } from '../../../model/advice.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { joinWords } from '../../../model/text.ts';
 import type { KeyRotation } from '../../../ports/key-rotation.ts';
@@ -44,10 +44,10 @@ export function rotationInProgress(keyRotation: KeyRotation): Finding {
   const what = joinWords([...keyRotation.others.keys()].map((name) => keyTitles[name]));
   return notNow(
     `a rotation of ${what} is in progress, and one rotation runs at a time`,
-    `Run ${commandOf(keyRotation)} until it finishes.`,
+    advise`${run(...argumentsOf(keyRotation))} until it finishes.`,
   );
 }
 
-export function notNow(message: string, action: string): Finding {
-  return { ...refusal('rotate.not-ready', message), action };
+export function notNow(message: string, advice: string | Advice): Finding {
+  return { ...refusal('rotate.not-ready', message), ...(typeof advice === 'string' ? { action: advice } : advice) };
 }
