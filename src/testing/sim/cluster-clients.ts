@@ -67,7 +67,8 @@ export class ClusterClients {
   /** Describes the clients that do not work with this control plane's keys, or that trust a CA which it has dropped. */
   stale(store: KubeStore, server: SimMachine): readonly string[] {
     const [dns, network] = ['coredns', 'kube-flannel-ds'].map((name) => this.#held.get(store)?.get(name));
-    const signer = network === undefined ? null : signerOf(network.tokenKey);
+    const hasFlannel = store.all('DaemonSet').some(({ metadata }) => metadata.name === 'kube-flannel-ds');
+    const signer = network === undefined || !hasFlannel ? null : signerOf(network.tokenKey);
     const cas = certificatesIn(`${textOn(server, `${PKI}/ca.crt`)}${textOn(server, `${PKI}/front-proxy-ca.crt`)}`);
     const published = certificatesIn(Object.values(dataOf(store, EXTENSION_TRUST)).join(''));
     return [

@@ -12,6 +12,7 @@ export const invariants = [
   'quorum-kept',
   'one-authority',
   'keys-in-place',
+  'keys-stored',
   'secrets-kept',
   'one-virtual-ip',
   'failed-is-not-absent',

@@ -15,6 +15,7 @@ import type { SimMachine, SimTransient } from './machine.ts';
 import { outlineOf } from './outline.ts';
 import type { InProcess } from './ports.ts';
 import { refusalOf } from './safe-paths.ts';
+import { checkKeysStored, unstoredKeys } from './stored-keys.ts';
 
 /** The exit code of a command whose `flock` has timed out. */
 const BUSY = 75;
@@ -150,6 +151,8 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
       command.builder,
       () => {
         const result = handle(machine, command, world);
+        // The check remembers what a majority has now.
+        if (command.builder === 'vault-store') unstoredKeys(sim);
         tell?.(id, 'after');
         return result;
       },
@@ -221,6 +224,7 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
           const old = machine.files.get(file.path);
           if (old?.type === 'file' && old.content === content && old.mode === file.mode && old.owner === 'root')
             return 'unchanged' as const;
+          checkKeysStored(sim, id, file.path, content);
           machine.putFile(file.path, content, file.mode, now());
           return 'written' as const;
         });

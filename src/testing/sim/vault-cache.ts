@@ -31,6 +31,10 @@ function recordsOf(store: VaultStore): VaultStore {
   return Object.fromEntries(Object.entries(store).filter(([name]) => !LOCAL.includes(name))) as VaultStore;
 }
 
+export function recordsIn(version: VaultVersion): VaultStore {
+  return contents.get(version) as VaultStore;
+}
+
 function filesIn(store: VaultStore): CacheState['files'] {
   const stored = store.version === undefined ? undefined : contents.get(store.version);
   if (stored === undefined) return store.identity === null ? 'absent' : 'changed';
@@ -88,11 +92,11 @@ export function simVaultCache(sim: SimCluster): VaultCache {
       const before = sim.vault;
       const { reseal, appliedHere } = before;
       const local = { ...(reseal && { reseal }), ...(appliedHere !== undefined && { appliedHere }) };
-      sim.vault = { ...(contents.get(version) as VaultStore), ...local, version } as VaultStore;
+      sim.vault = { ...recordsIn(version), ...local, version } as VaultStore;
       sim.note(`the operator fetches version ${version.mark.serial} of the vault`);
       return keeps || !['stored', 'absent'].includes(filesIn(before)) ? keep(before) : null;
     },
-    setAside: async (version) => keep({ ...(contents.get(version) as VaultStore), version }),
+    setAside: async (version) => keep({ ...recordsIn(version), version }),
     overrule: async (serial) => {
       delete sim.vault.isDamaged;
       if (serial > 0) sim.vault.overrules = serial;

@@ -1,5 +1,6 @@
 import type { Ports } from '../../../src/engine/types.ts';
 import { refusal } from '../../../src/model/finding.ts';
+import { ok } from '../../../src/testing/sim/handler.ts';
 import type { Mutation } from './commands.ts';
 import { unrefused } from './late-mutations.ts';
 import { satisfied } from './mutations.ts';
@@ -29,6 +30,7 @@ export const keyMutations = {
       ],
     },
   },
+  'the vault stays on the operator’s computer': { ports: storingNothing },
   'the pod network keeps its token': { ports: (ports) => ({ ...ports, kube: restartingNoDaemonSet(ports.kube) }) },
 } satisfies Record<string, Mutation>;
 
@@ -53,6 +55,21 @@ function forgetting(vault: Ports['vault']): Ports['vault'] {
     return { ...state, identity: { ...state.identity, history: { ...state.identity.history, thefts: [] } } };
   };
   return { ...vault, read };
+}
+
+/** The machines say that they have stored each version of the vault. */
+function storingNothing(ports: Ports): Ports {
+  const machines = [...ports.machines].map(([id, machine]) => {
+    const bind: typeof machine.bind = (binding) => {
+      const host = machine.bind(binding);
+      return {
+        ...host,
+        run: async (command, ...rest) => (command.builder === 'vault-store' ? ok() : host.run(command, ...rest)),
+      };
+    };
+    return [id, { ...machine, bind }] as const;
+  });
+  return { ...ports, machines: new Map(machines) };
 }
 
 function restartingNoDaemonSet(kube: Ports['kube']): Ports['kube'] {
