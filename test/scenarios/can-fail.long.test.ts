@@ -148,6 +148,12 @@ const planted: readonly Planted[] = [
       apply({ cuts: [{ at: 60 + 20 * life, form: 'reply-lost' }] }),
     ],
   },
+  {
+    fault: 'the vault stays on the operator’s computer',
+    invariant: 'keys-stored',
+    born: etcd,
+    events: () => [pass({})],
+  },
   { fault: 'the journal tells all that a step has seen', invariant: 'secrets-kept', born: bare },
   {
     fault: 'machines that have the virtual IP are not told of others',
@@ -309,6 +315,7 @@ const planted: readonly Planted[] = [
       { is: 'edit', edit: { adds: 'etcd' } },
       apply(),
       { is: 'colleague', at: 'desk-2', takes: 'nothing' },
+      { is: 'no-versions' },
       strikes({ is: 'wipe', host: 'etcd-0' }),
       restore,
       { is: 'colleague', at: 'desk', takes: 'nothing' },

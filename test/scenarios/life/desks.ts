@@ -8,6 +8,8 @@ export interface Checkout {
   /** cluster.yaml as it was when `apply` came to its end the last time, as far as this checkout knows. */
   applied: Shape;
   vault: VaultStore;
+  /** How many applied files this cluster.yaml comes after. */
+  edition: number;
 }
 
 /** How much an operator takes over from the others before he goes on. The vault is often kept apart from the repository. */
@@ -37,6 +39,6 @@ export class Desks {
   }
 }
 
-function copy({ shape, applied, vault }: Checkout): Checkout {
-  return { shape, applied, vault: { ...vault } };
+function copy(checkout: Checkout): Checkout {
+  return { ...checkout, vault: { ...checkout.vault } };
 }

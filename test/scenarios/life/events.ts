@@ -2,10 +2,10 @@ import { keyWords } from '../../../src/desired/key-rotation.ts';
 import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { Intent } from '../../../src/plan/types.ts';
-import { BEFORE_RESTORE } from '../../../src/ports/commands/etcd/restore.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 import { age } from '../sim/ageing.ts';
 import { apply } from '../sim/apply.ts';
-import { fresh, noted, type Process, releaseLock, runOne } from '../sim/commands.ts';
+import { noted, type Process, releaseLock, runOne } from '../sim/commands.ts';
 import { type Fault, strike } from '../sim/fault.ts';
 import { kubeadmReset } from '../sim/kubeadm-reset.ts';
 import { renewing } from '../sim/renewing.ts';
@@ -18,10 +18,9 @@ import {
   type UnderFire,
   underFire,
 } from '../sim/under-fire.ts';
-import { present } from '../sim/versions.ts';
 import { configOf, policy, subjectOf } from '../sim/world.ts';
 import type { Takeover } from './desks.ts';
-import { allListed, type Edit, edited, editLine, membersOf } from './edits.ts';
+import { allListed, type Edit, edited, editLine } from './edits.ts';
 import { type KeysEvent, keysKinds, withTheftOf } from './keys.ts';
 import { always, type Kind, type Kinds, seconds } from './kind.ts';
 import type { Life } from './life.ts';
@@ -48,6 +47,8 @@ export type LifeEvent =
   | { is: 'take-back' }
   /** The operator at another computer goes on, with what he has there and what he takes over. */
   | { is: 'colleague'; at: string; takes: Takeover }
+  /** The machines and the present directory become as keelson 0.3.0 leaves them, so there is no vault to fetch. */
+  | { is: 'no-versions' }
   | ApplyAct
   | RestoreAct
   | RunAct
@@ -92,6 +93,11 @@ const kinds: Kinds<LifeEvent> = {
     line: ({ at, takes }) =>
       `the operator at ${at} goes on, and takes over ${takes === 'cluster.yaml' ? 'cluster.yaml, but not the vault' : takes}`,
   },
+  'no-versions': {
+    fits: always,
+    happens: ({ sim, newest }) => withoutVersions(sim, newest.vault),
+    line: () => 'the vault has no versions yet',
+  },
   apply: {
     fits: (life) => !isAnotherCluster(life),
     happens: async (life, act) => {
@@ -107,8 +113,7 @@ const kinds: Kinds<LifeEvent> = {
     line: (act) => `keelson apply${(act.except ?? []).map((host) => ` --except ${host}`).join('')}${fire(act)}`,
   },
   restore: {
-    fits: (life, { file }) =>
-      (file === undefined ? life.restores.hasBackup : life.restores.has(file)) && !hasMovedUnseen(life),
+    fits: ({ restores }, { file }) => (file === undefined ? restores.hasBackup : restores.has(file)),
     happens: (life, act) => {
       life.hasRestored = true;
       life.backsUpSince = null;
@@ -150,8 +155,7 @@ const kinds: Kinds<LifeEvent> = {
   'back-up': {
     fits: always,
     happens: async (life) => {
-      const { sim, shape, restores, mutation } = life;
-      checkOutageBackup(life, await restores.save(fresh(sim, sim.desk, mutation), shape));
+      checkOutageBackup(life, await life.restores.save(await life.start(), life.shape));
     },
     line: () => 'keelson backup create',
   },
@@ -159,7 +163,7 @@ const kinds: Kinds<LifeEvent> = {
     fits: ({ sim }) => sim.handedOver && sim.etcd.serving().length === 0 && sim.etcd.raft.acknowledged() > 0,
     happens: async (life) => {
       const { sim, shape, restores, mutation } = life;
-      const process = fresh(sim, sim.desk, mutation);
+      const process = await life.start();
       const work = restores.run(process, shape, mutation.policy ?? policy, [...sim.destroyed], {
         file: '--from-member',
       });
@@ -194,7 +198,7 @@ const kinds: Kinds<LifeEvent> = {
       (fault.is === 'replace'
         ? dead.includes(fault.host)
         : sim.machines.has(hostId(fault.host)) && !sim.destroyed.has(hostId(fault.host))),
-    happens: ({ sim }, { fault }) => strike(sim, fault),
+    happens: (life, { fault }) => (fault.is === 'replace' ? life.replace(hostId(fault.host)) : strike(life.sim, fault)),
     line: ({ fault }) => faultLine(fault),
   },
   'kubeadm-reset': {
@@ -239,23 +243,8 @@ export function lineOf(event: LifeEvent): string {
   return kindOf(event).line(event);
 }
 
-/**
- * Whether etcd serves only on machines that this checkout does not know, and nothing shows it: no API server is ready, and an old member was cleared.
- * A restore then starts a second cluster. docs/limits.md says so, and the operators of lives heed it.
- */
-function hasMovedUnseen({ sim, shape }: Life): boolean {
-  const serving = sim.etcd.serving();
-  // The API servers of an external etcd name its members in their manifests.
-  if (shape.nodes?.topology === 'external' || serving.some((host) => sim.knows(host))) return false;
-  // A real restore takes longer to begin than unknown members take to elect a leader, after which their API servers show them.
-  if (serving.length === 0) return sim.etcd.raft.candidates().some((host) => !sim.knows(host));
-  if (present(sim) !== undefined) return false;
-  const pathsOn = (host: string) => [...(sim.machines.get(hostId(host))?.files.keys() ?? [])];
-  return membersOf(shape).some((host) => !pathsOn(host).some((path) => path.includes(BEFORE_RESTORE)));
-}
-
 /** Whether this checkout has no vault, and lists no machine of the cluster. It then describes another cluster, and a life has only one. */
-function isAnotherCluster({ sim, shape, newest }: Life): boolean {
+export function isAnotherCluster({ sim, shape, newest }: Life): boolean {
   if (sim.vault.identity !== null || newest.vault.identity === null) return false;
   return !allListed(shape).some((host) => sim.machines.get(hostId(host))?.files.has(paths.record));
 }

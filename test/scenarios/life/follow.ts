@@ -7,7 +7,8 @@ import type { Applied } from '../sim/apply.ts';
 import { fresh, noted, releaseLock } from '../sim/commands.ts';
 import { renewAll } from '../sim/kubeadm-certs.ts';
 import { kubeadmReset } from '../sim/kubeadm-reset.ts';
-import { configOf, policy } from '../sim/world.ts';
+import { choose } from '../sim/vault-commands.ts';
+import { configOf, policy, subjectOf } from '../sim/world.ts';
 import { allListed, corrected, edited, listed, membersOf } from './edits.ts';
 import { type Life, records } from './life.ts';
 
@@ -33,7 +34,18 @@ const EDIT = /cluster\.yaml|spec\.|Restore the old|Remove the setting/;
 const REMOVAL =
   /(?:remove|take) \S+(?: machine)? (?:from|out of) cluster\.yaml|put another machine in|hosts trust --replace|only when it can reach all machines/i;
 
+/** Any command may meet an old checkout. A changed vault needs only the same command again, which the operator gives in any case. */
+const ofCheckouts: readonly Way[] = [
+  [/^vault\.changed$/, /Run the same command again/, () => true],
+  [/^vault\.diverged$/, /run keelson vault choose/, chooses],
+  [/^safety\.(?:file-old|vault-old|vault-lost)$/, /Get the newest cluster\.yaml/, newestFile],
+  [/^safety\.file-old$/, /If the rollback is meant/, meansRollback],
+  [/^safety\.vault-old$/, /copy the vault’s directory/, newestCheckout],
+  [/^safety\.vault-old$/, /permanently lost, run keelson vault choose local/, chooses],
+];
+
 const afterApply: readonly Way[] = [
+  ...ofCheckouts,
   [ANY, ANY, followsAdvice],
   [ANY, /run keelson unlock/, unlock],
   [ANY, OUT_OF_DATE, newestCheckout],
@@ -60,6 +72,7 @@ const afterApply: readonly Way[] = [
 ];
 
 const afterRestore: readonly Way[] = [
+  ...ofCheckouts,
   [ANY, /run keelson unlock/, unlock],
   [ANY, /remove its address from \/etc\/keepalived/, withoutDeadPeers],
   [ANY, /Revert the change to spec\.controlPlane\.loadBalancer/, withOldBalancer],
@@ -84,7 +97,7 @@ export function toldBy(ended: Applied): Told {
 export async function follow(life: Life, told: Told): Promise<void> {
   if (told.action.startsWith('Run the same keelson restore again')) life.restores.goOn();
   // A run that has ended well does not notice a lost worker, but its owners do.
-  if (told.code === 'dead') withoutDead(life);
+  if (told.code === 'dead') await withoutDead(life);
   else await takeFirst(afterApply, life, told);
 }
 
@@ -100,7 +113,7 @@ async function followsAdvice(life: Life, { action, host }: Told): Promise<boolea
   const endpoint = /^Replace it there with the host and port of (\S+),/.exec(action)?.[1];
   if (endpoint !== undefined) return pointOwnNetwork(life, new URL(endpoint));
   if (/back into cluster\.yaml,? and run keelson apply[,.] /.test(action))
-    return withLeavers(life) || (action.includes('under its name') && sameNames(life));
+    return withLeavers(life) || (action.includes('under its name') && (await sameNames(life)));
   if (host === undefined || !allListed(life.shape).includes(host)) return false;
   // A machine that has never been part of the cluster needs no repair, so such advice would be wrong for it.
   if (/^Write spec\.kubernetesVersion|(?:^Set|Otherwise set) spec\.kubernetesVersion back to v/.test(action))
@@ -112,7 +125,7 @@ async function followsAdvice(life: Life, { action, host }: Told): Promise<boolea
     if (!newestCheckout(life)) machine?.remove(paths.record);
   } else if (action.startsWith('Run kubeadm certs renew all')) await renewAll(life.sim, hostId(host));
   else if (!action.startsWith('Put the recorded machine back')) return false;
-  else if (!newestCheckout(life)) newMachine(life, host);
+  else if (!newestCheckout(life)) await newMachine(life, host);
   return true;
 }
 
@@ -133,12 +146,33 @@ async function unlock({ sim }: Life): Promise<boolean> {
 
 export function newestCheckout(life: Life): boolean {
   const { newest, sim } = life;
-  const isOld = records.some((name) => sim.vault[name] !== newest.vault[name]);
+  const isOld = life.hasOldFile || records.some((name) => sim.vault[name] !== newest.vault[name]);
   if (isOld) {
     life.take({ ...newest, shape: corrected(newest.shape), applied: corrected(newest.applied) });
     sim.note('the operator takes the newest checkout over');
   }
   return isOld;
+}
+
+/** Takes the cluster.yaml that a colleague has applied, but not their vault. */
+function newestFile(life: Life): boolean {
+  if (!life.hasOldFile) return false;
+  const { newest, sim } = life;
+  life.take({ ...newest, shape: corrected(newest.shape), applied: corrected(newest.applied), vault: sim.vault });
+  sim.note('the operator takes the newest cluster.yaml');
+  return true;
+}
+
+/** An operator who has seen the newest cluster.yaml has taken a change back on purpose. */
+function meansRollback(life: Life, { advice }: Told): boolean {
+  life.revert = Number(/--revert (\d+)/.exec(advice)?.[1]);
+  return true;
+}
+
+async function chooses({ sim, shape, mutation }: Life, { advice }: Told): Promise<boolean> {
+  const name = /keelson vault choose (local)/.exec(advice)?.[1];
+  await sim.clock.drive(choose(sim, fresh(sim, sim.desk, mutation), subjectOf(shape), name));
+  return true;
 }
 
 function takeBack(life: Life): boolean {
@@ -204,7 +238,7 @@ function installs({ sim }: Life, { advice }: Told): boolean {
 }
 
 /** Lists other machines in the place of those that are permanently lost. Where cluster.yaml cannot do without the name, the other machine has it, too. */
-function withoutDead(life: Life): boolean {
+async function withoutDead(life: Life): Promise<boolean> {
   const { dead } = life;
   for (const host of dead) {
     const without = edited(life.shape, { removes: host });
@@ -212,16 +246,16 @@ function withoutDead(life: Life): boolean {
       const isEven = membersOf(without).length % 2 === 0 && membersOf(life.shape).includes(host);
       const role = host.startsWith('cp') ? 'cp' : 'etcd';
       life.write((isEven ? edited(without, { adds: role }) : null) ?? without);
-    } else newMachine(life, host);
+    } else await newMachine(life, host);
   }
   return dead.length > 0;
 }
 
 /** Lets other machines have the names of those that are permanently lost. */
-function sameNames(life: Life): boolean {
+async function sameNames(life: Life): Promise<boolean> {
   takeBack(life);
   const { dead } = life;
-  for (const host of dead) newMachine(life, host);
+  for (const host of dead) await newMachine(life, host);
   return dead.length > 0;
 }
 
@@ -239,7 +273,7 @@ function withoutDeadPeers({ sim }: Life): boolean {
   return isChanged;
 }
 
-function switchesOff(life: Life, { host }: Told): boolean {
+function switchesOff(life: Life, { host }: Told): Promise<boolean> {
   if (host !== undefined) life.sim.destroy(hostId(host));
   return withoutDead(life);
 }
@@ -250,9 +284,9 @@ function switchesOffGivenAway({ sim }: Life): boolean {
   return running.length > 0;
 }
 
-function newMachine({ sim }: Life, host: string): void {
-  sim.replace(hostId(host));
-  sim.destroyed.delete(hostId(host));
+async function newMachine(life: Life, host: string): Promise<void> {
+  const { sim } = life;
+  await life.replace(hostId(host));
   sim.powerOn(hostId(host));
   // A founding that has lost all its machines has ended.
   if (!sim.handedOver && [...sim.machines.keys()].every((id) => sim.etcd.data(id) === undefined))
@@ -287,7 +321,7 @@ async function restore(life: Life, told: Told): Promise<boolean> {
   const { sim, shape, restores, mutation } = life;
   const flags = told.action.includes('restore --from-member') ? ({ file: '--from-member' } as const) : {};
   if (!(restores.hasBackup || 'file' in flags) || (sim.etcd.serving().length > 0 && !restores.begun)) return false;
-  const process = fresh(sim, sim.desk, mutation);
+  const process = await life.start();
   const work = restores.run(process, shape, mutation.policy ?? policy, [...sim.destroyed], flags);
   const ended = await sim.clock.drive(noted(sim, process, 'restore', work), HOURS);
   life.hasRestored = true;

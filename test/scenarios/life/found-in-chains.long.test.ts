@@ -49,9 +49,9 @@ const joinWithWrongSetting: readonly LifeEvent[] = [
 
 const found: readonly Found[] = [
   {
-    what: 'an old checkout joins a worker again that has left',
+    what: 'an old checkout would join a worker again that has left',
     shape: of('stacked-1+1'),
-    events: [edits({ adds: 'worker' }), edits({ removes: 'worker-0' }), applies, colleague('desk-3'), applies],
+    events: [edits({ adds: 'worker' }), edits({ removes: 'worker-0' }), applies, colleague('desk-3'), inVain(applies)],
   },
   {
     what: 'the only restored member has no power while somebody restores again with an older vault',
@@ -600,6 +600,7 @@ const found: readonly Found[] = [
         cuts: [{ at: 81, form: 'host-gone' }],
       },
       colleague('desk-2'),
+      { is: 'no-versions' },
       inVain({ ...restores, file: 'latest', whole: true }),
     ],
   },
@@ -679,7 +680,8 @@ it('one apply renews expired certificates, although only the leaving control pla
 });
 
 it('a join names the kubelet when that is why the new member gets no vote', async () => {
-  const { trace } = await liveAsTold({ seed: 1, shape: of('stacked-3+1') }, joinWithWrongSetting);
+  const events = [...joinWithWrongSetting, { is: 'no-versions' } as const];
+  const { trace } = await liveAsTold({ seed: 1, shape: of('stacked-3+1') }, events);
   expect(trace.join('\n')).toContain('kubelet.ends: the kubelet on cp-3 does not stay up: imageGCHighThresholdPercent');
 });
 

@@ -1,12 +1,12 @@
 import { type HostId, hostId } from '../../../src/model/ids.ts';
-import { recordedIn } from '../../../src/testing/sim/vault.ts';
 import { type Applied, codeOf } from '../sim/apply.ts';
-import { fresh, runOne } from '../sim/commands.ts';
+import { runOne } from '../sim/commands.ts';
 import { checkConverged } from '../sim/converge.ts';
 import { deleteNode } from '../sim/fault.ts';
 import { rotate } from '../sim/rotation.ts';
 import { otherVersions, present } from '../sim/versions.ts';
-import { allListed, corrected, listed, membersOf } from './edits.ts';
+import { allListed, corrected } from './edits.ts';
+import { isAnotherCluster } from './events.ts';
 import { follow, newestCheckout, toldBy } from './follow.ts';
 import { checkThefts, replaceStolenKeys } from './keys.ts';
 import type { Life } from './life.ts';
@@ -29,14 +29,7 @@ export async function heal(life: Life): Promise<void> {
   sim.note('the faults end');
   life.watch.seeForgotten();
   setRight(life);
-  // keelson cannot tell that an empty vault is an old copy, nor one that only lacks a machine without a member of etcd. The colleague goes on.
-  const { shape: newest } = life.newest;
-  const isMember = (host: string): boolean =>
-    membersOf(newest).includes(host) && sim.etcd.data(hostId(host)) !== undefined;
-  const lacksNode = [...listed(newest, 'worker'), ...listed(newest, 'cp'), ...listed(newest, 'etcd')].some(
-    (host) => !isMember(host) && !recordedIn(sim.vault).some(({ name }) => name === host),
-  );
-  if (sim.vault.identity === null || lacksNode) newestCheckout(life);
+  if (isAnotherCluster(life)) newestCheckout(life);
   life.applied = corrected(life.applied);
   if (corrected(life.shape) !== life.shape) life.write(corrected(life.shape));
   await sim.rest();
@@ -47,9 +40,8 @@ export async function heal(life: Life): Promise<void> {
     const before = { ...sim.vault };
     life.watch.seeCommand();
     const { shape, mutation } = life;
-    last = await life.use.during(shape, () =>
-      sim.clock.drive(runOne(sim, fresh(sim, sim.desk, mutation), shape, mutation), HOURS),
-    );
+    const process = await life.start();
+    last = await life.use.during(shape, () => sim.clock.drive(runOne(sim, process, shape, mutation), HOURS));
     checkUpkeep(sim, shape, last);
     life.compare(before);
     if (last.is === 'done' || last.is === 'nothing-to-do') {
@@ -106,16 +98,12 @@ async function tendsWorkloads(life: Life, ended: Applied): Promise<boolean> {
 }
 
 /**
- * Removes the Nodes that `status` calls unknown. A backup has brought them back, or no checkout knows their machines any more. Such machines are switched off
- * permanently. Returns whether there were any.
+ * Removes the Nodes that `status` calls unknown. A backup has brought them back, or keelson was told to forget their machines. Returns whether there were any.
  */
 async function removeStrangers(life: Life): Promise<boolean> {
-  const { sim, shape, hasRestored, watch, overlooked } = life;
-  const running = [...overlooked].filter((host) => !sim.knows(host) && !sim.destroyed.has(host));
-  for (const host of running) sim.destroy(host);
+  const { sim, shape, hasRestored, watch } = life;
   // Any other Node is one that keelson should have removed.
-  const isExpected = (name: HostId): boolean =>
-    hasRestored || watch.hasForgotten(name) || (overlooked.has(name) && !sim.knows(name));
+  const isExpected = (name: HostId): boolean => hasRestored || watch.hasForgotten(name);
   const unlisted = (present(sim)?.all('Node') ?? [])
     .map(({ metadata }) => hostId(metadata.name))
     .filter((name) => !allListed(shape).includes(name) && isExpected(name));
@@ -124,5 +112,5 @@ async function removeStrangers(life: Life): Promise<boolean> {
     advised.some(({ message, action }) => message.includes(name) && action.includes('kubectl delete node')),
   );
   for (const name of named) deleteNode(sim, name);
-  return running.length + named.length > 0;
+  return named.length > 0;
 }

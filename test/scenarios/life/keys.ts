@@ -2,7 +2,7 @@ import { paths } from '../../../src/desired/paths.ts';
 import { asKeelsonError } from '../../../src/model/errors.ts';
 import { type RotatedName, rotate } from '../../../src/operations/rotate.ts';
 import type { IntentOf } from '../../../src/plan/types.ts';
-import { fresh, releaseLock } from '../sim/commands.ts';
+import { releaseLock } from '../sim/commands.ts';
 import { targetIn } from '../sim/target.ts';
 import { policy, subjectOf } from '../sim/world.ts';
 import type { Kinds } from './kind.ts';
@@ -34,16 +34,18 @@ export const keysKinds: Kinds<KeysEvent> = {
         ? formerContent(life, file) !== undefined
         : file !== 'clusterKeys' && Boolean(life.sim.vault[file])),
     happens: (life, { file, becomes }) => {
-      life.sim.vault = { ...life.sim.vault, [file]: becomes === 'missing' ? null : formerContent(life, file) };
+      const content = becomes === 'missing' ? null : formerContent(life, file);
+      life.sim.vault = { ...life.sim.vault, [file]: content, isDamaged: true };
     },
     line: ({ file, becomes }) => `the vault’s file of ${file} is ${becomes}`,
   },
 };
 
 /** Returns a pass of `rotate --stolen` with the theft that the command would record. */
-export async function withTheftOf({ sim, shape }: Life, intent: IntentOf<'rotate'>): Promise<IntentOf<'rotate'>> {
+export async function withTheftOf(life: Life, intent: IntentOf<'rotate'>): Promise<IntentOf<'rotate'>> {
   if (intent.stolen !== true) return intent;
-  await using target = targetIn(sim.process(), subjectOf(shape));
+  const { sim, shape } = life;
+  await using target = targetIn(await life.start(), subjectOf(shape));
   const names = intent.keys ?? [intent.encryption === true ? 'encryption-key' : 'etcd-ca'];
   const { record = [] } = (await sim.clock.drive(Promise.resolve(target.theft?.(names)), HOURS)) ?? {};
   return record.length === 0 ? intent : { ...intent, theft: record };
@@ -52,7 +54,7 @@ export async function withTheftOf({ sim, shape }: Life, intent: IntentOf<'rotate
 /** Runs the command that `status` names for stolen keys. Returns whether there was one. */
 export async function replaceStolenKeys(life: Life): Promise<boolean> {
   const { sim, shape, mutation } = life;
-  const process = fresh(sim, sim.desk, mutation);
+  const process = await life.start();
   await using target = targetIn(process, subjectOf(shape), { policy: mutation.policy ?? policy });
   if ((sim.vault.identity?.history?.thefts.length ?? 0) === 0) return false;
   const { report } = await sim.clock.drive(target.status(new AbortController().signal), HOURS);
@@ -71,9 +73,7 @@ export async function replaceStolenKeys(life: Life): Promise<boolean> {
 }
 
 /** Checks that no control plane of a cluster at rest trusts a Kubernetes CA that an operator has given up as stolen. */
-export function checkThefts({ sim, stolenCas, hasRestored, overlookedTheft }: Life): void {
-  // A backup and a vault from before the theft cannot know of it.
-  if (hasRestored && overlookedTheft) return;
+export function checkThefts({ sim, stolenCas }: Life): void {
   for (const { id, files } of sim.machines.values())
     if (sim.lists(id) && [...stolenCas].some((ca) => files.get(paths.kubernetesCa)?.content.includes(ca)))
       sim.violate('status-tells', `${id} trusts a stolen CA, and status names no command`);

@@ -1,13 +1,14 @@
-import { paths } from '../../../src/desired/paths.ts';
 import { type HostId, hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
-import { recordedIn, type VaultStore } from '../../../src/testing/sim/vault.ts';
+import type { VaultStore } from '../../../src/testing/sim/vault.ts';
 import { adoptedAs } from '../adoption/adopted-as.ts';
 import { become } from '../sim/changing.ts';
-import type { Mutation } from '../sim/commands.ts';
+import { fresh, type Mutation, type Process, started } from '../sim/commands.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { MemberWatch } from '../sim/member-watch.ts';
 import { Restores } from '../sim/restoring.ts';
+import type { Opened } from '../sim/target.ts';
+import { fetchNewest, share } from '../sim/vault-commands.ts';
 import { newCluster, type Shape, shapeText, subjectOf } from '../sim/world.ts';
 import { type Checkout, Desks, type Takeover } from './desks.ts';
 import { allListed, membersOf } from './edits.ts';
@@ -61,19 +62,18 @@ export class Life {
   knownAtReset: readonly HostId[] | null = null;
   /** The simulated time until which the API servers list no pods. */
   overloadedUntil = 0;
-  /** The checkout with which somebody has last changed the cluster. */
+  /** The cluster.yaml that somebody has applied last, and the directory that somebody has written last. */
   newest: Checkout;
-  /** The machines that were unknown to an old checkout with which somebody has changed the cluster, or that only such a checkout has joined again. */
-  readonly overlooked = new Set<HostId>();
+  /** The number that the operator gives with `--revert`. */
+  revert: number | undefined;
   /** The vault before each command that has changed it. */
   readonly formerVaults: VaultStore[] = [];
   /** The Kubernetes CAs of which the machines have learned that they are stolen. */
   readonly stolenCas = new Set<string>();
-  /** Whether somebody has taken another checkout after such a theft. */
-  overlookedTheft = false;
   readonly #desks: Desks;
-  /** The machines that had keelson's record when the operator took the present checkout. null for the first checkout. */
-  #claimedAtTake: readonly HostId[] | null = null;
+  #edition = 0;
+  /** The vault as a fetch has left it during the present event. */
+  #fetched: VaultStore | undefined;
 
   private constructor(sim: SimCluster, shape: Shape, mutation: Mutation) {
     this.sim = sim;
@@ -84,6 +84,7 @@ export class Life {
     this.mutation = {
       ...mutation,
       ports: (ports) => changed({ ...ports, kube: overloaded(ports.kube, isOverloaded) }, sim),
+      open: () => this.#open(),
     };
     this.use = new UseWatch(sim);
     this.restores = new Restores(sim);
@@ -98,6 +99,32 @@ export class Life {
     const sim = isNew === true ? newCluster(shape, seed) : await running();
     sim.startClients();
     return new Life(sim, shape, mutation);
+  }
+
+  async #open(): Promise<Opened> {
+    const { sim, revert } = this;
+    const before = sim.vault;
+    const fetched = await fetchNewest(sim, () => fresh(sim, sim.desk, this.mutation));
+    if (sim.vault !== before) {
+      this.watch.seeVaultGo();
+      this.#fetched = { ...sim.vault };
+    }
+    return { ...fetched, ...(revert !== undefined && { meant: { revert } }) };
+  }
+
+  /** Starts a command at the present desk, with the newest vault that it can fetch. */
+  start(): Promise<Process> {
+    return this.sim.clock.drive(started(this.sim, this.mutation));
+  }
+
+  /** Puts a bare machine in the place of another, and runs `keelson hosts trust --replace`. */
+  async replace(host: HostId): Promise<void> {
+    const { sim, shape } = this;
+    sim.powerOff(host);
+    (await this.start()).exit();
+    sim.replace(host);
+    sim.destroyed.delete(host);
+    await sim.clock.drive(share(sim, fresh(sim, sim.desk, this.mutation), subjectOf(shape), 'hosts trust'));
   }
 
   /** Saves another cluster.yaml. */
@@ -126,41 +153,45 @@ export class Life {
 
   /** What the operator has who works now. */
   get checkout(): Checkout {
-    return { shape: this.shape, applied: this.applied, vault: { ...this.sim.vault } };
+    return { shape: this.shape, applied: this.applied, vault: { ...this.sim.vault }, edition: this.#edition };
   }
 
-  /** Says that a command has ended. If it has changed the vault, this checkout is the newest. */
-  compare(before: VaultStore): void {
+  /** Whether somebody else has applied a cluster.yaml that this operator has not seen. */
+  get hasOldFile(): boolean {
+    return this.#edition < this.newest.edition;
+  }
+
+  /** Whether the present event has written this record. A fetch does not count. */
+  hasWritten(name: (typeof records)[number], atStart: VaultStore): boolean {
+    return this.sim.vault[name] !== (this.#fetched ?? atStart)[name];
+  }
+
+  /** Says that a command has ended. If it has written to the vault, this directory is the newest. So is cluster.yaml if a run has applied it. */
+  compare(atStart: VaultStore): void {
     const { vault } = this.sim;
-    const changed = records.filter((name) => vault[name] !== before[name]);
-    const wasOld = records.some((name) => before[name] !== this.newest.vault[name]);
-    // `hosts trust --replace` asks no machine, so it does not make an old vault the right one.
-    const isMarkOnly = changed.join() === 'inventory' && vault.inventory?.appliedAt === before.inventory?.appliedAt;
-    if (this.isOver || changed.length === 0 || (wasOld && isMarkOnly)) return;
-    this.formerVaults.push(before);
-    for (const { name } of recordedIn(this.newest.vault))
-      if (!recordedIn(before).some((host) => host.name === name)) this.overlooked.add(name);
-    const { told, inventory } = this.newest.vault;
-    this.newest = this.checkout;
-    // git merges two copies in which interrupted runs have written different files.
-    if (vault.told === null && vault.inventory === inventory && before.told === null) this.newest.vault.told = told;
+    const before = this.#fetched ?? atStart;
+    this.#fetched = undefined;
+    if (this.isOver) return;
+    const hasChanged = records.some((name) => vault[name] !== before[name]);
+    if (hasChanged) this.formerVaults.push(before);
+    if (vault.applies?.fields !== before.applies?.fields) {
+      this.#edition = this.newest.edition + 1;
+      this.newest = this.checkout;
+    } else if (hasChanged || vault.version !== before.version) this.newest = { ...this.newest, vault: { ...vault } };
   }
 
   /** Lets the operator at another computer go on. */
   changeDesk(to: string, takes: Takeover): void {
     this.sim.desk = to;
-    this.overlookedTheft ||= this.stolenCas.size > 0;
     this.take(this.#desks.change(to, this.checkout, takes));
   }
 
   /** Works with another checkout from now on. */
-  take({ shape, applied, vault }: Checkout): void {
+  take({ shape, applied, vault, edition }: Checkout): void {
     this.watch.seeVaultGo();
-    // An old checkout may join a machine again that has left. That changes no vault, so the newest one cannot know of it.
-    const claimed = [...this.sim.machines.values()].flatMap(({ id, files }) => (files.has(paths.record) ? id : []));
-    for (const id of claimed.filter((one) => this.#claimedAtTake?.includes(one) === false))
-      if (!recordedIn(this.newest.vault).some(({ name }) => name === id)) this.overlooked.add(id);
-    this.#claimedAtTake = claimed;
+    this.#edition = edition;
+    this.#fetched = { ...vault };
+    this.revert = undefined;
     this.sim.vault = { ...vault };
     this.applied = applied;
     this.write(shape);

@@ -68,9 +68,9 @@ async function live(
       const happening = () => watched(life, event, () => happens(life, event));
       await (mayRemoveData(event) ? happening() : keepingData(sim, happening));
       // Only the extras of an apply come after it.
-      if (sim.vault.inventory !== before.inventory && (event.is === 'apply' || event.is === 'renew'))
+      if (life.hasWritten('inventory', before) && (event.is === 'apply' || event.is === 'renew'))
         life.applies({ isDone: false });
-      if (event.is !== 'colleague' && event.is !== 'vault-file') life.compare(before);
+      if (event.is !== 'vault-file' && event.is !== 'no-versions') life.compare(before);
       if (sim.check().length > 0) break;
       // Whoever makes a cluster makes a backup.
       if (sim.vault.inventory !== null && !life.isOver && !life.restores.hasBackup)

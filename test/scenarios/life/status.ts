@@ -1,7 +1,7 @@
 import type { StatusReport } from '../../../src/operations/report-types.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import { endedCertificates } from '../sim/ageing.ts';
-import { fresh } from '../sim/commands.ts';
+import { subjectIn } from '../sim/target.ts';
 import { subjectOf } from '../sim/world.ts';
 import type { Life } from './life.ts';
 
@@ -11,9 +11,10 @@ const RIGHTLY = /^(?:status\.virtual-ip|backup\.(?:late|failed|future))$/;
 const never = new AbortController().signal;
 
 /** Runs `keelson status`. */
-export function statusOf({ sim, shape, mutation }: Life): Promise<StatusReport> {
-  const { ports, exit } = fresh(sim, sim.desk, mutation);
-  return sim.clock.drive(readStatus({ subject: subjectOf(shape), ports }, never).finally(exit), DAY_MS);
+export async function statusOf(life: Life): Promise<StatusReport> {
+  const process = await life.start();
+  const context = { subject: subjectIn(process, subjectOf(life.shape)), ports: process.ports };
+  return life.sim.clock.drive(readStatus(context, never).finally(process.exit), DAY_MS);
 }
 
 /**

@@ -1,7 +1,7 @@
 import { type HostId, hostId } from '../../../src/model/ids.ts';
 import { recordedIn } from '../../../src/testing/sim/vault.ts';
 import { type Applied, codeOf, describeApplied } from '../sim/apply.ts';
-import { fresh, noted, releaseLock } from '../sim/commands.ts';
+import { noted, releaseLock } from '../sim/commands.ts';
 import { reset } from '../sim/reset.ts';
 import { subjectOf } from '../sim/world.ts';
 import type { Checkout } from './desks.ts';
@@ -59,11 +59,11 @@ export async function takeAway(life: Life): Promise<void> {
 }
 
 async function resetAll(life: Life): Promise<Applied> {
-  const { sim, shape, mutation } = life;
+  const { sim, shape } = life;
   if (goneMachines(life).length === knownMachines(life.checkout).length) return { is: 'nothing-to-do' };
   let last: Applied = { is: 'died' };
   for (let n = 0; n < MOST_COMMANDS && last.is !== 'nothing-to-do' && sim.vault.identity !== null; n += 1) {
-    const process = fresh(sim, sim.desk, mutation);
+    const process = await life.start();
     const work = reset(process, subjectOf(shape), { hosts: [], except: goneMachines(life) });
     last = await sim.clock.drive(noted(sim, process, 'reset', work), HOURS);
     if (codeOf(last) === 'lock.held') await sim.clock.drive(releaseLock(sim, sim.desk));

@@ -2,8 +2,10 @@ import type { Ports } from '../../../src/engine/types.ts';
 import { readLock, unlock } from '../../../src/operations/lock.ts';
 import type { Policy } from '../../../src/plan/policy.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import type { ProcessOptions } from '../../../src/testing/sim/process.ts';
 import { type Applied, type ApplyOptions, apply, describeApplied } from './apply.ts';
 import type { BackupFile, Restores } from './restoring.ts';
+import type { Opened, OpenProcess } from './target.ts';
 import { policy, type Shape } from './world.ts';
 
 /** A fault that is planted in keelson, to see that the simulation finds it. */
@@ -14,10 +16,12 @@ export interface Mutation {
   ofReboots?: (ports: Ports) => Ports;
   /** Changes the scripts that the machines' timers run. */
   script?: (text: string) => string;
+  /** Fetches the vault before each command. Without it, commands take the directory as it is. */
+  open?: () => Promise<Opened>;
 }
 
 /** One process of an operator. */
-export type Process = ReturnType<SimCluster['process']>;
+export type Process = OpenProcess;
 
 const never = new AbortController().signal;
 
@@ -27,6 +31,12 @@ export function mutated(process: Process, sim: SimCluster, { ports }: Mutation):
 
 export function fresh(sim: SimCluster, desk: string, mutation: Mutation): Process {
   return mutated(sim.process({ desk }), sim, mutation);
+}
+
+/** Starts a command as the command line does: it fetches the vault first, and only then chooses its machines. */
+export async function started(sim: SimCluster, mutation: Mutation, options: ProcessOptions = {}): Promise<Process> {
+  const opened = await mutation.open?.();
+  return { ...mutated(sim.process(options), sim, mutation), ...(opened && { opened }) };
 }
 
 export async function runOne(
@@ -61,7 +71,7 @@ export async function restoreOne(
   { restores, mutation }: Restoring,
   { file, whole }: { file?: BackupFile; whole?: boolean },
 ): Promise<Applied> {
-  const reopen = whole === true ? () => fresh(sim, sim.desk, mutation) : undefined;
+  const reopen = whole === true ? () => started(sim, mutation) : undefined;
   return noted(sim, process, 'restore', restores.run(process, shape, mutation.policy ?? policy, [], { file, reopen }));
 }
 

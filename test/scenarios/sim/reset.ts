@@ -8,6 +8,7 @@ import type { SimMachine } from '../../../src/testing/sim/machine.ts';
 import type { SimProcess } from '../../../src/testing/sim/process.ts';
 import { unitOf } from '../../../src/testing/sim/systemd.ts';
 import { type Applied, ended } from './apply.ts';
+import { subjectIn } from './target.ts';
 import { newCluster, policy, type Shape } from './world.ts';
 
 export const wholeCluster: ResetRequest = { hosts: [], except: [] };
@@ -21,7 +22,7 @@ export async function reset(
   request: ResetRequest = wholeCluster,
 ): Promise<Applied> {
   return ended(process, async () => {
-    const { result, intent } = await planReset(subject, process.ports, request, never, policy);
+    const { result, intent } = await planReset(subjectIn(process, subject), process.ports, request, never, policy);
     if (!result.ok) throw refused(result.refusals);
     if (result.plan.steps.length === 0) return 'nothing-to-do';
     const signals = { cancel: never, stop: never };

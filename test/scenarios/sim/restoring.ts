@@ -3,6 +3,7 @@ import type { Ports } from '../../../src/engine/types.ts';
 import { clientEndpoint } from '../../../src/facts/etcd.ts';
 import type { View } from '../../../src/facts/types.ts';
 import { KeelsonError } from '../../../src/model/errors.ts';
+import type { RunEvent } from '../../../src/model/events.ts';
 import type { HostId } from '../../../src/model/ids.ts';
 import { latestMember, noReadableData } from '../../../src/operations/backup/from-member.ts';
 import type { OperationDeps } from '../../../src/operations/deps.ts';
@@ -19,7 +20,7 @@ import { survivorEndpoint } from '../../../src/steps/etcd/survivor.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimProcess } from '../../../src/testing/sim/process.ts';
 import { type Applied, leaveOutApply, reported } from './apply.ts';
-import { contextOf, targetIn } from './target.ts';
+import { contextOf, subjectIn, targetIn } from './target.ts';
 import { policy, type Shape, subjectOf } from './world.ts';
 
 const never = new AbortController().signal;
@@ -37,8 +38,8 @@ interface Saved {
  */
 async function save(sim: SimCluster, process: SimProcess, shape: Shape): Promise<Saved | null> {
   const written = writtenNow(sim);
-  const saving = makePlan(subjectOf(shape), process.ports, { kind: 'apply' }, never, policy).then(({ view }) =>
-    saveFrom(sim, process.ports, view, written),
+  const saving = makePlan(subjectIn(process, subjectOf(shape)), process.ports, { kind: 'apply' }, never, policy).then(
+    ({ view }) => saveFrom(sim, process.ports, view, written),
   );
   const saved = await sim.clock.drive(saving);
   process.exit();
@@ -118,9 +119,10 @@ interface RestoreFlags {
   /** By default the restore takes the same backup as the one before, or the last one that was made since. It saves nothing first then. */
   file?: BackupFile | '--from-member' | undefined;
   /** Starts the process for the `apply` that follows the restore. By default that apply is left out. */
-  reopen?: (() => SimProcess) | undefined;
+  reopen?: (() => SimProcess | Promise<SimProcess>) | undefined;
   /** The cluster.yaml, if it is not the shape's. */
   subject?: Subject;
+  event?: (event: RunEvent) => void;
 }
 
 /** The backups of one simulated cluster, and what becomes of it when they are restored. */
@@ -171,7 +173,7 @@ export class Restores {
     shape: Shape,
     own: Policy,
     destroyed: readonly HostId[] = [],
-    { file, reopen, subject = subjectOf(shape) }: RestoreFlags = {},
+    { file, reopen, event = () => {}, subject = subjectOf(shape) }: RestoreFlags = {},
   ): Promise<Applied> {
     const sim = this.#sim;
     const [was, wasEnding] = [this.#is, sim.ending];
@@ -190,7 +192,7 @@ export class Restores {
       if (runsBefore === null) this.over();
       // A cluster that is created again is nobody's until apply has ended.
       else [this.#is, sim.ending] = ['done', sim.vault.identity?.seed !== undefined];
-      return reopen === undefined ? leaveOutApply() : contextOf(reopen(), subject);
+      return reopen === undefined ? leaveOutApply() : contextOf(await reopen(), subject);
     };
     const target = targetIn(
       process,
@@ -205,7 +207,9 @@ export class Restores {
           ? { fromMember: true }
           : { file: file ?? 'the same' };
     const skipBackup = file === undefined || file === '--undo';
-    const applied = await reported(process, () => restore(target, { ...agreed, ...which, destroyed, skipBackup }));
+    const applied = await reported(process, () =>
+      restore(target, { ...agreed, ...which, destroyed, skipBackup, event }),
+    );
     // A restore that is refused has changed nothing.
     if (!isOver && runsBefore === sim.journals.size)
       [this.#is, sim.ending] = [was === 'done' ? 'none' : was, wasEnding];

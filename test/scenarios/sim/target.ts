@@ -18,6 +18,16 @@ export function targetOf(sim: SimCluster, shape: Shape, desk = 'desk'): Target {
   return machinesTarget(contextOf(sim.process({ desk }), subjectOf(shape)));
 }
 
+/** What a command has learned besides cluster.yaml before it plans. */
+export type Opened = Pick<Subject, 'vaultProblem' | 'meant'>;
+
+/** A process that may have opened the cluster. */
+export type OpenProcess = SimProcess & { opened?: Opened };
+
+export function subjectIn({ opened }: OpenProcess, subject: Subject): Subject {
+  return opened === undefined ? subject : { ...subject, ...opened };
+}
+
 /** Returns what a command has opened. sshd allows every forward. */
 export function contextOf(process: SimProcess, subject: Subject, more: Partial<Context> = {}): Context {
   const dial = async () =>
@@ -27,7 +37,7 @@ export function contextOf(process: SimProcess, subject: Subject, more: Partial<C
       },
     });
   return portWith<Context>('context', {
-    subject,
+    subject: subjectIn(process, subject),
     ports: process.ports,
     machines: portWith('machines', { asked: () => [], get: () => portWith('machine', { dial }) }),
     operator: async () => process,

@@ -2,16 +2,7 @@ import { KeelsonError } from '../../../src/model/errors.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { Cut } from '../../../src/testing/sim/gate.ts';
 import { type Applied, codeOf } from './apply.ts';
-import {
-  fresh,
-  type Mutation,
-  mutated,
-  type Process,
-  type Restoring,
-  releaseLock,
-  restoreOne,
-  runOne,
-} from './commands.ts';
+import { type Mutation, type Process, type Restoring, releaseLock, restoreOne, runOne, started } from './commands.ts';
 import { type Fault, strike } from './fault.ts';
 import type { BackupFile } from './restoring.ts';
 import type { Shape } from './world.ts';
@@ -55,7 +46,7 @@ export async function underFire<T>(
   onCall: (call: number) => void = () => {},
 ): Promise<T> {
   const cancel = new AbortController();
-  const process = sim.process({
+  const process: Process = await started(sim, mutation, {
     cuts,
     onCall: (call) => {
       onCall(call);
@@ -72,7 +63,7 @@ export async function underFire<T>(
     void sim.clock.sleep(afterMs).then(() => {
       if (!ended) strike(sim, fault);
     });
-  const result = await run(mutated(process, sim, mutation), cancel.signal);
+  const result = await run(process, cancel.signal);
   ended = true;
   return result;
 }
@@ -115,8 +106,8 @@ export async function restoreUnderFire(
 
 /** Runs apply for a second operator, who may take the lock away from the first. */
 async function rival(sim: SimCluster, shape: Shape, steals: boolean, mutation: Mutation): Promise<void> {
-  const applied = await runOne(sim, fresh(sim, 'other-desk', mutation), shape, mutation);
+  const applied = await runOne(sim, await started(sim, mutation, { desk: 'other-desk' }), shape, mutation);
   if (codeOf(applied) !== 'lock.held' || !steals) return;
   await releaseLock(sim, 'other-desk');
-  await runOne(sim, fresh(sim, 'other-desk', mutation), shape, mutation);
+  await runOne(sim, await started(sim, mutation, { desk: 'other-desk' }), shape, mutation);
 }
