@@ -68,8 +68,8 @@ async function playing(): Promise<() => Promise<void>> {
 
 /** Returns the names of the pairs that have the given words. */
 async function namedPairs(): Promise<readonly string[]> {
-  const { nameOf, pairs } = await import('../test/scenarios/pairs/tables.ts');
-  const named = withWords(pairs.map(nameOf), given.words);
+  const { allPairs } = await import('../test/scenarios/pairs/all.ts');
+  const named = withWords([...allPairs.keys()], given.words);
   const whole = named.filter((name) => name === given.words.join(' '));
   if (named.length === 0) end(`No pair has the words "${given.words.join(' ')}". --pairs --list shows all.`, 2);
   return whole.length > 0 ? whole : named;

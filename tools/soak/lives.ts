@@ -4,8 +4,7 @@ import { liveSetSeed } from '../../test/scenarios/life/etcd-set-play.ts';
 import { lineOf } from '../../test/scenarios/life/events.ts';
 import { liveSeed } from '../../test/scenarios/life/play.ts';
 import { kindOf, shrink, shrinkSet } from '../../test/scenarios/life/shrink.ts';
-import { playPair } from '../../test/scenarios/pairs/play.ts';
-import { nameOf, pairs } from '../../test/scenarios/pairs/tables.ts';
+import { playNamed } from '../../test/scenarios/pairs/all.ts';
 import type { Mutation } from '../../test/scenarios/sim/commands.ts';
 import { keyMutations } from '../../test/scenarios/sim/key-mutations.ts';
 import { lateMutations } from '../../test/scenarios/sim/late-mutations.ts';
@@ -88,9 +87,7 @@ function traceOf({ trace }: Pick<Told, 'trace'>): readonly string[] {
 }
 
 async function ofPair({ pair: name, seed, traces }: Task): Promise<Played> {
-  const pair = pairs.find((one) => nameOf(one) === name);
-  if (pair === undefined) throw new Error(`there is no pair “${name}”`);
-  const { violations, trace } = await playPair(pair, seed);
+  const { violations, trace } = await playNamed(name ?? '', seed);
   const more = traces ? traceOf({ trace }) : [];
   if (violations.length === 0) return { lines: more, days: 0 };
   const broken = violations.slice(0, MOST_VIOLATIONS).map((violation) => `  breaks ${violation}`);

@@ -1,5 +1,6 @@
 import type { Condition, Move } from '../../../src/model/advice.ts';
 import type { HostId } from '../../../src/model/ids.ts';
+import type { Checkout } from '../life/desks.ts';
 import { edited } from '../life/edits.ts';
 import type { Life } from '../life/life.ts';
 import { deleteNode } from '../sim/fault.ts';
@@ -28,6 +29,8 @@ export function byHand(life: Life, move: ByHand, lasts: boolean): (() => void) |
     return writing(edited(shape, { adds: shape.nodes?.topology === 'stacked' ? 'cp' : 'etcd' }));
   if (move.is === 'copy-present-bundle')
     return writing(shape.through === undefined ? { ...shape, through: [life.applied.version ?? ''] } : null);
+  if (move.is === 'get-newest-file')
+    return life.hasOldFile ? () => sitDown(life, sim.desk, { ...life.newest, vault: sim.vault }) : null;
   if (move.is === 'revert') return writing(reverted(life, move.field));
   if (move.is === 'kubectl' && move.args.slice(0, 2).join(' ') === 'delete node')
     return () => deleteNode(sim, move.args[2] ?? '');
@@ -56,6 +59,22 @@ export function byHand(life: Life, move: ByHand, lasts: boolean): (() => void) |
     case 'shell':
       if (move.command !== 'kubeadm reset') throw new Error(`the simulation cannot run ${move.command}`);
       return machine?.up === true && !machine.readOnly ? () => kubeadmReset(sim, host) : null;
+  }
+}
+
+/** Goes on at a desk with this checkout. The machines keep their addresses, so keelson reaches none that the file lists with another. */
+export function sitDown(life: Life, desk: string, checkout: Checkout): void {
+  const { sim } = life;
+  const before = [...sim.machines.values()].map((machine) => ({ machine, ...machine }));
+  const isMislisted = (id: HostId, address: string): boolean =>
+    sim.options.config.spec.hosts.some((host) => host.name === id && host.address !== address);
+  for (const { id, address } of before) if (isMislisted(id, address)) sim.heal(id);
+  sim.note(`the operator at ${desk} goes on`);
+  sim.desk = desk;
+  life.take(checkout);
+  for (const { machine, id, address, oldAddresses } of before) {
+    Object.assign(machine, { address, oldAddresses });
+    if (isMislisted(id, address)) sim.cutOff(id, 'operator');
   }
 }
 

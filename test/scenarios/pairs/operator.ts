@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type Advice, type Move, type Remedy, remediesOf, run, wordsFor } from '../../../src/model/advice.ts';
 import type { Life } from '../life/life.ts';
+import { present } from '../sim/versions.ts';
 import type { Shape } from '../sim/world.ts';
 import { complaints, keelson } from './commands.ts';
 import { byHand, isTrue, reverted } from './moves.ts';
@@ -87,6 +88,9 @@ export class Operator {
 
   #applies({ if: condition, moves }: Remedy, lasts: boolean): boolean {
     if (moves.length === 0 || (condition !== undefined && !isTrue(this.#life, condition))) return false;
+    // Nobody in a pair means to undo a colleague's change, or to give a version of the vault up.
+    if (moves.some((move) => move.is === 'run' && (move.args.includes('--revert') || move.args.includes('local'))))
+      return false;
     return moves.every(
       (move) => move.is === 'run' || move.is === 'run-again' || byHand(this.#life, move, lasts) !== null,
     );
@@ -125,10 +129,11 @@ export class Operator {
     }
   }
 
-  /** Returns a digest of cluster.yaml, the vault and the machines, without what changes by itself. */
+  /** Returns a digest of cluster.yaml, the vault, the Nodes and the machines, without what changes by itself. */
   #state(): string {
     const { sim, shape } = this.#life;
     const hash = createHash('sha256').update(JSON.stringify([shape, sim.vault.inventory?.hosts, sim.backups.length]));
+    hash.update(String(present(sim)?.all('Node').length));
     for (const { up, readOnly, hasOtherHostKey, files } of sim.machines.values())
       hash.update(
         JSON.stringify([up, readOnly, hasOtherHostKey, [...files].map(([path, file]) => path + file.sha256)]),

@@ -4,8 +4,11 @@ import { finding } from '../../../src/model/finding.ts';
 import type { Policy } from '../../../src/plan/policy.ts';
 import { rng } from '../../../src/testing/sim/random.ts';
 import { policy } from '../sim/world.ts';
+import { playNamed } from './all.ts';
+import { playKills } from './kill.ts';
 import { playPair } from './play.ts';
 import { nameOf, type Pair, pairs } from './tables.ts';
+import { teamNameOf, teamPairs } from './team-tables.ts';
 
 // `node tools/soak.ts --pairs` plays all of them.
 const SAMPLE = { seed: 1, size: 20 };
@@ -53,6 +56,41 @@ describe('the advice leads back to a healthy cluster', () => {
 
   it.each([...new Set([...found, ...sample])])('%s', async (name) => {
     expect((await playPair(named(name), SAMPLE.seed)).violations).toEqual([]);
+  });
+});
+
+describe('a colleague with an old checkout undoes nothing', () => {
+  const r = rng(SAMPLE.seed);
+  const names = teamPairs.filter(({ is }) => is === 'colleague').map(teamNameOf);
+  const sample = Array.from({ length: 8 }, () => names[r.below(names.length)] ?? '');
+
+  it.each([
+    'local: a colleague with an old vault runs restore FILE after all control planes are replaced',
+    'local: a colleague with no vault runs restore FILE after all control planes are replaced',
+    'stacked: a colleague with an old vault runs apply after an administrator is revoked',
+    'stacked: a colleague with an old vault runs reboot all after a control plane moves',
+    'stacked: a colleague with an old vault runs rotate encryption-key while etcd’s CA is rotated',
+    'stacked: a colleague with no vault runs rotate etcd-ca while Kubernetes’ CA is rotated',
+    'stacked: a colleague with no vault runs rotate front-proxy-ca while a control plane moves',
+    'stacked: a colleague with an old vault runs hosts trust replace worker-1 after a control plane joins',
+    'local: a colleague with no vault runs rotate encryption-key while a virtual IP replaces the local load balancers',
+    ...sample,
+  ])('%s', async (name) => {
+    expect((await playNamed(name, SAMPLE.seed)).violations).toEqual([]);
+  });
+});
+
+describe('another operator finishes the work of one who is killed', () => {
+  it.each([
+    ['the cluster is bootstrapped', 6, 'one machine has it'],
+    ['a control plane joins', 2, 'no machine has it'],
+    ['etcd’s CA is rotated', 2, 'one machine has it, and goes down'],
+    ['Kubernetes’ CA is rotated', 2, 'one machine has it'],
+    ['Secrets are encrypted', 2, 'all machines have it'],
+    ['a backup is restored', 2, 'one machine has it, and goes down'],
+  ] as const)('while %s, at write %i of the vault, when %s', async (change, write, moment) => {
+    const { violations } = await playKills({ is: 'kill', cluster: 'stacked', change, write, moment }, SAMPLE.seed);
+    expect(violations).toEqual([]);
   });
 });
 

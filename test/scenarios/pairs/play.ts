@@ -4,14 +4,25 @@ import { rng } from '../../../src/testing/sim/random.ts';
 import { edited, membersOf } from '../life/edits.ts';
 import { happens } from '../life/events.ts';
 import { keepingData } from '../life/kept-data.ts';
-import { Life } from '../life/life.ts';
+import { type Born, Life } from '../life/life.ts';
 import { describeApplied, planOf } from '../sim/apply.ts';
-import { fresh, type Mutation } from '../sim/commands.ts';
+import type { Mutation } from '../sim/commands.ts';
 import { checkConverged } from '../sim/converge.ts';
+import type { Shape } from '../sim/world.ts';
 import { byDesign } from './by-design.ts';
 import { complaints, keelson } from './commands.ts';
 import { lineOf, Operator, type Outcome, type Told } from './operator.ts';
-import { type Change, changes, clusters, faults, nameOf, type Pair, RESTORE } from './tables.ts';
+import {
+  bornFor,
+  type Change,
+  type ChangeName,
+  commandOf,
+  faults,
+  nameOf,
+  type Pair,
+  RESTORE,
+  rowOf,
+} from './tables.ts';
 
 const RESTORING = ['restore', 'FILE'];
 /** A client writes this key after the backup. */
@@ -28,16 +39,31 @@ export interface Played {
 }
 
 /** Plays a pair. The seed decides the simulation's delays, and the step at which a fault strikes during the change. */
-export async function playPair(pair: Pair, seed: number, mutation: Mutation = {}): Promise<Played> {
-  const life = await Life.begin({ shape: clusters[pair.cluster], seed }, mutation);
+export function playPair(pair: Pair, seed: number, mutation: Mutation = {}): Promise<Played> {
+  return playing({ ...bornFor(pair), seed }, mutation, async (life, operator) => {
+    const { cluster, trouble } = pair;
+    await meet(pair, seed, life, operator);
+    await keepingData(life.sim, () => recover(pair, life, operator));
+    const isGone = cluster === 'single' && (trouble.is === 'is permanently lost' || trouble.is === 'is reinstalled');
+    if (life.sim.check().length === 0) await checkEnd(life, trouble.is === RESTORE || isGone);
+  });
+}
+
+/** Plays a story in a cluster that has a backup, and a later write. Bare machines have neither. */
+export async function playing(
+  born: Born,
+  mutation: Mutation,
+  story: (life: Life, operator: Operator) => Promise<void>,
+): Promise<Played> {
+  const life = await Life.begin(born, mutation);
   const { sim } = life;
   const operator = new Operator(life);
   try {
-    if (!(await life.restores.save(fresh(sim, sim.desk, mutation), life.shape))) throw new Error('there is no backup');
-    if (!sim.etcd.serving().some((host) => sim.etcd.clientPut(host, LATE_KEY, 'there'))) throw new Error('no write');
-    await meet(pair, seed, life, operator);
-    await keepingData(sim, () => recover(pair, life, operator));
-    if (sim.check().length === 0) await checkEnd(pair, life);
+    if (born.isNew !== true) {
+      if (!(await life.restores.save(await life.start(), life.shape))) throw new Error('there is no backup');
+      if (!sim.etcd.serving().some((host) => sim.etcd.clientPut(host, LATE_KEY, 'there'))) throw new Error('no write');
+    }
+    await story(life, operator);
   } catch (error) {
     sim.violate('comes-to-its-end', `the simulation ended: ${error instanceof Error ? error.stack : String(error)}`);
   }
@@ -50,8 +76,8 @@ export async function playPair(pair: Pair, seed: number, mutation: Mutation = {}
 async function meet(pair: Pair, seed: number, life: Life, operator: Operator): Promise<void> {
   const { sim } = life;
   const { trouble, order } = pair;
-  const change: Change = changes[pair.change];
-  const command = change.command ?? ['apply'];
+  const change = rowOf(pair.change);
+  const command = commandOf(pair.change);
   const strike = (): void => {
     if (trouble.is === RESTORE) return;
     const before = stateOf(life, trouble.host);
@@ -68,19 +94,35 @@ async function meet(pair: Pair, seed: number, life: Life, operator: Operator): P
     await succeeds(life, command);
     strike();
   }
-  if (order === 'during') {
-    let left = 1 + rng(seed + hashOf(nameOf(pair))).below(await stepsOf(pair));
-    await keelson(life, command, ({ type }) => {
-      if (type !== 'step.started' || --left !== 0) return;
+  if (order === 'during')
+    await cutAtStep(life, { ...pair, ...bornFor(pair), name: nameOf(pair) }, seed, () => {
       if (trouble.is === RESTORE) sim.killOperators();
       strike();
     });
-    if (left > 0) throw new Error('the change has ended before the trouble');
-  }
   await sim.clock.advance(60_000);
   if (order !== 'before' && trouble.is === RESTORE) operator.wants(RESTORING);
   // After a change, the next `apply` meets the fault.
   operator.wants(order === 'after' ? ['apply'] : command);
+}
+
+/** A change, and the cluster before it. */
+interface Changing {
+  change: ChangeName;
+  shape: Shape;
+}
+
+/** Runs the change's command. The trouble comes when one of its steps begins, which the seed and the pair's name choose. */
+export async function cutAtStep(
+  life: Life,
+  changing: Changing & { name: string },
+  seed: number,
+  trouble: () => void,
+): Promise<void> {
+  let left = 1 + rng(seed + hashOf(changing.name)).below(await stepsOf(changing));
+  await keelson(life, commandOf(changing.change), ({ type }) => {
+    if (type === 'step.started' && --left === 0) trouble();
+  });
+  if (left > 0) throw new Error('the change has ended before the trouble');
 }
 
 function hashOf(text: string): number {
@@ -93,7 +135,7 @@ function stateOf({ sim }: Life, host: HostId): string {
 }
 
 /** Edits cluster.yaml. Machines get their new addresses with a reboot, which neither starts a machine that is down nor mounts a disk. */
-async function prepare(life: Life, { edit, afterDays }: Change, pair?: Pair): Promise<void> {
+export async function prepare(life: Life, { edit, afterDays }: Change, pair?: Pair): Promise<void> {
   const { sim } = life;
   if (afterDays !== undefined) await happens(life, { is: 'age', days: afterDays });
   if (edit !== undefined) {
@@ -109,7 +151,7 @@ async function prepare(life: Life, { edit, afterDays }: Change, pair?: Pair): Pr
 }
 
 /** Runs a command that meets no trouble. Returns the number of its steps, and throws if it has none or fails. */
-async function succeeds(life: Life, args: readonly string[]): Promise<number> {
+export async function succeeds(life: Life, args: readonly string[]): Promise<number> {
   let steps = 0;
   const ended = await keelson(life, args, ({ type }) => {
     if (type === 'step.started') steps += 1;
@@ -123,16 +165,17 @@ async function succeeds(life: Life, args: readonly string[]): Promise<number> {
 const counted = new Map<string, number>();
 
 /** Returns the number of steps that the change takes without any trouble. */
-async function stepsOf({ cluster, change }: Pair): Promise<number> {
-  const known = counted.get(cluster + change);
+async function stepsOf({ shape, change }: Changing): Promise<number> {
+  const key = change + JSON.stringify(shape);
+  const known = counted.get(key);
   if (known !== undefined) return known;
-  const life = await Life.begin({ shape: clusters[cluster], seed: 1 }, {});
-  const row: Change = changes[change];
-  await prepare(life, row);
-  const steps = await succeeds(life, row.command ?? ['apply']);
+  const life = await Life.begin({ shape, seed: 1 }, {});
+  if (commandOf(change)[0] === 'restore') await life.restores.save(await life.start(), shape);
+  await prepare(life, rowOf(change));
+  const steps = await succeeds(life, commandOf(change));
   life.sim.stopClients();
   life.watch.end();
-  counted.set(cluster + change, steps);
+  counted.set(key, steps);
   return steps;
 }
 
@@ -148,6 +191,15 @@ async function recover(pair: Pair, life: Life, operator: Operator): Promise<void
     sim.note('the machine can be repaired now');
   }
   if (outcome === undefined || outcome.is === 'stuck') outcome = await operator.works({ lasts: false });
+  checkOutcome(life, outcome);
+}
+
+/** Lets the operator work, with machines that can be repaired. */
+export async function worksToEnd(life: Life, operator: Operator): Promise<void> {
+  checkOutcome(life, await keepingData(life.sim, () => operator.works({ lasts: false })));
+}
+
+function checkOutcome({ sim }: Life, outcome: Outcome): void {
   if (outcome.is === 'in-circles') sim.violate('no-dead-end', `the advice goes in circles, ${outcome.why}`);
   if (outcome.is === 'stuck')
     sim.violate('no-dead-end', `no advice can be followed: ${outcome.told.map(lineOf).join(' | ')}`);
@@ -181,15 +233,15 @@ async function checkMeanwhile(pair: Pair, life: Life, told: readonly Told[], has
   if (other !== undefined) sim.violate('no-dead-end', `${host} keeps the cluster ill: ${lineOf(other)}`);
 }
 
-async function checkEnd({ trouble, cluster }: Pair, life: Life): Promise<void> {
+/** Checks that nothing is left to do. The write after the backup must be there, unless the cluster `lacksWrite` rightly. */
+export async function checkEnd(life: Life, lacksWrite: boolean): Promise<void> {
   const { sim, shape, restores, mutation } = life;
   // keelson has said that it cannot clean up a removed machine that is down.
   for (const { id, up } of sim.machines.values()) if (!up && !sim.lists(id)) sim.destroy(id);
   await checkConverged(sim, shape, { is: 'done' }, mutation);
   for (const what of sim.kube.staleClients()) sim.violate('one-authority', what);
   restores.check();
-  const isGone = cluster === 'single' && (trouble.is === 'is permanently lost' || trouble.is === 'is reinstalled');
-  if (trouble.is === RESTORE || isGone) return;
+  if (lacksWrite) return;
   for (const host of sim.etcd.serving())
     if (sim.etcd.data(host)?.log.some(({ key }) => key === LATE_KEY) !== true)
       sim.violate('no-write-lost', `${host} lacks a write that could have been kept`);

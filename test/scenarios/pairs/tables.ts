@@ -1,7 +1,8 @@
 import { type HostId, hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
-import type { Edit } from '../life/edits.ts';
-import { type Shape, shapeOf } from '../sim/world.ts';
+import { type Edit, listed } from '../life/edits.ts';
+import type { Born } from '../life/life.ts';
+import { type ConfigChange, type Shape, shapeOf } from '../sim/world.ts';
 
 const [OLD_VERSION, NEW_VERSION] = ['v1.35.4', 'v1.36.3'];
 
@@ -23,7 +24,11 @@ export interface Change {
   afterDays?: number;
   /** The machine that it is about. Faults strike that one, too. */
   host?: string;
-  /** The clusters in which it makes sense; all by default. */
+  /** What the cluster has before it. */
+  needs?: readonly ConfigChange[];
+  /** Whether the machines are bare. */
+  isNew?: true;
+  /** The clusters in which it meets faults; all by default. */
   in?: readonly ClusterName[];
 }
 
@@ -53,8 +58,26 @@ export const changes = {
     host: 'cp-0',
     in: ['stacked', 'external', 'local', 'trial'],
   },
+  'an administrator is revoked': {
+    needs: ['people and namespaces'],
+    edit: { changes: 'fewer people and namespaces' },
+    in: ['stacked'],
+  },
+  // Only the pairs of team-tables.ts have these.
+  'all control planes are replaced': { edit: (shape) => ({ replaces: listed(shape, 'cp') }), in: [] },
+  'the cluster is bootstrapped': { isNew: true, in: [] },
+  'a backup is restored': { command: ['restore', 'FILE'], in: [] },
 } satisfies Record<string, Change>;
 export type ChangeName = keyof typeof changes;
+
+export const rowOf = (change: ChangeName): Change => changes[change];
+export const commandOf = (change: ChangeName): readonly string[] => rowOf(change).command ?? ['apply'];
+
+/** Returns the cluster before a change. */
+export function bornFor({ cluster, change }: Pick<Pair, 'cluster' | 'change'>): Omit<Born, 'seed'> {
+  const { needs, isNew } = rowOf(change);
+  return { shape: { ...clusters[cluster], ...(needs && { changed: needs }) }, ...(isNew && { isNew }) };
+}
 
 export const faults = {
   'is down': (sim, host) => sim.powerOff(host),
@@ -86,7 +109,7 @@ export interface Pair {
   order: (typeof orders)[number];
 }
 
-const keysOf = <T extends object>(table: T) => Object.keys(table) as (keyof T)[];
+export const keysOf = <T extends object>(table: T) => Object.keys(table) as (keyof T)[];
 
 function troublesOf(cluster: ClusterName, { host: own }: Change): readonly Pair['trouble'][] {
   const hosts = [...new Set([...victims[cluster], ...(own === undefined ? [] : [own])])].map(hostId);
@@ -95,7 +118,7 @@ function troublesOf(cluster: ClusterName, { host: own }: Change): readonly Pair[
 
 export const pairs: readonly Pair[] = keysOf(clusters).flatMap((cluster) =>
   keysOf(changes).flatMap((change) => {
-    const row: Change = changes[change];
+    const row = rowOf(change);
     if (row.in?.includes(cluster) === false) return [];
     return troublesOf(cluster, row).flatMap((trouble) => orders.map((order) => ({ cluster, change, trouble, order })));
   }),
