@@ -315,7 +315,6 @@ const planted: readonly Planted[] = [
       { is: 'edit', edit: { adds: 'etcd' } },
       apply(),
       { is: 'colleague', at: 'desk-2', takes: 'nothing' },
-      { is: 'no-versions' },
       strikes({ is: 'wipe', host: 'etcd-0' }),
       restore,
       { is: 'colleague', at: 'desk', takes: 'nothing' },
