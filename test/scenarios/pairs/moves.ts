@@ -14,8 +14,13 @@ export type ByHand = Exclude<Move, { is: 'run' | 'run-again' }>;
 export function isTrue({ sim }: Life, { is, host }: Condition): boolean {
   if (is === 'permanently-lost') return sim.destroyed.has(host);
   if (is === 'has-left') return !sim.lists(host);
+  const machine = sim.machines.get(host);
+  // An operator without a vault may have trusted the new host key, and recorded nothing.
+  const isUnrecorded = sim.vault.inventory?.hosts.some(
+    ({ name, machineId, replaced }) => name === host && replaced !== true && machineId !== machine?.machineId,
+  );
   // No fault takes a disk away while its machine stays.
-  return is === 'reinstalled' && sim.machines.get(host)?.hasOtherHostKey === true;
+  return is === 'reinstalled' && (machine?.hasOtherHostKey === true || isUnrecorded === true);
 }
 
 /**
