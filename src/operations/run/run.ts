@@ -322,7 +322,7 @@ async function readCluster(
   // A colleague's run may have gone on since the vault was fetched.
   for (let tries = 0; tries < MOST_FETCHES && subject.vaultProblem === undefined; tries += 1) {
     const newer = newerMark(read);
-    if (newer === undefined || !isOpen(read)) break;
+    if (newer === undefined) break;
     await fetchVault(ports, subject.config.metadata.name, undefined, signal);
     if (((await ports.vaultCache.state()).known?.mark.serial ?? 0) < newer.mark.serial) break;
     read = await readWhole(first, null, ports.clock, signal);

@@ -17,7 +17,7 @@ export function markOn(view: View, host: HostId): VersionMark | null {
   return markIn(factIfKnown(view.facts, host, 'files')?.text.get(paths.vaultSerial) ?? '');
 }
 
-/** Returns the newest version that a machine records, if it is newer than the vault. Without a vault or its serial, the proof cannot be checked. */
+/** Returns the newest version that a machine records, if it is newer than the vault. A vault without a serial cannot check the proof. */
 export function newerMark(view: View): { host: HostId; mark: VersionMark } | undefined {
   const { identity, version } = openIn(view) ?? {};
   const known = version?.known;
@@ -25,10 +25,7 @@ export function newerMark(view: View): { host: HostId; mark: VersionMark } | und
   for (const host of view.facts.hosts.keys()) {
     const mark = markOn(view, host);
     const above = newest?.mark.serial ?? Math.max(known?.mark.serial ?? 0, version?.overrules ?? 0);
-    if (mark === null || mark.serial <= above) continue;
-    const isOurs =
-      identity === undefined ? mark.cluster === view.desired.cluster.name : mark.clusterUid === identity.clusterUid;
-    if (!isOurs) continue;
+    if (mark === null || mark.clusterUid !== identity?.clusterUid || mark.serial <= above) continue;
     if (known === undefined || isProven(mark, known)) newest = { host, mark };
   }
   return newest;

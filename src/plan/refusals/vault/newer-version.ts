@@ -20,16 +20,15 @@ export function newerVersion(view: View, { kind }: Intent): Finding[] {
   const newer = newerMark(view);
   const { vault } = view.facts;
   if (vault.is === 'known' && vault.value.is === 'absent' && kind !== 'reset') return keptElsewhere(view);
-  if (newer === undefined || vault.is !== 'known' || vault.value.is === 'sealed') return [];
-  const open = vault.value.is === 'open' ? vault.value : undefined;
+  if (newer === undefined || vault.is !== 'known' || vault.value.is !== 'open') return [];
+  const open = vault.value;
   const { host, mark } = newer;
-  const known = new Set([...view.desired.config.spec.hosts, ...recordedHosts(open ?? {})].map((one) => one.address));
+  const known = new Set([...view.desired.config.spec.hosts, ...recordedHosts(open)].map((one) => one.address));
   const unknown = mark.keepers.filter(({ address }) => !known.has(address));
-  if (unknown.length === 0 && (AFTER_LOSSES.includes(kind) || open === undefined || open.identity.seed !== undefined))
-    return [];
+  if (unknown.length === 0 && (AFTER_LOSSES.includes(kind) || open.identity.seed !== undefined)) return [];
   const where = placesOf(unknown.length > 0 ? unknown : mark.keepers);
   const changed = `${host} was changed with a newer vault, ${describeVersion(mark)}`;
-  const goOn = open === undefined ? run('restore', 'FILE') : run('vault', 'choose', 'local');
+  const goOn = run('vault', 'choose', 'local');
   if (unknown.length > 0)
     return [
       {
