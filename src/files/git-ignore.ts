@@ -71,7 +71,7 @@ export async function keepOutputOutOfGit(descriptor: number): Promise<void> {
   }
 }
 
-function isInCheckout(folder: string): boolean {
+export function isInCheckout(folder: string): boolean {
   const parent = dirname(folder);
   return MARKS.some((mark) => existsSync(join(folder, mark))) || (parent !== folder && isInCheckout(parent));
 }

@@ -7,9 +7,11 @@ export type Move =
   | { is: 'run-again' }
   | { is: 'remove-host'; host: HostId; called: string }
   | { is: 'put-host-back'; host: HostId }
+  /** The machines are listed again only until the command after this move has succeeded. */
+  | { is: 'list-for-now'; hosts: readonly HostId[] }
   | { is: 'add-member' }
   | { is: 'get-newest-file' }
-  | { is: 'revert'; field: string }
+  | { is: 'revert'; field: string; to?: string }
   | { is: 'kubectl'; args: readonly string[] }
   | { is: 'bring-back'; host: HostId; called: string }
   | { is: 'replace-machine'; host: HostId }
@@ -49,9 +51,10 @@ export const run = (...args: readonly string[]): Move => ({ is: 'run', args });
 export const runAgain: Move = { is: 'run-again' };
 export const removeHost = (host: HostId, called: string = host): Move => ({ is: 'remove-host', host, called });
 export const putHostBack = (host: HostId): Move => ({ is: 'put-host-back', host });
+export const listForNow = (hosts: readonly HostId[]): Move => ({ is: 'list-for-now', hosts });
 export const addMember: Move = { is: 'add-member' };
 export const getNewestFile: Move = { is: 'get-newest-file' };
-export const revert = (field: string): Move => ({ is: 'revert', field });
+export const revert = (field: string, to?: string): Move => ({ is: 'revert', field, ...(to && { to }) });
 export const kubectl = (...args: readonly string[]): Move => ({ is: 'kubectl', args });
 export const replaceMachine = (host: HostId): Move => ({ is: 'replace-machine', host });
 export const bringBack = (host: HostId, called: string = host): Move => ({ is: 'bring-back', host, called });
@@ -77,12 +80,16 @@ export function wordsFor(part: Move | Condition): string {
       return `remove ${part.called} from cluster.yaml`;
     case 'put-host-back':
       return `put ${part.host} back into cluster.yaml`;
+    case 'list-for-now':
+      return `put ${part.hosts.join(', ')} back into cluster.yaml`;
     case 'add-member':
       return 'add a machine for a third member to cluster.yaml';
     case 'get-newest-file':
       return 'get the newest cluster.yaml with its files';
     case 'revert':
-      return `restore the old ${part.field} in cluster.yaml`;
+      return part.to === undefined
+        ? `restore the old ${part.field} in cluster.yaml`
+        : `write ${part.to} into spec.${part.field}`;
     case 'kubectl':
       return `run ${commandText('kubectl', ...part.args)}`;
     case 'replace-machine':

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
-import { gitAgrees, gitSays } from '../../files/git-ignore.ts';
+import { gitAgrees, gitSays, isInCheckout } from '../../files/git-ignore.ts';
 import type { GitState } from '../../ports/applies.ts';
 import { resolvePath } from '../open/paths.ts';
 import { type Checkout, CLUSTER_FILE, HOSTS_FILE } from './checkout.ts';
 
 /** Returns the state of git for these sources; undefined without a repository. */
 export async function gitStateOf(checkout: Checkout, keys: Iterable<string>): Promise<GitState | undefined> {
+  if (!isInCheckout(checkout.folder)) return undefined;
   const commit = await gitSays(checkout.folder, 'rev-parse', '--verify', '--quiet', 'HEAD');
   if (commit === null) return undefined;
   const files: Record<string, string | null> = {};

@@ -1,13 +1,16 @@
 import { HAPROXY, KEEPALIVED, KUBELET, LOCAL_HAPROXY } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
+import { advise, run, runAgain } from '../../model/advice.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { minorOf } from '../../model/version.ts';
+import { countsForLock } from '../../ports/lock-roles.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { nextBoot, notEnabled } from '../../state/nodes/next-boot.ts';
 import { machineFacts } from '../../state/nodes/reboot.ts';
 import { joinedControlPlanes, versionsOfManifests } from '../../state/software/upgrade.ts';
+import { joiningBefore } from '../../steps/vault/inventory.ts';
 import type { IntentOf } from '../types.ts';
 import { requestOf } from '../workflows/reboot.ts';
 import type { PlanRefusal } from './types.ts';
@@ -19,6 +22,8 @@ export const reboot: PlanRefusal<IntentOf<'reboot'>> = (view, intent) => {
   const strange = intent.hosts.filter((host) => !applied.includes(host));
   if (strange.length > 0)
     return strange.map((host) => refusal('reboot.not-applied', `${host} is not part of the cluster yet`, host));
+  const joining = halfJoined(view);
+  if (joining.length > 0) return joining;
   const { boots } = requestOf(view, intent);
   return view.desired.machines
     .map(({ id }) => id)
@@ -26,6 +31,15 @@ export const reboot: PlanRefusal<IntentOf<'reboot'>> = (view, intent) => {
     .flatMap((id) => [...nextBoot(view, id), ...disabled(view, id), ...newerKubelet(view, id)])
     .map((found): Finding => ({ ...found, severity: 'error' }));
 };
+
+/** During a change of the control planes or of etcd's members, no API server of cluster.yaml may be able to report that a node is back. */
+function halfJoined(view: View): readonly Finding[] {
+  const listed = new Set(view.desired.machines.map(({ id }) => id));
+  const advice = advise`${run('apply')}, which completes the join. Then ${runAgain}.`;
+  return joiningBefore(view)
+    .filter(({ name, roles }) => listed.has(name) && countsForLock(roles))
+    .map(({ name }) => ({ ...refusal('reboot.not-applied', `the join of ${name} is not complete`, name), ...advice }));
+}
 
 function disabled({ desired, facts }: View, host: HostId): readonly Finding[] {
   const units = factIfKnown(facts, host, 'units');

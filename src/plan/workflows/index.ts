@@ -146,7 +146,16 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     stages: (view) => [{ view, candidates: backUpCandidates(view) }],
   },
   reboot: {
-    refusals: [unreachableHosts, readOnlyHosts, duplicateHosts, ownership, oldVault, foreignNodes, reboot],
+    refusals: [
+      unreachableHosts,
+      readOnlyHosts,
+      duplicateHosts,
+      ownership,
+      oldVault,
+      foreignNodes,
+      relocationPending,
+      reboot,
+    ],
     stages: (view, intent) => [{ view, candidates: rebootCandidates(view, intent) }],
     warnings: rebootWarnings,
   },

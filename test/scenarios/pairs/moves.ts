@@ -1,5 +1,6 @@
 import type { Condition, Move } from '../../../src/model/advice.ts';
 import type { HostId } from '../../../src/model/ids.ts';
+import { markOf } from '../../../src/operations/undo/lacking.ts';
 import type { Checkout } from '../life/desks.ts';
 import { edited } from '../life/edits.ts';
 import type { Life } from '../life/life.ts';
@@ -36,6 +37,15 @@ export function byHand(life: Life, move: ByHand, lasts: boolean): (() => void) |
     return writing(shape.through === undefined ? { ...shape, through: [life.applied.version ?? ''] } : null);
   if (move.is === 'get-newest-file')
     return life.hasOldFile ? () => sitDown(life, sim.desk, { ...life.newest, vault: sim.vault }) : null;
+  if (move.is === 'list-for-now')
+    return writing(move.hosts.reduce<Shape | null>((one, host) => one && edited(one, { putsBack: host }), shape));
+  if (move.is === 'revert' && move.to !== undefined)
+    return () => {
+      life.write({ ...shape, version: move.to as string });
+      // This stands for --revert, which that advice names.
+      const newest = sim.vault.applies?.log.at(-1);
+      if (newest !== undefined) sim.vault.appliedHere = markOf(newest);
+    };
   if (move.is === 'revert') return writing(reverted(life, move.field));
   if (move.is === 'kubectl' && move.args.slice(0, 2).join(' ') === 'delete node')
     return () => deleteNode(sim, move.args[2] ?? '');

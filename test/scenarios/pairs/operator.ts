@@ -19,7 +19,7 @@ export interface Told extends Advice {
   severity?: string;
 }
 
-type Task = Move | { is: 'redo'; field: string; wanted: Shape };
+type Task = Move | { is: 'redo'; field?: string; wanted: Shape };
 
 export type Outcome =
   | { is: 'healthy' }
@@ -109,7 +109,12 @@ export class Operator {
     // An edit that had to be taken back is made again at the end.
     const { shape: wanted } = life;
     const again = moves.flatMap((move): Task[] =>
-      move.is === 'revert' ? [{ is: 'redo', field: move.field, wanted }, run('apply')] : [],
+      move.is === 'revert' || move.is === 'list-for-now'
+        ? [
+            { is: 'redo', ...(move.is === 'revert' && move.to === undefined && { field: move.field }), wanted },
+            run('apply'),
+          ]
+        : [],
     );
     for (const task of next) if (failed !== undefined && this.#own.has(failed) && isNamed(failed)) this.#own.add(task);
     this.#pending = [...next, ...[...(stays ? [failed] : []), ...rest].filter((task) => !isNamed(task)), ...again];
@@ -121,7 +126,11 @@ export class Operator {
     for (let [task] = this.#pending; task !== undefined && task.is !== 'run'; [task] = this.#pending) {
       this.#pending.shift();
       if (task.is === 'redo')
-        life.write(reverted({ shape: life.shape, applied: task.wanted }, task.field) ?? life.shape);
+        life.write(
+          task.field === undefined
+            ? task.wanted
+            : (reverted({ shape: life.shape, applied: task.wanted }, task.field) ?? life.shape),
+        );
       else if (task.is !== 'run-again') {
         life.sim.note(`the operator follows “${wordsFor(task)}”`);
         byHand(life, task, lasts)?.();

@@ -1,4 +1,5 @@
 import type { View } from '../../../facts/types.ts';
+import { advise, revert, runAgain } from '../../../model/advice.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { OPERATOR } from '../../../model/ids.ts';
 import { compareVersions } from '../../../model/version.ts';
@@ -49,8 +50,8 @@ export const upgradeAfterRestore: PlanRefusal = (view) => {
   const isOld = standing.every((host) => versionsOfManifests(view, host).every((one) => one === change.from));
   if (isOnlyOne || !isOld || standing.length === 0) return [];
   const message = `the control planes run Kubernetes ${change.from}, and cannot get ${change.to} before all of them are back after the restore`;
-  const action = `Write ${change.from} into spec.kubernetesVersion, with its software, and run the same command again. Afterwards keelson apply can upgrade.`;
-  return [{ ...refusal('change.kubernetes-version', message, OPERATOR), action }];
+  const advice = advise`${revert('kubernetesVersion', change.from)}, with its software, and ${runAgain}. If a colleague has begun the upgrade, confirm that rollback with --revert. Afterwards keelson apply can upgrade.`;
+  return [{ ...refusal('change.kubernetes-version', message, OPERATOR), ...advice }];
 };
 
 /**

@@ -1,4 +1,5 @@
 import type { View } from '../../../facts/types.ts';
+import { type Advice, advise, listForNow, run } from '../../../model/advice.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import { liveCluster } from '../../../state/cluster-view.ts';
 import { wasCleared } from '../../../state/control-plane/control-plane.ts';
@@ -42,7 +43,7 @@ export const apiServersBack = defineStep({
  * Returns special advice when all control planes in cluster.yaml are new or were reset, and the old ones are down. `keelson apply` cannot repair the old API
  * servers in this case, because it repairs only machines that cluster.yaml lists.
  */
-function formerAdvice(view: View): { action?: string } {
+function formerAdvice(view: View): Advice {
   const { leaving, controlPlanes } = view.desired;
   const former = leaving.flatMap(({ host, role, replaced }) => (role === 'control-plane' && !replaced ? [host] : []));
   if (former.length === 0 || [...controlPlanes.keys()].some((host) => isKnown(view, host) && !wasCleared(view, host)))
@@ -50,6 +51,5 @@ function formerAdvice(view: View): { action?: string } {
       action:
         'Run keelson status to see why the API servers are not ready. Fix the cause, then run the same command again.',
     };
-  const action = `All control planes in cluster.yaml are new or were reset, and the old ones are down. Put ${former.join(', ')} back into cluster.yaml, and run keelson apply. When it has succeeded, another keelson apply can remove the old ones.`;
-  return { action };
+  return advise`All control planes in cluster.yaml are new or were reset, and the old ones are down. ${listForNow(former)}, and ${run('apply')}. When it has succeeded, another keelson apply can remove the old ones.`;
 }
