@@ -33,10 +33,6 @@ const found = [
   'stacked: cp-0 is reinstalled while a control plane moves',
   'stacked: worker-1 is down while the endpoint changes',
   'local: cp-1 is down before a virtual IP replaces the local load balancers',
-    'stacked: a colleague with no vault runs reboot all while all machines move',
-    'external: a colleague with no vault runs reboot all while all control planes are replaced',
-    'external: a colleague with no vault runs restore FILE while all control planes are replaced',
-    'stacked: a colleague with no vault runs restore FILE while Kubernetes is upgraded',
   'external: cp-0 has an unmounted disk before a control plane moves',
   'single: cp-0 has an unmounted disk after the endpoint changes',
   'single: cp-0 is permanently lost before the endpoint changes',
@@ -78,6 +74,10 @@ describe('a colleague with an old checkout undoes nothing', () => {
     'stacked: a colleague with no vault runs rotate front-proxy-ca while a control plane moves',
     'stacked: a colleague with an old vault runs hosts trust replace worker-1 after a control plane joins',
     'local: a colleague with no vault runs rotate encryption-key while a virtual IP replaces the local load balancers',
+    'stacked: a colleague with no vault runs reboot all while all machines move',
+    'external: a colleague with no vault runs reboot all while all control planes are replaced',
+    'external: a colleague with no vault runs restore FILE while all control planes are replaced',
+    'stacked: a colleague with no vault runs restore FILE while Kubernetes is upgraded',
     ...sample,
   ])('%s', async (name) => {
     expect((await playNamed(name, SAMPLE.seed)).violations).toEqual([]);
