@@ -6,6 +6,7 @@ import { traitsOf } from '../steps/registry.ts';
 import type { Stage } from './stage.ts';
 import type { Intent, PlanResult } from './types.ts';
 import { candidatesWithout, endpointCandidates } from './workflows/apply/minority.ts';
+import { resealFirst } from './workflows/reseal-first.ts';
 
 /**
  * Returns the part of an `apply` that can run while a minority of the machines is down. `whole` is the result for all machines. It stands if it has any other
@@ -25,7 +26,7 @@ export function withoutMinority(
     (code.startsWith('host.') || code === 'safety.not-mounted') && down.some((one) => one === host);
   if (!whole.refusals.every(isOfDown)) return whole;
   const candidates = minority.length > 0 ? candidatesWithout(view, down) : endpointCandidates(view, down);
-  const part = planOf([{ view, candidates }]);
+  const part = planOf(resealFirst(view, [{ view, candidates }]));
   if (!part.ok) return { ...whole, refusals: [...whole.refusals, ...part.refusals] };
   const { steps } = part.plan;
   if (steps.every((step) => traitsOf(step).onlyWaits === true)) return whole;

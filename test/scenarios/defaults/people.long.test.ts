@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { noQuestion } from '../../../src/cli/testing/run.ts';
+import { hostId } from '../../../src/model/ids.ts';
 import { accessIn } from '../../e2e/api-client.ts';
 import { adding, cluster, README } from './cluster.ts';
 
@@ -65,4 +66,15 @@ it('an etcd offers the rotation at a terminal, after a recipient has left', asyn
   const ran = await atTerminal(answering(true), 'apply');
   expect(ran.code, ran.said).toBe(0);
   expect((await keelson('status')).said).not.toContain('bob');
+});
+
+it('a recipient loses the vault also while one member of three is down', async () => {
+  const more = [1, 2].map((n) => `    - { name: etcd-${n}, address: 10.77.0.1${n}, roles: [etcd] }\n`).join('');
+  const listing = (...keys: string[]) => adding(`vault: { recipients: [${keys.join(', ')}] }`, ETCD + more);
+  const { keelson, edit, sim } = await cluster(listing(ALICE, BOB));
+  sim.powerOff(hostId('etcd-2'));
+  edit(listing(ALICE));
+  sim.vault.reseal = { add: [], remove: [BOB], own: [ALICE], listed: true };
+  expect((await keelson('apply --yes')).said).toContain('can no longer open the vault');
+  expect(sim.vault.reseal).toBeUndefined();
 });
