@@ -35,7 +35,7 @@ async function asksWith(cluster: TestCluster, kubeconfig: string): Promise<numbe
     '-A',
   ] as const;
   await machine.exec(['sed', '-i', '/certificate-authority-data/d', '/tmp/kubeconfig']);
-  return (await machine.exec(command, { check: false })).code;
+  return (await machine.exec(command, { allowFailure: true })).code;
 }
 
 journey(create, [

@@ -29,11 +29,6 @@ vi.mock('../../../src/host/machines.ts', () => ({
     close: async () => {},
   }),
 }));
-// A restore compares the machines' host keys, and would send real SSH to the simulated addresses.
-vi.mock('../../../src/host/host-keys.ts', async (original) => ({
-  ...(await original()),
-  scanHostKeys: async () => [],
-}));
 vi.mock('../../../src/kube/endpoint-refuses.ts', () => ({
   endpointRefuses: async () => false,
   firstListening: async (all: string[]) => all[0],

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { hostId } from '../../../src/model/ids.ts';
 import { grantsIn } from '../../../src/model/rbac.ts';
+import { withoutVersions } from '../../../src/testing/sim/vault-cache.ts';
 import { accessIn } from '../../e2e/api-client.ts';
 import { present } from '../sim/versions.ts';
 import { adding, cluster } from './cluster.ts';
@@ -67,7 +68,11 @@ it('a revoked kubeconfig stays revoked after a restore of an earlier backup', as
   expect([isAdministrator(lab, 'lost'), isAdministrator(lab, 'lab.kubeconfig')]).toEqual([false, true]);
   await ends(lab, 0, 'plan --detailed-exitcode');
 
+  lab.sim.vault = { ...before };
+  await ends(lab, 0, 'kubeconfig --out fetched');
+  expect([isAdministrator(lab, 'lost'), isAdministrator(lab, 'fetched')]).toEqual([false, true]);
   lab.sim.vault = before;
+  withoutVersions(lab.sim);
   expect(await ends(lab, 1, 'kubeconfig --out old')).toContain('If the vault is an old copy');
   expect(isAdministrator(lab, 'lab.kubeconfig')).toBe(true);
 });

@@ -17,6 +17,10 @@ const HARMLESS: readonly (readonly [loss: RegExp, why: string])[] = [
     /backup\/(?:vault\.age|keys\.json|files\.json)$/,
     'Backups go on without it, and restore with the operator’s files.',
   ],
+  [
+    /keelson\/vault(?:-serial)?$/,
+    'The other machines and the directories have the vault, and the next run stores it again.',
+  ],
   [/keelson-backup\.service stopped$/, 'The timer starts it again.'],
   [/_manager_state$|meta\.db$|pki\/kubelet\.(?:key|crt)$/, 'Its program makes a new one when it starts.'],
   [/instance-config\.yaml$/, 'Only kubeadm reads it, and an upgrade writes it again.'],
