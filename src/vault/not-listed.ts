@@ -28,7 +28,7 @@ function notListed(
     own === null
       ? `To get access to the vault, run keelson identity, and send the public key to ${whom}. ${adds}`
       : others.length < vault.recipients.length
-        ? `cluster.yaml lists your key, but the vault does not have it. Ask ${whom} to run keelson apply with this cluster.yaml.`
+        ? `This cluster.yaml lists your key, but the vault does not. Get the newest cluster.yaml, because you may have been removed. If that lists you too, ask ${whom} to run keelson apply.`
         : `To get access to the vault, send your public key ${own[0]} to ${whom}. ${adds} keelson identity shows the lines to add.`;
   const action = `${ask} If you have another identity file, name it with --identity. Only if nobody can open the vault any more, run keelson vault recover.`;
   const [code, message] =

@@ -120,6 +120,8 @@ export const refusals: StatusCheck = (input) => {
       return [{ ...refusal, severity: 'warning', message }];
     }
     if (OF_CONFIGURATION.test(refusal.code)) return [{ ...refusal, severity: 'warning' }];
+    // An open vault may still not be the newest, and then nothing that it says is certain.
+    if (refusal.code === 'vault.diverged' || (open && refusal.code === 'vault.identity-wrong')) return [refusal];
     if (!STATE.test(refusal.code) || !(open || refusal.code === 'safety.twin')) return [];
     if (refusal.code !== 'safety.data-gone' || cluster.quorumSeen) return [refusal];
     return [{ ...refusal, action: `Do not start this member. ${withoutQuorum(input)}` }];

@@ -37,6 +37,18 @@ export const vaultCodes = {
     when: 'The vault was lost during a rotation. If a Kubernetes key was being rotated, the new vault trusts both the old and the new key, because certificates and tokens from both are in use; that rotation can no longer be reversed. If the etcd CA was being rotated, the etcd members trust both CAs until a new rotation restarts them.',
     action: 'Run the keelson rotate command that the message names, and complete the rotation.',
   },
+  'recover.not-listed': {
+    exit: 5,
+    when: 'keelson vault recover refuses to replace a vault that the people in spec.vault.recipients may still open. A new vault would lack their records, such as who was removed.',
+    action:
+      'Run keelson identity, and ask one of them to add your key. If nobody can open the vault any more, put your key in place of the lost ones in spec.vault.recipients, and run the same command again.',
+  },
+  'recover.records-lost': {
+    exit: 0,
+    when: 'keelson vault recover could not open the old vault, so the new one has no log of changes, and no record of removed people.',
+    action:
+      'If somebody was removed since the last rotation, or an identity may be stolen, run keelson rotate all --stolen.',
+  },
   'recover.password': {
     exit: 0,
     when: 'keelson vault recover has rebuilt the vault, but could not recover the password for an image registry or the proxy.',
@@ -60,7 +72,7 @@ export const vaultCodes = {
     exit: 1,
     when: 'A file of the vault contains conflict markers from git: two people have changed the vault, and nobody has resolved the conflict.',
     action:
-      'Take all files of the vault from the branch on which keelson last changed the cluster, with any command: rotate and restore count too. Use git checkout --ours FILE, or git checkout --theirs FILE, and keep the other branch. In known_hosts you can keep the lines of both branches, but remove the markers.',
+      'In known_hosts, keep the lines of both branches, and remove the markers. For any other file, take all files of the vault from the branch on which keelson last changed the cluster, with any command: rotate and restore count too. Use git checkout --ours FILE, or git checkout --theirs FILE, and keep the other branch.',
   },
   'vault.version': {
     exit: 1,

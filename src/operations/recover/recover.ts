@@ -3,7 +3,7 @@ import type { Ports } from '../../engine/types.ts';
 import { appliedInventory } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
-import type { Finding } from '../../model/finding.ts';
+import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { parseCertificate, publicKeySha256 } from '../../model/x509.ts';
 import { authoritiesIn } from '../../ports/rotation.ts';
@@ -11,6 +11,8 @@ import { clusterKeyNames, isBootstrapped, type VaultState } from '../../ports/va
 import { liveCluster } from '../../state/cluster-view.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { highestSerial } from '../../state/vault/marks.ts';
+import { realFileSystem } from '../../vault/files.ts';
+import { readIdentity } from '../../vault/identity.ts';
 import {
   type RecoveredVault,
   readRemains,
@@ -58,6 +60,7 @@ export async function recoverVault(
   request: RecoverRequest,
 ): Promise<RecoveryReport | 'nothing-lost' | null> {
   const { subject, ports, operator, vaultFolder } = context;
+  await refuseUnlisted(context);
   const options = vaultOptions(context);
   const vault: VaultFolder = {
     folder: vaultFolder,
@@ -65,6 +68,23 @@ export async function recoverVault(
     write: (contents) => writeRecovered(options, contents),
   };
   return makeNewVault({ subject, ports, operator: await operator('vault recover'), vault }, request);
+}
+
+/** Returns the problem if the machines have a vault that the user cannot open. */
+function closedIn({ vaultProblem }: Subject): Finding | undefined {
+  return vaultProblem?.code.startsWith('vault.identity-') === true ? vaultProblem : undefined;
+}
+
+/** A colleague can add a person who is not listed, and that loses nothing. */
+async function refuseUnlisted({ subject, identityFile }: Context): Promise<void> {
+  const { recipients } = subject.config.spec.vault;
+  if (closedIn(subject) === undefined || recipients.length === 0) return;
+  const own = (await readIdentity(realFileSystem, identityFile))?.recipients ?? [];
+  if (!own.some((key) => recipients.includes(key)))
+    throw new KeelsonError(
+      'recover.not-listed',
+      'the machines have a vault, and cluster.yaml lists other people who may open it',
+    );
 }
 
 /**
@@ -82,7 +102,7 @@ export async function makeNewVault(
   const before = await lossOf(subject, ports);
   const { result: present, view } = await makePlan(subject, ports, { kind: 'apply' }, signal);
   const old = present.ok ? undefined : present.refusals.find(({ code }) => code === 'safety.vault-old');
-  const closed = subject.vaultProblem?.code.startsWith('vault.identity-') === true ? subject.vaultProblem : undefined;
+  const closed = closedIn(subject);
   const lost = before ?? (old ?? closed)?.message ?? stranded(view, ports.clock.now());
   if (lost === undefined || isFirstApply(view)) return 'nothing-lost';
   const left = usable(await withOwnCa(await vault.remains(), view, ports), view, (old ?? closed) !== undefined);
@@ -100,7 +120,9 @@ export async function makeNewVault(
   const lent = replaces && !isSplit(recovery) ? lentClient(view, ports.clock.now()) : null;
   const found = isLost ? [replaces ? caReplaced(view, lent) : ownCaLost(view)] : [];
   if (isLost && !replaces && lacksOnlyCa(subject, view)) throw refused(found);
-  const plan = planOf(view, vault.folder, lost, recovery, remains, found);
+  const message = 'the new vault will not know who was removed, or which changes were applied';
+  const unread = closed === undefined ? [] : [finding('recover.records-lost', 'warning', message)];
+  const plan = planOf(view, vault.folder, lost, recovery, remains, [...found, ...unread]);
   if (!(await confirm(plan))) return null;
   const contents = await contentsOf(view, ports, recovery, remains, signal);
   if (replaces) {

@@ -36,6 +36,7 @@ async function blobIn({ folder }: Checkout, commit: string, path: string): Promi
 }
 
 export interface GitEvidence {
+  isShallow: () => Promise<boolean>;
   /** Whether HEAD is this commit, or comes after it. */
   has: (commit: string) => Promise<boolean>;
   /** Whether the history of HEAD has the text that was applied at `later`, and has it after that of `former`. */
@@ -59,6 +60,7 @@ export function gitEvidence(checkout: Checkout): GitEvidence {
     return [...log.matchAll(/^(\w+)\n+:\d+ \d+ \w+ (\w+) /gm)].flatMap(([, id = '', to]) => (to === blob ? [id] : []));
   };
   return {
+    isShallow: async () => (await says('rev-parse', '--is-shallow-repository')) === 'true',
     has: (commit) => precedes(commit, 'HEAD'),
     shows: async (key, later, former) => {
       const path = pathOf(checkout, key);

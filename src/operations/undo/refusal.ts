@@ -77,13 +77,16 @@ export async function undoneBy(
   if (first === undefined) return [];
   const message = 'cluster.yaml lacks changes that were applied to the cluster, and would undo them';
   const advice = adviceFor(first.by.number, meant, command);
-  return [{ ...finding('safety.file-old', 'error', message, advice), details: linesOf(lacking) }];
+  const shallow = first.by.git !== undefined && (await git?.isShallow()) === true ? [SHALLOW] : [];
+  return [{ ...finding('safety.file-old', 'error', message, advice), details: [...linesOf(lacking), ...shallow] }];
 }
 
 /** Returns that refusal, if the plan has it. */
 export function oldFileIn(result: PlanResult): Finding | undefined {
   return result.ok ? undefined : result.refusals.find(({ code }) => code === 'safety.file-old');
 }
+
+const SHALLOW = 'This clone is shallow, so git cannot show that its file is newer. Run git fetch --unshallow.';
 
 const MOST_LINES = 10;
 

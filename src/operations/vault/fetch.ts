@@ -51,7 +51,9 @@ export async function takeNewest(ports: VaultPorts, found: Asked, note: (text: s
     const aside = await ports.vaultCache.take(version, cache, keeps);
     const again = cache.files === 'changed' && cache.known !== null ? ' Repeat the last command that wrote them.' : '';
     if (aside !== null)
-      note(`The vault is now ${describeVersion(version.mark)}. Files that differed from it are in ${aside}.${again}`);
+      note(
+        `keelson uses ${describeVersion(version.mark)} of the vault. Files that differed from it are in ${aside}.${again}`,
+      );
   }
   for (const other of spent.filter(({ origin }) => origin !== version?.origin))
     note(`Warning: keelson ignores a copy of the vault that the majority does not share: ${placed(other, found)}.`);

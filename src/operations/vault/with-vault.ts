@@ -20,7 +20,7 @@ export async function locateNewest(options: OpenOptions): Promise<Located> {
   await using context = await openForVault(options);
   const problem = context?.subject.vaultProblem;
   if (problem !== undefined && (await context?.ports.vault.read().catch(() => null))?.is === 'open')
-    options.note?.(`Warning: this directory’s vault may be out of date: ${problem.message}.`);
+    options.note?.(`Warning: this directory’s vault may be out of date: ${problem.message.replace(/\.$/, '')}.`);
   return { ...(await locate(options)), closed: context?.closed };
 }
 

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { noQuestion } from '../../../src/cli/testing/run.ts';
 import { hostId } from '../../../src/model/ids.ts';
+import { emptyVault } from '../../../src/testing/sim/vault.ts';
 import { accessIn } from '../../e2e/api-client.ts';
 import { adding, cluster, README } from './cluster.ts';
 
@@ -77,4 +78,21 @@ it('a recipient loses the vault also while one member of three is down', async (
   sim.vault.reseal = { add: [], remove: [BOB], own: [ALICE], listed: true };
   expect((await keelson('apply --yes')).said).toContain('can no longer open the vault');
   expect(sim.vault.reseal).toBeUndefined();
+});
+
+it('status says first that the vault has diverged, and a stranger cannot recover it past its recipients', async () => {
+  const { keelson, sim } = await cluster(adding(`vault: { recipients: [${ALICE}] }`, ETCD));
+  const { version, ...records } = sim.vault;
+  sim.vault = {
+    ...records,
+    version: { ...version, origin: 'other', ancestors: new Set(), mark: { ...version?.mark, id: 'other' } } as never,
+  };
+  const status = await keelson('status');
+  expect([status.code, status.said.split('\n')[0]]).toEqual([3, expect.stringContaining('diverged')]);
+  sim.vault = emptyVault();
+  sim.versions.clear();
+  expect(await keelson('vault recover --yes')).toMatchObject({
+    code: 5,
+    said: expect.stringContaining('recover.not-listed'),
+  });
 });
