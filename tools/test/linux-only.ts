@@ -8,7 +8,6 @@ export const linuxOnly: readonly string[] = [
   'src/operations/backup/on-machines.test.ts',
   'src/render/jobs/{backup-s3,upkeep-certificates,upkeep-database}.test.ts',
   'test/scenarios/settings/audit.test.ts',
-  'test/vault/team.test.ts',
   // This one parses those scripts. The sh of macOS is bash 3.2, which cannot parse `case` within `$(...)`.
   'test/shell-files.test.ts',
   // These need flock, or GNU tar.
