@@ -163,7 +163,7 @@ describe('secrets during a whole installation', () => {
     );
     expect(holding).toEqual([cluster.identityFile]);
     expect((statSync(cluster.identityFile).mode & 0o777).toString(8)).toBe('600');
-    const journals = filesBelow(join(cluster.vault, 'runs'));
+    const journals = filesBelow(join(cluster.vault, 'runs')).filter((path) => !path.endsWith('/.gitignore'));
     expect(journals).toHaveLength(2);
     expect(readFileSync(journals[0] ?? '', 'utf8')).toContain('step.started');
     const inClear = filesBelow(cluster.vault).filter((path) => /PRIVATE KEY-----/.test(readFileSync(path, 'latin1')));
