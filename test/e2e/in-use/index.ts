@@ -119,6 +119,7 @@ async function servedLogs(
 /** Returns the steps of all plans that have run since this time. Each run saves its plan in the vault. */
 function stepsSince({ vault }: TestCluster, since: number): readonly ShownStep[] {
   return readdirSync(join(vault, 'plans'))
+    .filter((name) => name.endsWith('.json'))
     .map((name) => join(vault, 'plans', name))
     .filter((path) => statSync(path).mtimeMs >= since)
     .flatMap(
