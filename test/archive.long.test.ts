@@ -110,6 +110,8 @@ const reading: Readonly<Record<string, readonly string[] | null>> = {
   explain: ['vault.busy'],
   completion: ['bash'],
   version: [],
+  identity: ['--identity', 'made-identity.txt'],
+  'vault choose': [],
 };
 
 function namesOf(specs: readonly CommandSpec[], before = ''): string[] {

@@ -79,7 +79,7 @@ async function prepared(scenario: Scenario): Promise<string> {
 async function stateAt(home: string): Promise<VaultState> {
   const state = await vaultAt(home).read();
   if (state.is !== 'open') return state;
-  const { recipients: _recipients, ...rest } = state;
+  const { recipients: _recipients, sealsFor: _sealsFor, ...rest } = state;
   return rest;
 }
 
