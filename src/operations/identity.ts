@@ -9,7 +9,7 @@ export interface IdentityReport {
   file: string;
   /** Whether this command has made the file. */
   made: boolean;
-  /** One public key for each private key in the file. */
+  /** The list has one public key for each private key in the file. */
   publicKeys: readonly string[];
   /** The name for `spec.vault.recipients`; absent if none is given, and the user's name does not fit. */
   name?: string;

@@ -1,6 +1,6 @@
 import type { Difference } from '../config/differences.ts';
 
-/** Who ran which command, and when. */
+/** A stamp says who ran which command, and when. */
 export interface RunStamp {
   /** The run's id. Absent for `rotate vault`, which has no journal. */
   run?: string;

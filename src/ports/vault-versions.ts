@@ -11,7 +11,7 @@ export interface Keeper {
   address: string;
 }
 
-/** What a run says about the version that it makes. */
+/** A run gives these fields to the version that it makes. */
 export interface NextVersion {
   serial: number;
   /** `USER@COMPUTER`. */
@@ -80,7 +80,7 @@ export interface VaultCache {
   readonly overrule: (serial: number) => Promise<void>;
 }
 
-/** What the vault's state says about its versions. */
+/** The vault's state has this summary of its versions. */
 export interface KnownVersion {
   /** Absent if the vault has no serial yet. */
   known?: Pick<VaultVersion, 'mark' | 'markKey'>;

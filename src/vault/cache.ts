@@ -14,7 +14,7 @@ import { recordPaths } from './recover.ts';
 import type { VaultOptions } from './vault.ts';
 import { digestBy, filesOf, openVersion, sealVersion, type VaultFiles } from './version-file.ts';
 
-// `version` is the newest version that the directory has fetched or stored, and the other files are its working copy. `unstored.json` vouches for keelson's
+// `version` is the newest version that the directory has fetched or stored, and the other files are its working copy. `unstored.json` records keelson's
 // own changes of these. Any other difference is damage: a checkout of old files must never become a new version.
 
 export function cachePaths(folder: string) {
@@ -31,7 +31,7 @@ interface Place {
 
 export interface FileCache extends VaultCache {
   readonly summary: () => Promise<KnownVersion>;
-  /** Runs a change of the files, and vouches for the result. The caller holds the directory's lock. */
+  /** Runs a change of the files, and records the result as keelson's own. The caller holds the directory's lock. */
   readonly changing: (body: () => Promise<void>) => Promise<void>;
   /** Returns the recorded recipients; null if the vault has no serial. `listed` are those of recipients.txt, which alone proves nothing. */
   readonly recipients: (listed: readonly string[]) => Promise<readonly string[] | null>;
@@ -81,7 +81,7 @@ export function fileCache({ fs, options, locked, open }: Place): FileCache {
     return { ...seen, files: differing(present, filesOf(version)).length === 0 ? 'stored' : 'damaged' };
   }
 
-  async function vouch(version: VaultVersion | null, files: VaultFiles, overrules: number): Promise<void> {
+  async function recordUnstored(version: VaultVersion | null, files: VaultFiles, overrules: number): Promise<void> {
     const isStored = overrules === 0 && (version === null || differing(files, filesOf(version)).length === 0);
     if (isStored) return remove(own.unstored);
     await writeAtomic(fs, own.unstored, `${JSON.stringify({ digest: digestOf(version, files), overrules })}\n`);
@@ -128,7 +128,7 @@ export function fileCache({ fs, options, locked, open }: Place): FileCache {
       if (text === undefined) await remove(path);
       else if (text !== seen.present[basename(path)]) await writeAtomic(fs, path, text);
     }
-    await vouch(version, wanted, 0);
+    await recordUnstored(version, wanted, 0);
     return aside;
   }
 
@@ -164,7 +164,7 @@ export function fileCache({ fs, options, locked, open }: Place): FileCache {
       try {
         await body();
       } finally {
-        if (version !== null || overrules > 0) await vouch(version, await readFiles(), overrules);
+        if (version !== null || overrules > 0) await recordUnstored(version, await readFiles(), overrules);
       }
     },
     open: openText,
@@ -178,7 +178,7 @@ export function fileCache({ fs, options, locked, open }: Place): FileCache {
       locked(async () => {
         const { files, present } = await see();
         await writeVersion(version);
-        await vouch(version, files === 'damaged' ? filesOf(version) : present, 0);
+        await recordUnstored(version, files === 'damaged' ? filesOf(version) : present, 0);
       }),
     take: async (version, seen, keeps) => {
       await ensureFolder(fs, folder);
@@ -188,7 +188,7 @@ export function fileCache({ fs, options, locked, open }: Place): FileCache {
     overrule: (serial) =>
       locked(async () => {
         const { known: version, present } = await see();
-        await vouch(version, present, serial);
+        await recordUnstored(version, present, serial);
       }),
   };
 }

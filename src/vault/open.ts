@@ -130,7 +130,7 @@ export interface SealedVault extends InClear {
 }
 
 export type VaultContent = { is: 'absent' } | SealedVault | OpenVault;
-/** What the files alone say. */
+/** The files alone give this content, without the recipients that a version records. */
 export type FileContent = Exclude<VaultContent, OpenVault> | Omit<OpenVault, 'sealsFor'>;
 
 /** Reads the vault. Checks each file separately, and that all files belong to the same cluster. Never writes. */

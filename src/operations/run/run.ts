@@ -91,7 +91,7 @@ export async function makePlan(
   const { readView, read } = await readCluster(subject, ports, policy, seen, signal);
   const { softwareUnread, vaultProblem, configDigest } = subject;
   const refusals: Policy['refusals'] = (...asked) => {
-    // With the wrong vault, all other refusals would mislead.
+    // All other refusals would mislead if the vault is the wrong one.
     const old = vaultProblem === undefined || intent.kind === 'reset' ? newerVersion(...asked) : [vaultProblem];
     return old.length > 0
       ? old

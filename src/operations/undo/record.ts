@@ -23,7 +23,7 @@ const SCOPES: Partial<Record<Intent['kind'], Scope>> = {
 };
 
 const MOST_ENTRIES = 200;
-/** One entry may change a field of each of 5,000 machines, and the machines carry the record. */
+/** The log's size is limited, because the machines keep it, and one entry may change a field of each of 5,000 machines. */
 const MOST_CHANGES = 20_000;
 
 /** Records a run before its first step, because an interrupted run has changed the cluster too. */

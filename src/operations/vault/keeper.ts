@@ -50,7 +50,7 @@ export async function keepVault(ports: VaultPorts, keeping: Keeping): Promise<Va
   if (found.answered.length < quorumOf(names.length)) throw found.errors[0] ?? noMajority(names);
   await mustBeNewest(ports, { ...found, asked: names }, note);
 
-  /** What each machine that takes part has. A machine that fails is dropped, and is read again only when the majority needs it. */
+  /** The map has the copy of each machine that takes part. A machine that fails is dropped, and is read again only when the majority needs it. */
   const held = new Map(found.answered.map((host) => [host, found.copies.find((copy) => copy.host === host)]));
   const ours = copiesOfCluster({ ...found, asked: names });
   let floor = Math.max(found.cache.overrules, ...found.copies.map((copy) => serialIn(copy, found.cache.clusterUid)));

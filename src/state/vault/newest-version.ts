@@ -7,7 +7,7 @@ export interface Copy {
   host: HostId;
   /** Whether the machine has a host record. */
   isClaimed: boolean;
-  /** Only the machine vouches for this, unless `version` is open. */
+  /** The mark is only the machine's claim, unless `version` is open. */
   mark: VersionMark;
   version: VaultVersion | 'not-for-us' | 'damaged';
 }

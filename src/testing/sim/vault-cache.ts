@@ -14,7 +14,7 @@ import type { SimCluster } from './cluster.ts';
 import { args, fail, type Handler, ok, stdin } from './handler.ts';
 import type { VaultStore } from './vault.ts';
 
-/** What a directory has beside its records. No version holds these. */
+/** A directory has these fields beside its records. No version holds them. */
 export interface Cached {
   version?: VaultVersion;
   overrules?: number;

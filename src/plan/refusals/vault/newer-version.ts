@@ -44,7 +44,7 @@ export function newerVersion(view: View, { kind }: Intent): Finding[] {
   ];
 }
 
-/** Without a vault, refuses a cluster.yaml whose control planes and etcd machines are bare, while a worker names other machines that keep the vault. */
+/** Refuses, if there is no vault, a cluster.yaml whose control planes and etcd machines are bare, while a worker names other machines that keep the vault. */
 function keptElsewhere(view: View): Finding[] {
   const { host, mark } = claimedMark(view) ?? {};
   const listed = view.desired.config.spec.hosts;
