@@ -62,7 +62,7 @@ export async function withTarget<T>(
   more: Partial<OpenOptions> = {},
 ): Promise<T> {
   const { openTarget } = await import('../operations/target.ts');
-  const target = await openTarget({ ...(await openOptions(session)), ...more });
+  const target = await openTarget({ ...(await openOptions(session, more.text)), ...more });
   try {
     return await use(target);
   } finally {

@@ -94,6 +94,7 @@ const ofNodes: ManagedPaths = {
     paths.nodeKubeletConfig,
     paths.kubeletFlags,
     paths.ownKubelet,
+    paths.rebuild,
     paths.containerdReplaced,
     paths.keyRotation,
     paths.kubeletKeys,

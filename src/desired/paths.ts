@@ -146,6 +146,8 @@ export const paths = {
    * be stopped by then, and the check cannot be repeated.
    */
   containerdSeen: '/var/lib/keelson/containerd-seen',
+  /** The phase of the node's rebuild. The file exists only until that has ended. */
+  rebuild: '/var/lib/keelson/rebuild',
   aptSource: '/etc/apt/sources.list.d/keelson.sources',
   aptKey: '/etc/apt/keyrings/keelson.asc',
   dnfSource: '/etc/yum.repos.d/keelson.repo',

@@ -1,8 +1,10 @@
 import type { RunSignals } from '../engine/types.ts';
 import { KeelsonError } from '../model/errors.ts';
+import { type HostId, hostId } from '../model/ids.ts';
 import { word } from '../model/shell-word.ts';
 import { checkApproved, withoutWaiting } from '../plan/approved.ts';
 import type { Plan } from '../plan/types.ts';
+import { rebuildCleared, rebuildLeft } from '../steps/rebuild/node-cleared.ts';
 import { releaseDeadLock } from './lock.ts';
 import { isChosen, type MachineChoice } from './machines/machine-choice.ts';
 import type { PlanReport } from './reports/plan-report.ts';
@@ -32,6 +34,8 @@ export interface ApplyRequest extends Asks, Named, Tells, MachineChoice {
   /** A plan that was approved earlier. Only its steps run. */
   approved?: Plan;
   restartFounding?: boolean;
+  /** The nodes to clear and to join again, one at a time. */
+  rebuild?: readonly string[];
   /** Whether to leave out the backup that apply makes before an upgrade of Kubernetes or etcd. */
   skipBackup?: boolean;
   /** The longest time that a test write to the cluster may take. If a write takes longer, the run stops before its next step. */
@@ -48,10 +52,13 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
   // A saved plan allows only its own steps, so no other plan follows it.
   const more = ({ later }: Plan): boolean => later !== undefined && approved === undefined;
   return withRevocation(target, { ...request, signals }, (watched) => {
-    let isAnnounced = false;
+    let [isAnnounced, rebuild] = [false, request.rebuild ?? []];
+    let cleared: HostId | undefined;
+    const agree = agreement(['apply', ...rebuild.flatMap((name) => ['--rebuild', name])], request, target.hostsFile);
     const command: Command = {
       name: 'apply',
-      plan: async (asked) => asRequested(await watched.plan(applying(request), { ...asked, remove }), request),
+      plan: async (asked) =>
+        asRequested(await watched.plan(applying({ ...request, rebuild }), { ...asked, remove }), request),
       isFixed: approved !== undefined,
       needsAll: true,
       next: 'status',
@@ -62,9 +69,17 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
         else if (skipped !== undefined) note?.(`Nothing is renewed: ${skipped.message}. ${skipped.action}`);
         await releaseDeadLock(locked, (await target.operator('apply')).isDead, signals.cancel);
       },
-      agree: agreement(['apply'], request, target.hostsFile),
+      agree: async (report) => {
+        // The plan that has cleared a node has announced the steps that bring it back.
+        if (!planOf(report.result).steps.every(({ on }) => on === cleared)) return agree(report);
+        request.plan?.(report);
+        return true;
+      },
       more,
       ran: ({ report, beforeNext }) => {
+        const { steps, later } = planOf(report.result);
+        cleared = steps.find(({ kind }) => kind === rebuildLeft.kind || kind === rebuildCleared.kind)?.on ?? cleared;
+        rebuild = rebuild.filter((name) => later?.hosts.some((host) => host === name));
         isAnnounced = beforeNext !== undefined && more(planOf(report.result));
         if (isAnnounced) note?.(`\n${beforeNext}`);
       },
@@ -73,7 +88,9 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
   });
 }
 
-export interface PreviewRequest extends Pick<ApplyRequest, 'restartFounding' | 'only' | 'except'>, Previewing {}
+export interface PreviewRequest
+  extends Pick<ApplyRequest, 'restartFounding' | 'rebuild' | 'only' | 'except'>,
+    Previewing {}
 
 /** Returns the plan that `apply` would run, without changing anything. `unfit` lists the findings that would make `apply` refuse this plan. */
 export async function preview(target: Target, request: PreviewRequest = {}): Promise<PlanReport> {
@@ -89,12 +106,17 @@ function applying({
   only = [],
   except = [],
   remove = [],
-}: Pick<ApplyRequest, 'approved' | 'restartFounding' | 'only' | 'except' | 'remove'>): Wanted {
+  rebuild = [],
+}: Pick<ApplyRequest, 'approved' | 'restartFounding' | 'rebuild' | 'only' | 'except' | 'remove'>): Wanted {
   const saved = approved?.intent.kind === 'apply' ? approved.intent : undefined;
   const choice = { only, except };
   if (saved !== undefined && isChosen(choice))
     throw new KeelsonError('usage', '--only and --except cannot be used with a saved plan', {
       action: 'Leave out --only and --except here, and give them to keelson plan --out.',
+    });
+  if (saved !== undefined && rebuild.length + (saved.rebuild?.length ?? 0) > 0)
+    throw new KeelsonError('usage', 'a rebuild takes several plans, so it cannot run from a saved one', {
+      action: 'Run keelson apply --rebuild NAME without the file.',
     });
   const named = remove.filter((name) => name.includes('/'));
   const objects = saved === undefined ? named : (saved.remove ?? []);
@@ -107,6 +129,7 @@ function applying({
     kind: 'apply',
     ...(objects.length === 0 ? {} : { remove: objects }),
     ...(restartFounding === true || saved?.restartFounding === true ? { restartFounding: true } : {}),
+    ...(rebuild.length === 0 ? {} : { rebuild: [...new Set(rebuild)].map(hostId) }),
     ...(isChosen(choice) ? { choice } : {}),
     ...(saved?.held === undefined ? {} : { held: saved.held }),
   };

@@ -1,7 +1,6 @@
 import { sortFindings } from '../checks/finding.ts';
 import { preflightFindings } from '../checks/preflight/index.ts';
 import { sanitizedLine } from '../checks/text.ts';
-import { withoutProxy } from '../desired/proxy.ts';
 import type { Ports } from '../engine/types.ts';
 import { gatherPreflight } from '../facts/preflight/gather.ts';
 import type { Fact, View } from '../facts/types.ts';
@@ -10,10 +9,9 @@ import type { HostId } from '../model/ids.ts';
 import { plannedView } from '../plan/left-out-workers.ts';
 import type { ImageTrial } from '../ports/commands/software/image-trial.ts';
 import type { PackageTrial } from '../ports/commands/software/package-trial.ts';
-import { proxyVariables } from '../render/proxy.ts';
 import { factIfKnown } from '../state/fact.ts';
 import { whyUnusable } from '../state/nodes/unusable-machine.ts';
-import { imagePulls } from '../state/software/image-pulls.ts';
+import { imagePulls, proxyOfTrial } from '../state/software/image-pulls.ts';
 import { packages, trialOf } from '../steps/machine/packages.ts';
 import { checkSteps } from './findings/before-run.ts';
 import type { Context } from './open/context.ts';
@@ -135,10 +133,8 @@ function trialsOf(
 
 function pullsOf(view: View): ReadonlyMap<HostId, ImageTrial> {
   const { config, machines } = view.desired;
-  const { proxy: url } = config.spec;
-  // The proxy would refuse every request without its password.
-  if (url?.user !== undefined) return new Map();
-  const proxy = url === undefined ? '' : proxyVariables(url.url, null, withoutProxy(config)).join('');
+  const proxy = proxyOfTrial(config);
+  if (proxy === null) return new Map();
   return new Map(
     machines.flatMap(({ id }) => {
       const urls = [...new Set(imagePulls(view, id).flatMap((pull) => pull.urls))];

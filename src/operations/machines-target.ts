@@ -2,6 +2,7 @@ import { nodesOf } from '../desired/nodes.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { type Finding, holdsSteps } from '../model/finding.ts';
 import { hostId } from '../model/ids.ts';
+import { joinWords } from '../model/text.ts';
 import { leavesOut } from '../plan/left-out-workers.ts';
 import { beingAdopted } from '../plan/refusals/ownership/adoption.ts';
 import type { IntentOf } from '../plan/types.ts';
@@ -98,6 +99,7 @@ async function intentOf(
 ): Promise<PlannedIntent> {
   if (wanted.kind !== 'apply' && wanted.kind !== 'reboot') return wanted;
   const { choice, ...rest } = wanted;
+  if (rest.kind === 'apply') mustBeNodes(context, rest.rebuild ?? []);
   const intent = rest.kind === 'reboot' ? toReboot(context, rest) : rest;
   const held =
     choice === undefined
@@ -202,6 +204,19 @@ async function planIntent(
       isWhole: () => away.every((one) => holdsSteps(one) && !leavesOut(one)),
     }),
   };
+}
+
+function mustBeNodes({ subject }: Context, names: readonly string[]): void {
+  const nodes: readonly string[] = nodesOf(subject.config).map(({ host }) => host);
+  const other = names.find((name) => !nodes.includes(name));
+  if (other === undefined) return;
+  throw new KeelsonError(
+    'host.unknown',
+    `--rebuild ${other}: cluster.yaml lists no control plane or worker of this name`,
+    {
+      action: nodes.length === 0 ? 'Leave out --rebuild.' : `Name one of ${joinWords(nodes, 10)}.`,
+    },
+  );
 }
 
 /** Returns the intent for a reboot. Throws if a named machine is not in the configuration. */

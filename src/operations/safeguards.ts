@@ -7,6 +7,7 @@ import { auditGrows } from '../state/control-plane/audit-log.ts';
 import { nextEtcd } from '../state/etcd/etcd-change.ts';
 import { factIfKnown } from '../state/fact.ts';
 import { isKnownMachine } from '../state/nodes/known-machine.ts';
+import { rebuildPhase } from '../state/nodes/rebuild.ts';
 import { newTrial } from '../state/software/trial.ts';
 import { etcdConverted } from '../steps/conversion/etcd-converted.ts';
 import { etcdMemberRun } from '../steps/etcd/etcd-member.ts';
@@ -20,6 +21,7 @@ import { WRITES } from '../steps/lib/types.ts';
 import { oldNetworkRemoved } from '../steps/network/old-objects.ts';
 import { networkChangeBegun, networkChangeEnded } from '../steps/network/replacement.ts';
 import { machineRebooted } from '../steps/reboot/machine-rebooted.ts';
+import { rebuildCleared, rebuildLeft } from '../steps/rebuild/node-cleared.ts';
 import { movesRecorded } from '../steps/relocation/moves-recorded.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
 import { etcdPatched } from '../steps/upgrade/etcd-patch.ts';
@@ -30,6 +32,9 @@ type Step = Pick<PlannedStep, 'kind' | 'on' | 'risk'> & Partial<Pick<PlannedStep
 const is = (step: Step, ...kinds: readonly { kind: string }[]): boolean => kinds.some(({ kind }) => kind === step.kind);
 
 const beginsTrial = (step: Step, view: View): boolean => is(step, trialPrepared) && newTrial(view) !== undefined;
+
+const beginsRebuild = (step: Step, view: View): boolean =>
+  is(step, rebuildLeft, rebuildCleared) && rebuildPhase(view, step.on) === null;
 
 /**
  * Says which steps need each safeguard, whichever command has planned them. The test of Services is missing here, because it is part of kube-proxy's rollout:
@@ -45,9 +50,12 @@ export const safeguards = {
   /** The check that a node's pods can be evicted. */
   drain: (step, view) =>
     is(step, nodeDrain) ||
+    beginsRebuild(step, view) ||
     (is(step, nodeReassigned) && drainsForSettings(view, step.on)) ||
     (step.risk !== 'safe' &&
       (is(step, machineRebooted) || (is(step, nodeKubeletConfig) && drainsForKubelet(view, step.on)))),
+  /** The check that containerd holds nothing that the node cannot get again. */
+  rebuild: beginsRebuild,
   /** The check that the audit log fits on its disk. A restore removes the API servers' manifests, so it must ask before. */
   auditSpace: (step, view) => is(step, controlPlaneComponent, controlPlaneUpgraded, restoreStop) && auditGrows(view),
   /** The check that a node has more free disk space than its new eviction thresholds demand. */

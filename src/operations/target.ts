@@ -88,6 +88,7 @@ export type Wanted =
       choice?: MachineChoice;
       held?: readonly HostId[];
       remove?: readonly string[];
+      rebuild?: readonly HostId[];
     }
   /** Makes a machine create a backup now, in the same way as a scheduled one. */
   | { kind: 'back-up' }

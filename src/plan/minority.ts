@@ -2,10 +2,12 @@ import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
 import { joinWords } from '../model/text.ts';
 import { downAfterRestore, downMinority } from '../state/minority.ts';
+import { toRebuild } from '../state/nodes/rebuild.ts';
 import { traitsOf } from '../steps/registry.ts';
 import type { Stage } from './stage.ts';
 import type { Intent, PlanResult } from './types.ts';
 import { candidatesWithout, endpointCandidates } from './workflows/apply/minority.ts';
+import { withRebuild } from './workflows/apply/rebuild.ts';
 import { resealFirst } from './workflows/reseal-first.ts';
 
 /**
@@ -26,7 +28,10 @@ export function withoutMinority(
     (code.startsWith('host.') || code === 'safety.not-mounted') && down.some((one) => one === host);
   if (!whole.refusals.every(isOfDown)) return whole;
   const candidates = minority.length > 0 ? candidatesWithout(view, down) : endpointCandidates(view, down);
-  const part = planOf(resealFirst(view, [{ view, candidates }]));
+  const rebuildsWorker = toRebuild(view, intent.rebuild).every((on) => !view.desired.controlPlanes.has(on));
+  const part = planOf(
+    resealFirst(view, rebuildsWorker ? withRebuild(view, intent, candidates) : [{ view, candidates }]),
+  );
   if (!part.ok) return { ...whole, refusals: [...whole.refusals, ...part.refusals] };
   const { steps } = part.plan;
   if (steps.every((step) => traitsOf(step).onlyWaits === true)) return whole;

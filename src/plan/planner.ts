@@ -73,7 +73,8 @@ function planFor(
     view,
   );
   const { steps, warnings: leftOut, refusals: unmet } = withoutWaits(ordered, { lacks, waits }, view, intent);
-  const refusals = [...unmet, ...judged.flatMap((j) => (j.is === 'refused' ? [j.finding] : []))];
+  const ahead = stages.flatMap((stage) => (stage.ahead ?? []).map((one) => judge(one, stage.view, policy, lacks)));
+  const refusals = [...unmet, ...[...judged, ...ahead].flatMap((j) => (j.is === 'refused' ? [j.finding] : []))];
   if (early.length > 0) {
     const hosts = new Set(early.map((f) => f.host));
     return {

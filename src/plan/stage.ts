@@ -5,6 +5,8 @@ import type { Candidate, StepKey } from './candidate.ts';
 export interface Stage {
   view: View;
   candidates: readonly Candidate[];
+  /** Steps of a later plan that this one relies on. They do not run, but a refusal of one refuses this plan. */
+  ahead?: readonly Candidate[];
 }
 
 /** Makes all steps of the stages wait for the step `first`. */

@@ -7,8 +7,14 @@ import type { ClusterKeyName } from '../ports/vault.ts';
 import type { Change, FollowUp, Risk } from '../steps/lib/types.ts';
 
 export type Intent =
-  /** `held` lists the nodes that this run does not upgrade. `remove` names the objects with data that helm may delete. Empty lists are absent. */
-  | { kind: 'apply'; restartFounding?: boolean; held?: readonly HostId[]; remove?: readonly string[] }
+  /** `held` lists the nodes that this run does not upgrade. `remove` names the objects with data that helm may delete. `rebuild` names the nodes to clear and join again. Empty lists are absent. */
+  | {
+      kind: 'apply';
+      restartFounding?: boolean;
+      held?: readonly HostId[];
+      remove?: readonly string[];
+      rebuild?: readonly HostId[];
+    }
   /**
    * Restores a backup. `destroyed` lists unreachable machines that the user has declared permanently gone.
    * `word` is a unique id of this restore, and marks the data that it writes. An earlier, interrupted restore may have left data with another id. That data is

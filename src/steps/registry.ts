@@ -113,6 +113,8 @@ import { rightsGiven } from './objects/rights-given.ts';
 import { addonsReadable, cloudController } from './objects/some-addons.ts';
 import { machineRebooted } from './reboot/machine-rebooted.ts';
 import { rebootBegun, rebootEnded } from './reboot/reboot-recorded.ts';
+import { rebuildCleared, rebuildLeft } from './rebuild/node-cleared.ts';
+import { rebuildEnded } from './rebuild/rebuild-ended.ts';
 import { etcdKeysRemoved, releaseRecorded } from './release/cluster-released.ts';
 import { machineReleased } from './release/machine-released.ts';
 import { networkMoved, serverMoved } from './relocation/cluster-moved.ts';
@@ -308,6 +310,9 @@ export const stepKinds: readonly Step[] = [
   rebootBegun,
   machineRebooted,
   rebootEnded,
+  rebuildLeft,
+  rebuildCleared,
+  rebuildEnded,
   rotationMoved,
   rotationSettled,
   rotationEnded,

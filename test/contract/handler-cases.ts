@@ -57,6 +57,7 @@ import { readVault, storeVault } from '../../src/ports/commands/lock/vault-copy.
 import { criPlugins, machine } from '../../src/ports/commands/machine.ts';
 import { leaveFormerSubnet } from '../../src/ports/commands/node/pod-subnet.ts';
 import { removePolicyRules } from '../../src/ports/commands/node/policy-rules.ts';
+import { damagedPackages } from '../../src/ports/commands/node/rebuild.ts';
 import { podReach, serviceReach } from '../../src/ports/commands/node/service-reach.ts';
 import { exchangeDatagrams } from '../../src/ports/commands/preflight/datagrams.ts';
 import { foundSoftware } from '../../src/ports/commands/preflight/found-software.ts';
@@ -701,6 +702,9 @@ export const contractCases = {
   'remove-pod-network': { heldBy: 'test/contract/reset-node-commands.test.ts' },
   'remove-kubelet-traces': { play: async (s) => (await s.run(removeKubeletTraces())).exitCode },
   'remove-state': { play: async (s) => (await s.run(removeState(['/var/lib/no-such-folder']))).exitCode },
+  'stop-node': { heldBy: 'test/journeys/sick-nodes.release.e2e.test.ts' },
+  'clear-node-state': { heldBy: 'test/journeys/sick-nodes.release.e2e.test.ts' },
+  'damaged-packages': { play: async (s) => (await s.run(damagedPackages())).stdout },
   'remove-artefacts': { heldBy: 'test/contract/reset-commands.test.ts' },
   'sweep-folders': { heldBy: 'test/contract/reset-commands.test.ts' },
   'forget-machine': { heldBy: 'test/contract/reset-commands.test.ts' },

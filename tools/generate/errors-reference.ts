@@ -39,6 +39,7 @@ const areas: Readonly<Record<string, string>> = {
   restore: 'Restore',
   upgrade: 'Upgrades of Kubernetes',
   reboot: 'Reboots of machines',
+  rebuild: 'Rebuilds of nodes',
   rotate: 'Rotation of a CA',
   encryption: 'Encryption',
   inspect: 'Findings of keelson inspect',

@@ -13,7 +13,9 @@ export function drainFindings(drains: Drains, workloads: Workloads | Unread): re
     return [finding('check.unknown', 'warning', `drains and webhooks are not checked, because ${workloads.unread}`)];
   const leaving = workloads.pods.flatMap((pod) => {
     const host = drains.nodes.get(pod.node);
-    return host === undefined || !mustLeave(pod) || stays(drains.view, drains.purpose, pod) ? [] : [{ ...pod, host }];
+    // A rebuild waits for no pod that is down already.
+    const counts = mustLeave(pod) && (drains.purpose !== 'rebuild' || pod.ready);
+    return host === undefined || !counts || stays(drains.view, drains.purpose, pod) ? [] : [{ ...pod, host }];
   });
   const input = { ...drains, workloads, leaving };
   return [...evictions(input), ...webhooks(input), ...withoutNode(input)];

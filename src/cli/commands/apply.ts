@@ -4,7 +4,7 @@ import type { Plan } from '../../plan/types.ts';
 import { consentsOf } from '../consents.ts';
 import type { Handler } from '../define.ts';
 import { choiceIn } from '../machine-choice.ts';
-import { revertIn, withTarget } from '../open.ts';
+import { openOptions, revertIn, withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
 
@@ -13,11 +13,16 @@ type Options = Parameters<Handler>[2];
 export const apply: Handler = async (session, [planFile], options) => {
   const { readSavedPlan } = await import('../../operations/run/saved-plan.ts');
   const approved = typeof planFile === 'string' ? await readSavedPlan(planFile, 'apply') : undefined;
+  const { text } = await openOptions(session);
+  const more = { ...revertIn(session, options), ...(text !== undefined && { text }) };
+  const named = (options.rebuild ?? []) as readonly string[];
+  const isOwnPlan = named.length > 0 && approved === undefined;
+  const rebuild = isOwnPlan ? await (await import('../recreated.ts')).replaceRecreated(session, named, more) : named;
   const run = async (target: Target): Promise<number> => {
-    const code = await applyTo(session, target, options, approved);
+    const code = await applyTo(session, target, { ...options, rebuild }, approved);
     return code === 0 ? (await import('../end-access.ts')).offerRotation(session, target) : code;
   };
-  return withTarget(session, run, revertIn(session, options));
+  return withTarget(session, run, more);
 };
 
 /** Runs apply, and answers its questions from the flags or by asking the user. */
@@ -35,6 +40,7 @@ export async function applyTo(session: Session, target: Target, options: Options
     ...(options.maxGap === undefined ? {} : { maxGap: options.maxGap as MaxGap }),
     ...choiceIn(options),
     restartFounding: options.restartFounding === true,
+    rebuild: (options.rebuild ?? []) as readonly string[],
     skipBackup: options.skipBackup === true,
     signals: session.interruption,
   });

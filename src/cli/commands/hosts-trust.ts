@@ -33,6 +33,8 @@ export const hostsTrust: Handler = async (session, [hosts], options) => {
 interface Request extends TrustRequest {
   /** Whether unknown keys are recorded without a question. */
   acceptsAll?: boolean;
+  /** Whether `apply --rebuild` asks. That flag confirms a replacement, but no key: its user may not expect another machine. */
+  isRebuild?: boolean;
 }
 
 interface Trusted {
@@ -72,7 +74,7 @@ async function scanAndRecord(session: Session, open: OpenOptions, request: Reque
     refuseChangedKeys(scan, replace);
     const fresh = unrecorded(scan, replace);
     const taking = gone.filter((name) => !replaced.has(name) && isSeen(scan, name));
-    await mayReplace(session, taking);
+    if (request.isRebuild !== true) await mayReplace(session, taking);
     await mayRecord(session, fresh, request);
     // The replacement is recorded in the vault first, and the new host key second. Otherwise, after an interruption, keelson could mistake the new machine for
     // the old one.
@@ -100,7 +102,8 @@ function behindJumpHost({ scanned }: HostKeyScan): boolean {
 
 /** Asks the user whether to record new host keys. A key that matches its expected fingerprint needs no answer, and `--yes` answers for the named machines. */
 async function mayRecord(session: Session, fresh: readonly ScannedHost[], request: Request): Promise<void> {
-  const named = session.options.yes ? [...request.hosts.map((one) => one.split('=')[0]), ...request.replace] : [];
+  const isNamed = session.options.yes && request.isRebuild !== true;
+  const named = isNamed ? [...request.hosts.map((one) => one.split('=')[0]), ...request.replace] : [];
   const open = fresh.flatMap(({ host, place, result }) => {
     const name = host ?? place;
     if (result.is !== 'seen' || result.matches === true) return [];
@@ -109,6 +112,7 @@ async function mayRecord(session: Session, fresh: readonly ScannedHost[], reques
     return shown.slice(0, 1).map((fingerprint) => ({ host: name, fingerprint }));
   });
   if (open.length === 0) return;
+  if (request.isRebuild === true && (session.options.yes || !session.io.interactive)) throw otherKey(open);
   refuseUnknownKeys(session, open);
   const prompter = session.ask('--accept-new-keys');
   const question = `Have you compared the fingerprints? Record ${pluralize(open.length, 'key')} as ${open.map((f) => f.host).join(', ')}?`;
@@ -116,6 +120,14 @@ async function mayRecord(session: Session, fresh: readonly ScannedHost[], reques
     throw new KeelsonError('usage', 'you did not confirm the host keys, so nothing was recorded', {
       action: 'Compare the fingerprints with those that the machines’ consoles show. Then run the same command again.',
     });
+}
+
+function otherKey(open: readonly { host: string; fingerprint: string }[]): KeelsonError {
+  const message = open.map(({ host, fingerprint }) => `${host} shows another host key than before: ${fingerprint}`);
+  return new KeelsonError('host.key-changed', message.join('\n'), {
+    action:
+      'Compare it with the key that the machine’s console shows. If you have recreated the machine, write that fingerprint into its ssh.hostKey, and run the same command again. At a terminal, the command asks if you leave out --yes.',
+  });
 }
 
 /** Asks the user to confirm that the replaced machines are permanently gone. Their etcd data and the volumes on their disks are then lost. */

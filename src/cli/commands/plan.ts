@@ -22,6 +22,7 @@ export const plan: Handler = async (session, _args, options) => {
     const { preview } = await import('../../operations/apply.ts');
     const report = await preview(target, {
       restartFounding: options.restartFounding === true,
+      rebuild: (options.rebuild ?? []) as readonly string[],
       ...choiceIn(options),
       remove: (options.remove ?? []) as readonly string[],
       reading: (work) => session.during(target.waitsFor, work),

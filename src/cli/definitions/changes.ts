@@ -21,6 +21,7 @@ export const planCommand: CommandSpec = {
         'plan to remove a machine that was added elsewhere, or to delete an object with data that a chart no longer has: KIND/NAMESPACE/NAME or KIND/NAME; repeatable',
       parse: collect,
     },
+    { flags: '--rebuild <NAME>', description: 'plan to clear this node, and to join it again', parse: collect },
     revert,
     { flags: '--restart-founding', description: 'plan to restart a bootstrap that never had a quorum' },
   ],
@@ -51,6 +52,12 @@ export const applyCommand: CommandSpec = {
         'confirm the removal of a machine that cluster.yaml no longer lists; --yes does not cover that; repeatable. With flannel, manifest or a release’s name: confirm that this pod network is replaced. With KIND/NAMESPACE/NAME or KIND/NAME: delete an object with data that a chart no longer has',
       parse: collect,
     },
+    {
+      flags: '--rebuild <NAME>',
+      description:
+        'drain this node, clear the state of its kubelet, containerd and pod network, and join it again. Volumes stay. A machine that was recreated takes the old one’s place; repeatable',
+      parse: collect,
+    },
     revert,
     allowDowntime,
     {
@@ -78,6 +85,7 @@ export const applyCommand: CommandSpec = {
     { says: 'Ordinary steps without a question', line: 'keelson apply --yes' },
     { says: 'Upgrade the control planes now, and the workers later', line: 'keelson apply --only control-plane' },
     { says: 'One pool, in a maintenance window', line: 'keelson apply --only pool=batch --until 05:00' },
+    { says: 'A node is sick, or was recreated', line: 'keelson apply --rebuild worker-1' },
     { says: 'A plan that was agreed on', line: 'keelson apply change.plan --yes' },
     {
       says: 'Two machines were taken out of cluster.yaml',

@@ -309,6 +309,25 @@ export const changeCodes = {
     action: 'Run keelson apply first.',
   },
 
+  // --- rebuild
+  'rebuild.refused': {
+    exit: 1,
+    when: 'keelson apply --rebuild has not cleared the node, because the next plan could not bring it back.',
+    action: 'The message says what must come first.',
+  },
+  'rebuild.images': {
+    exit: 1,
+    when: 'A rebuild deletes the images of a node. A pod there uses one that neither the bundle nor a registry would give the node again. Nothing was changed.',
+    action:
+      'Put the image into a registry that the node reaches, or into the bundle (keelson bundle create --image), or delete the pods that use it from this node. Then run the same command again.',
+  },
+  'rebuild.foreign-data': {
+    exit: 1,
+    when: 'A rebuild deletes all data of containerd, and another program, such as Docker, has some there. Nothing was changed.',
+    action:
+      'Move that data to another machine, and delete it here. If containerd does not answer, stop it and move /var/lib/containerd aside. Then run the same command again.',
+  },
+
   // --- release
   'release.not-ready': {
     exit: 5,

@@ -76,6 +76,10 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
       action:
         'keelson adopts only clusters of machines. To finish such an adoption, use -f to name the cluster.yaml that keelson adopt wrote.',
     });
+  if (wanted.kind === 'apply' && wanted.rebuild !== undefined)
+    throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines of its own to rebuild', {
+      action: 'To rebuild a node, give a file of kind Cluster with -f.',
+    });
   if (wanted.kind === 'apply' && wanted.choice !== undefined)
     throw new KeelsonError(
       'usage',

@@ -9,6 +9,7 @@ import { findSecondManifests } from './manifest-findings.ts';
 import { findBeforeOutage } from './network-findings.ts';
 import { findAtOldAddresses } from './old-addresses.ts';
 import { findRefusedPaths } from './path-findings.ts';
+import { findBeforeRebuild } from './rebuild-findings.ts';
 import { asWarning, type CheckedPlan, checkUpgrade } from './upgrade-findings.ts';
 
 /** Runs the checks that the plan's steps need, for `check`, dry runs and runs alike. The preflight checks follow later, because they take seconds. */
@@ -21,6 +22,7 @@ export async function checkSteps(
 ): Promise<CheckedPlan> {
   const checked = await checkUpgrade(made, intent, ports, signal, policy);
   const drains = await findBeforeDrains(made, ports, signal);
+  const deleted = await findBeforeRebuild(made, ports, signal);
   const outage = await findBeforeOutage(made, ports, signal);
   const copies = await findAtOldAddresses(made, ports, signal);
   const space = await findAuditSpace(made, ports, signal);
@@ -30,7 +32,7 @@ export async function checkSteps(
   const isUrgent = made.view.desired.renewal !== undefined || isAfterTheft(intent);
   const lesser = [...space, ...findSecondManifests(made), ...refused];
   const rest = isUrgent ? lesser.map(asWarning) : lesser;
-  return { ...checked, found: [...checked.found, ...drains, ...outage, ...copies, ...evictions, ...rest] };
+  return { ...checked, found: [...checked.found, ...drains, ...deleted, ...outage, ...copies, ...evictions, ...rest] };
 }
 
 export function isAfterTheft(intent: Intent): boolean {

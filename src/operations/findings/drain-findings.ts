@@ -31,14 +31,15 @@ export async function findBeforeDrains(
   const nodes = new Map(stepsNeeding('drain', { result, view }).flatMap(drainedBy));
   if (nodes.size === 0) return [];
   const removes = result.plan.steps.some(({ kind }) => kind === nodeDrain.kind);
-  const purpose = result.plan.intent.kind === 'reboot' ? 'reboot' : removes ? 'removal' : 'kubelet';
+  const ofApply = stepsNeeding('rebuild', { result, view }).length > 0 ? 'rebuild' : removes ? 'removal' : 'kubelet';
+  const purpose = result.plan.intent.kind === 'reboot' ? 'reboot' : ofApply;
   const hasBegun = view.desired.nodes.some(({ host }) => isInMaintenance(view, host));
   const drains = {
     view,
     purpose,
     nodes,
     hasBegun,
-    ...(purpose !== 'reboot' && { future: futureNodes(view) }),
+    ...(purpose !== 'reboot' && purpose !== 'rebuild' && { future: futureNodes(view) }),
   } as const;
   const found = drainFindings(drains, await gatherWorkloads(view, kube, signal));
   return purpose === 'reboot' ? [...lostWhileDrained(view, result.plan.intent), ...found] : found;

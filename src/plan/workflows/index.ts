@@ -43,6 +43,7 @@ import type { Intent, IntentOf } from '../types.ts';
 import { adoptCandidates } from './adopt.ts';
 import { applyCandidates } from './apply/index.ts';
 import { modeOf } from './apply/modes.ts';
+import { rebuildFollowUps, withRebuild } from './apply/rebuild.ts';
 import { applyRefusals } from './apply/refusals.ts';
 import { withoutDownloads } from './apply/tasks/backups.ts';
 import { atNextPass } from './apply/tasks/encryption.ts';
@@ -87,7 +88,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
         view,
         intent.restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view), intent),
       ),
-    followUps: (view) => modeOf(view).followUps,
+    followUps: (view) => [...rebuildFollowUps, ...modeOf(view).followUps],
     warnings: (view, intent) => [
       ...beingAdopted(view).map((found) => ({ ...found, severity: 'warning' as const })),
       ...removalWarnings(view),
@@ -200,7 +201,7 @@ function applyStages(view: View, intent: IntentOf<'apply'>): readonly Stage[] {
   const candidates = applyCandidates(view, [], excludedNodes(view, intent)).map((one) =>
     remove !== undefined && traitsOf(one).appliesManifests === true ? { ...one, params: { remove } } : one,
   );
-  const stages = [{ view, candidates }];
+  const stages = withRebuild(view, intent, candidates);
   return view.desired.renewal === undefined ? stages : withoutDownloads(stages);
 }
 

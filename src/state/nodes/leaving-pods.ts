@@ -15,7 +15,7 @@ export function hasNoController(pod: KubePodFact): boolean {
 }
 
 /** The reason for a drain. It decides what happens to a pod without a controller. */
-export type DrainPurpose = 'removal' | 'upgrade' | 'reboot' | 'kubelet';
+export type DrainPurpose = 'removal' | 'upgrade' | 'reboot' | 'rebuild' | 'kubelet';
 
 /** Whether `spec.upgrade.accept` names this PodDisruptionBudget or pod. */
 export function isAccepted({ desired }: View, { namespace, name }: { namespace: string; name: string }): boolean {
@@ -26,7 +26,7 @@ export function isAccepted({ desired }: View, { namespace, name }: { namespace: 
 
 /**
  * Whether a pod without a controller stays on its node during a drain.
- * - For a reboot, the pod stays, because it starts again with the machine.
+ * - For a reboot or a rebuild, the pod stays, because it starts again with the machine.
  * - For a kubelet restart, the pod stays, because it keeps running.
  * - For an upgrade, which replaces the kubelet, the pod stays only if `spec.upgrade.accept` lists it.
  * Exception: if `spec.upgrade.accept` lists a pod whose `restartPolicy` is not `Always`, the drain waits for that pod to complete.

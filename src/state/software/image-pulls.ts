@@ -3,12 +3,14 @@ import { etcdTagOf } from '../../desired/etcd-versions.ts';
 import { fullName, imagesIn } from '../../desired/images.ts';
 import { KUBEADM_IMAGES } from '../../desired/kubeadm-cluster.ts';
 import { hasKubelet } from '../../desired/needed-programs.ts';
+import { withoutProxy } from '../../desired/proxy.ts';
 import { hostIn } from '../../desired/registries.ts';
 import type { Desired } from '../../desired/types.ts';
 import { readContainerdConfig } from '../../facts/containerd-config.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
+import { proxyVariables } from '../../render/proxy.ts';
 import { furtherImage, memberImage } from '../etcd/restore-image.ts';
 import { isKnownMachine } from '../nodes/known-machine.ts';
 
@@ -42,7 +44,8 @@ export function imagePulls(view: View, on: HostId): readonly Pull[] {
     .map((image) => ({ image, isSandbox: image === sandbox, urls: urlsOf(desired, image) }));
 }
 
-function systemImages(desired: Desired, on: HostId): readonly string[] {
+/** Returns the images of the cluster's own pods on the machine. */
+export function systemImages(desired: Desired, on: HostId): readonly string[] {
   const { controlPlane, etcd, kubernetesVersion, network } = desired.config.spec;
   const repository = controlPlane?.imageRepository ?? KUBEADM_IMAGES;
   const tag = etcdTagOf(desired.config);
@@ -57,7 +60,15 @@ function systemImages(desired: Desired, on: HostId): readonly string[] {
   return [...ofMember, ...components.map((name) => `${repository}/${name}:${kubernetesVersion}`), ...ofNetwork];
 }
 
-function urlsOf({ config }: Desired, image: string): readonly string[] {
+/** Returns the proxy's variables for a trial of registries; null if the proxy would refuse every request without its password. */
+export function proxyOfTrial(config: Desired['config']): string | null {
+  const { proxy } = config.spec;
+  if (proxy?.user !== undefined) return null;
+  return proxy === undefined ? '' : proxyVariables(proxy.url, null, withoutProxy(config)).join('');
+}
+
+/** Returns the URLs at which containerd would look for an image, in order. */
+export function urlsOf({ config }: Desired, image: string): readonly string[] {
   const { registries = [] } = config.spec;
   const [, registry = '', name, tag, digest] = /^([^/]+)\/(.+?)(?::([\w.-]+)|@(.+))$/.exec(fullName(image)) ?? [];
   const reference = /[:@][^/]+$/.test(image) ? (digest ?? tag) : undefined;

@@ -20,7 +20,7 @@ import { mustSucceed, oneLine } from './users-command.ts';
 // A node is upgraded, rebooted or given new settings between the calls of `drainNode` and `returnNode`.
 
 export interface DrainOptions {
-  purpose: 'upgrade' | 'reboot' | 'kubelet';
+  purpose: 'upgrade' | 'reboot' | 'rebuild' | 'kubelet';
   /** Whether the node's pods are evicted. Even if they are not, keelson waits after the upgrade or reboot until they are ready. */
   evicts: boolean;
   /** A final check after the drain, which rejects if the machine must not be stopped any more. Another machine may have failed during a long drain. */
@@ -47,7 +47,7 @@ export async function drainNode(
     if (evicts) await drain.ask((call) => cordon(ctx, call, node));
     await recordWorkloads(ctx, drain);
     if (evicts) await evictPods(ctx, view, drain);
-    if (purpose !== 'kubelet') await runUsersCommand(ctx, usersLine(view, evicts));
+    if (purpose === 'upgrade' || purpose === 'reboot') await runUsersCommand(ctx, usersLine(view, evicts));
     await check?.();
   } catch (error) {
     ctx.signal.throwIfAborted();

@@ -86,6 +86,7 @@ export async function evictPods(ctx: StepContext, view: View, { node, purpose, a
       ({ uid }) => round.held.get(uid)?.code === 'drain.budget' || round.held.get(uid)?.code === 'drain.late',
     );
     await ask((call) => deleteBlockedDns(ctx, call, byBudget, clock.monotonicMs() >= dnsEnd));
+    if (purpose === 'rebuild' && (await isInVain(ctx, node, ask, round))) return;
     if (await isStuck(left)) return;
     const text = progressText(round);
     if (text !== said) ctx.note(text);
@@ -132,6 +133,19 @@ function kubeletWatch({ clock, kube, note }: StepContext, node: string, ask: Any
     );
     return true;
   };
+}
+
+/** Whether the drain of a sick node has done what it can. It waits only for ready pods that a budget holds, and for the grace period of a kubelet that works. */
+async function isInVain(
+  { clock, kube }: StepContext,
+  node: string,
+  ask: AnyServer,
+  { left, held }: Round,
+): Promise<boolean> {
+  if (left.some(({ uid, ready }) => held.has(uid) && ready)) return false;
+  const ending = left.filter(({ uid }) => !held.has(uid));
+  if (ending.every(({ endsBy }) => endsBy !== null && Date.parse(endsBy) < clock.now().getTime())) return true;
+  return (await ask((call) => kubeletReports(kube, call, node))) !== 'ready';
 }
 
 async function evictOnce(

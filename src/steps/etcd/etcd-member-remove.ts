@@ -6,6 +6,8 @@ import type { HostId } from '../../model/ids.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
+import { currentLists } from '../../state/etcd/member-lists.ts';
+import { isMember } from '../../state/etcd/new-member.ts';
 import { isLeader } from '../../state/etcd/quorum.ts';
 import { leavingMachine, listedAs } from '../../state/nodes/leaving-machine.ts';
 import { type NodeParams, nodeParams, type StoredNode } from '../kubernetes/node/node-params.ts';
@@ -56,23 +58,32 @@ export const etcdMemberRemove = defineStep<NodeParams, StoredNode>({
     const { member } = leaving;
     const entry = listedAs(view, leaving);
     if (member === null || entry === null || entry === 'unknown') return;
-    // The removal request needs a healthy member, so members that leave in a later step are candidates too. When all members are replaced at once, they may be
-    // the only healthy ones.
-    const later = desired.leaving.flatMap((other) => (other.member === null || other.replaced ? [] : [other.member]));
-    const others = [...desired.members, ...later].filter((other) => other !== member);
-    const through = others.find((m) => memberHealth(view, m.host) === null);
-    if (through === undefined)
-      throw new KeelsonError(
-        'etcd.not-healthy',
-        `keelson cannot remove ${host} from etcd: no other member is healthy`,
-        {
-          action: 'Run keelson status, and repair the other etcd members. Then run the same command again.',
-        },
-      );
+    const through = healthyBesides(view, member);
     if (isLeader(view, host)) await handOver(ctx, view, member, through);
     await remove(ctx, desired, through, entry, host);
   },
 });
+
+/** Removes a stopped member of cluster.yaml from etcd, if etcd still lists it. */
+export async function removeMemberOf(ctx: StepContext, view: View, member: Member): Promise<void> {
+  const [entry] = currentLists(view).flatMap((list) => list.filter((one) => isMember(one, member)));
+  if (entry !== undefined) await remove(ctx, view.desired, healthyBesides(view, member), entry, member.host);
+}
+
+/** Returns the member that gets a removal request. Members that leave in a later step count too: when all are replaced at once, they may be the only healthy ones. */
+function healthyBesides(view: View, member: Member): Member {
+  const { leaving, members } = view.desired;
+  const later = leaving.flatMap((other) => (other.member === null || other.replaced ? [] : [other.member]));
+  const through = [...members, ...later].find((other) => other !== member && memberHealth(view, other.host) === null);
+  if (through !== undefined) return through;
+  throw new KeelsonError(
+    'etcd.not-healthy',
+    `keelson cannot remove ${member.host} from etcd: no other member is healthy`,
+    {
+      action: 'Run keelson status, and repair the other etcd members. Then run the same command again.',
+    },
+  );
+}
 
 /**
  * Transfers the leadership to the member `to`, and waits until `to` reports itself as the leader. The wait is needed because the removal request is sent to

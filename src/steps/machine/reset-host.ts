@@ -14,7 +14,12 @@ import {
   removeState,
   sweepFolders,
 } from '../../ports/commands/reset/reset.ts';
-import { endPods, removeKubeletTraces, removePodNetwork } from '../../ports/commands/reset/reset-node.ts';
+import {
+  endPods,
+  type PodNetwork,
+  removeKubeletTraces,
+  removePodNetwork,
+} from '../../ports/commands/reset/reset-node.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import type { StepContext } from '../../ports/step-context.ts';
@@ -203,16 +208,14 @@ async function endNode(
   // containerd's state.
   if (containerd === null) await runOrThrow(ctx, removePod(socket, 'all'));
   if (member?.data) await clear();
+  await removeFromKernel(ctx, removePodNetwork(podNetworkOf(view, containerd !== null)));
+}
+
+/** Returns the pod network whose traces are removed from a node. */
+export function podNetworkOf(view: View, onlyCni: boolean): PodNetwork {
   const flannel = view.desired.podNetwork.isFlannel;
-  const { source } = view.desired.software;
-  const network = {
-    flannel,
-    flannelPlugin: flannel && source !== 'bundle',
-    cilium: mayBeCilium(view),
-    onlyCni: containerd !== null,
-    virtualIp: carriedByPod(view),
-  };
-  await removeFromKernel(ctx, removePodNetwork(network));
+  const flannelPlugin = flannel && view.desired.software.source !== 'bundle';
+  return { flannel, flannelPlugin, cilium: mayBeCilium(view), onlyCni, virtualIp: carriedByPod(view) };
 }
 
 export async function removeFromKernel(ctx: StepContext, command: WriteCommand): Promise<void> {

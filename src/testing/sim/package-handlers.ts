@@ -15,6 +15,8 @@ export const packageHandlers = {
     const lock = lockOf(m, world);
     return ok(lock === null ? '' : `${lock.pid}|${lock.process}|${LOCK}\n`);
   },
+  // The files of simulated packages are never damaged.
+  'damaged-packages': () => ok(),
   apt: (m, c, world) => {
     const [action, ...names] = args(c);
     const lock = lockOf(m, world);

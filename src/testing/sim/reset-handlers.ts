@@ -2,7 +2,7 @@ import type { BuilderName } from '../../ports/command.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import { args, type Command, fail, type Handler, type HandlerWorld, ok, text } from './handler.ts';
 import type { SimMachine } from './machine.ts';
-import { unitOf } from './systemd.ts';
+import { control, unitOf } from './systemd.ts';
 
 const STATE = '/var/lib/keelson';
 /** These exit codes are the same as in the real commands. */
@@ -61,6 +61,19 @@ export const resetHandlers = {
       if (folder === '/var/lib/containerd') m.images.clear();
       m.remove(folder);
     }
+    return ok();
+  },
+  'stop-node': (m, c, world) => {
+    for (const unit of ['kubelet.service', 'containerd.service']) control(m, 'stop', unit, world.wallMs());
+    endEtcd(m, c, world);
+    world.kube.settle();
+    return ok();
+  },
+  'clear-node-state': (m) => {
+    m.images.clear();
+    const isOfProgram = /^\/var\/lib\/(containerd\/io\.containerd\.|kubelet\/(pki|\w+_state)$)/;
+    for (const path of [...m.children('/var/lib/containerd'), ...m.children('/var/lib/kubelet')])
+      if (isOfProgram.test(path)) m.remove(path);
     return ok();
   },
   'remove-artefacts': (m) => {

@@ -29,6 +29,7 @@ import { foreignNodes } from '../../refusals/ownership/foreign-nodes.ts';
 import { ownership } from '../../refusals/ownership/ownership.ts';
 import { replaced } from '../../refusals/ownership/replaced.ts';
 import { unknownPeers } from '../../refusals/ownership/unknown-peers.ts';
+import { rebuild } from '../../refusals/rebuild.ts';
 import { upgradeInRotation } from '../../refusals/rotation/rotate-keys.ts';
 import type { PlanRefusal } from '../../refusals/types.ts';
 import { unreachableControlPlanes } from '../../refusals/unreachable-control-planes.ts';
@@ -84,4 +85,5 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   kubeletCheckpoints,
   encryptionChanges,
   foreignSecurityFlags,
+  rebuild,
 ];
