@@ -5,15 +5,12 @@ import { trustHosts } from './commands/hosts-trust.ts';
 import { openOptions, withTarget } from './open.ts';
 import type { Session } from './session.ts';
 
-/**
- * Lets each machine of `--rebuild` that was recreated take the place of the old one, as `hosts trust --replace` does. Returns the other names, because a
- * recreated machine has nothing to clear.
- */
+/** Lets each machine of `--rebuild` that was recreated take the place of the old one, as `hosts trust --replace` does. */
 export async function replaceRecreated(
   session: Session,
   names: readonly string[],
   more: Partial<OpenOptions>,
-): Promise<readonly string[]> {
+): Promise<void> {
   const { preview } = await import('../operations/apply.ts');
   const { result } = await withTarget(
     session,
@@ -27,10 +24,9 @@ export async function replaceRecreated(
   );
   const found = [...(result.ok ? [] : result.refusals), ...result.warnings].filter(isOfAnotherMachine);
   const recreated = names.filter((name) => found.some(({ host }) => host === name));
-  if (recreated.length === 0) return names;
+  if (recreated.length === 0) return;
   const request = { hosts: recreated, replace: recreated, fingerprints: new Map(), isRebuild: true };
   await trustHosts(session, await openOptions(session, more.text), request, false);
-  return names.filter((name) => !recreated.includes(name));
 }
 
 function isOfAnotherMachine(found: Finding): boolean {

@@ -53,7 +53,7 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
   const more = ({ later }: Plan): boolean => later !== undefined && approved === undefined;
   return withRevocation(target, { ...request, signals }, (watched) => {
     let [isAnnounced, rebuild] = [false, request.rebuild ?? []];
-    let cleared: HostId | undefined;
+    let rebuilt: HostId | undefined;
     const agree = agreement(['apply', ...rebuild.flatMap((name) => ['--rebuild', name])], request, target.hostsFile);
     const command: Command = {
       name: 'apply',
@@ -71,15 +71,17 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
       },
       agree: async (report) => {
         // The plan that has cleared a node has announced the steps that bring it back.
-        if (!planOf(report.result).steps.every(({ on }) => on === cleared)) return agree(report);
+        if (!planOf(report.result).steps.every(({ on, risk }) => on === rebuilt && risk === 'safe'))
+          return agree(report);
         request.plan?.(report);
         return true;
       },
       more,
       ran: ({ report, beforeNext }) => {
         const { steps, later } = planOf(report.result);
-        cleared = steps.find(({ kind }) => kind === rebuildLeft.kind || kind === rebuildCleared.kind)?.on ?? cleared;
-        rebuild = rebuild.filter((name) => later?.hosts.some((host) => host === name));
+        const cleared = steps.find(({ kind }) => kind === rebuildLeft.kind || kind === rebuildCleared.kind)?.on;
+        rebuilt = cleared ?? rebuilt;
+        rebuild = rebuild.filter((name) => name === cleared || later?.hosts.some((host) => host === name));
         isAnnounced = beforeNext !== undefined && more(planOf(report.result));
         if (isAnnounced) note?.(`\n${beforeNext}`);
       },

@@ -126,8 +126,11 @@ async function planIntent(
   const { checkUsage } = workflowOf(intent);
   checkUsage?.(subject.config);
   const make = () => makePlan(subject, ports, intent, signal, policy);
+  const rebuild = intent.kind === 'apply' ? intent.rebuild : undefined;
   const made =
-    onWait === undefined ? await make() : await planWithMembersBack(make, { clock: ports.clock, note: onWait, signal });
+    onWait === undefined
+      ? await make()
+      : await planWithMembersBack(make, { clock: ports.clock, note: onWait, signal, rebuild });
   const { view } = made;
   if (made.result.ok) checkUsage?.(subject.config, view);
   const { result, found, skipped = [] } = await checkSteps(made, intent, ports, signal, policy);

@@ -28,11 +28,12 @@ import { type Shape, shapeOf, subjectOf } from './sim/world.ts';
 
 // Each command meets each danger. The types demand a line for a new intent, and a danger for a new safeguard.
 
-/** `revoke` is a part of `apply`. */
-type CommandName = Exclude<Intent['kind'], 'revoke'>;
+/** `revoke` is a part of `apply`, and `rebuild` is a flag of it. */
+type CommandName = Exclude<Intent['kind'], 'revoke'> | 'rebuild';
 
 const commands: Record<CommandName, (target: Target, request: CommandRequest) => Promise<unknown>> = {
   apply,
+  rebuild: (target, request) => apply(target, { ...request, rebuild: ['worker-0'] }),
   prepare,
   release,
   reset,
@@ -154,6 +155,16 @@ const dangers: Record<Safeguard, Danger> = {
     steps: ['control-plane-component'],
     code: 'status.manifest-copy',
     stops: ['apply', 'rotate'],
+  },
+  rebuild: {
+    shape: small,
+    arrange: (sim) => {
+      for (const machine of sim.machines.values()) machine.otherContainers = ['moby/database'];
+      return subjectOf(small);
+    },
+    steps: ['rebuild-left'],
+    code: 'rebuild.foreign-data',
+    stops: ['rebuild'],
   },
   safePaths: {
     shape: small,

@@ -15,11 +15,11 @@ export const apply: Handler = async (session, [planFile], options) => {
   const approved = typeof planFile === 'string' ? await readSavedPlan(planFile, 'apply') : undefined;
   const { text } = await openOptions(session);
   const more = { ...revertIn(session, options), ...(text !== undefined && { text }) };
-  const named = (options.rebuild ?? []) as readonly string[];
-  const isOwnPlan = named.length > 0 && approved === undefined;
-  const rebuild = isOwnPlan ? await (await import('../recreated.ts')).replaceRecreated(session, named, more) : named;
+  const rebuild = (options.rebuild ?? []) as readonly string[];
+  if (rebuild.length > 0 && approved === undefined)
+    await (await import('../recreated.ts')).replaceRecreated(session, rebuild, more);
   const run = async (target: Target): Promise<number> => {
-    const code = await applyTo(session, target, { ...options, rebuild }, approved);
+    const code = await applyTo(session, target, options, approved);
     return code === 0 ? (await import('../end-access.ts')).offerRotation(session, target) : code;
   };
   return withTarget(session, run, more);

@@ -36,12 +36,16 @@ const COMPONENT_MS = 60_000;
  * that the engine waits for a step's safety rules to pass.
  */
 const RUNS_GRACE_MS = 30_000;
+/** The node controller needs 50 s to notice that a machine is gone. */
+const MISSED_MS = 90_000;
 const POLL = { from: 500, to: 2000 };
 
 export interface Patience {
   clock: Clock;
   note: (text: string) => void;
   signal: AbortSignal;
+  /** The machines that may have just been recreated. */
+  rebuild?: readonly HostId[] | undefined;
 }
 
 /**
@@ -51,10 +55,12 @@ export interface Patience {
  */
 export async function planWithMembersBack<M extends { result: PlanResult; view: View }>(
   make: () => Promise<M>,
-  { clock, note, signal }: Patience,
+  { clock, note, signal, rebuild = [] }: Patience,
 ): Promise<M> {
+  const awaited = (made: M, tookMs: number) =>
+    (tookMs < MISSED_MS ? notMissed(made.result, rebuild) : null) ?? comingBack(made, tookMs);
   const first = await make();
-  if (comingBack(first, 0) === null) return first;
+  if (awaited(first, 0) === null) return first;
   const { hostReturn, memberHealthy } = first.view.desired.config.spec.timeouts;
   const begin = clock.monotonicMs();
   let made = first;
@@ -62,7 +68,7 @@ export async function planWithMembersBack<M extends { result: PlanResult; view: 
     until: async () => {
       const tookMs = clock.monotonicMs() - begin;
       if (tookMs > 0) made = await make();
-      const state = comingBack(made, tookMs / patienceOf(made.view.desired.config).starts);
+      const state = awaited(made, tookMs / patienceOf(made.view.desired.config).starts);
       return state === null ? { is: 'met', value: null } : { is: 'waiting', state };
     },
     everyMs: POLL,
@@ -72,6 +78,12 @@ export async function planWithMembersBack<M extends { result: PlanResult; view: 
     onState: (state) => note(`waiting for what is being restarted: ${state}`),
   });
   return made;
+}
+
+function notMissed(result: PlanResult, recreated: readonly HostId[]): string | null {
+  const found = [...(result.ok ? [] : result.refusals), ...result.warnings];
+  const host = recreated.find((one) => found.some(({ code, host }) => code === 'leave.not-dead' && host === one));
+  return host === undefined ? null : `the cluster has not noticed yet that the old ${host} is gone`;
 }
 
 /**

@@ -20,11 +20,12 @@ export function rebuildPhase(view: View, on: HostId): RebuildPhase | null {
 
 /**
  * Returns the nodes to rebuild, in their order: those whose rebuild has begun, then the `named` control planes, then the `named` workers. A machine that
- * keelson has never set up is left out, because it has nothing to clear.
+ * keelson has never set up, or that takes the place of a lost one, is left out, because it has nothing to clear.
  */
 export function toRebuild(view: View, named: readonly HostId[] = []): readonly HostId[] {
   if (!wasEverComplete(view)) return [];
-  const isSetUp = (on: HostId): boolean => factIfKnown(view.facts, on, 'record')?.is !== 'absent';
+  const isSetUp = (on: HostId): boolean =>
+    factIfKnown(view.facts, on, 'record')?.is !== 'absent' && !view.desired.leaving.some(({ host }) => host === on);
   const rank = (on: HostId): number => (rebuildPhase(view, on) ? 0 : view.desired.controlPlanes.has(on) ? 1 : 2);
   return view.desired.nodes
     .map(({ host }) => host)

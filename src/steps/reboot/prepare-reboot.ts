@@ -59,24 +59,32 @@ async function tryKubeletFlags(ctx: StepContext, view: View, on: HostId): Promis
   throw new KeelsonError('check.next-boot', message, { host: on, action });
 }
 
-/** Returns the view with fresh facts about etcd, Kubernetes, and this machine's system, systemd units and images. */
-export async function refreshView(ctx: StepContext, view: View, on: HostId): Promise<View> {
-  const { desired, facts } = view;
-  const [etcd, kube, machine, units, images] = await Promise.all([
+/** Returns the view with fresh facts about etcd and Kubernetes. */
+export async function refreshCluster(ctx: StepContext, { desired, facts }: View): Promise<View> {
+  const [etcd, kube] = await Promise.all([
     readEtcd(desired, ctx.etcd, ctx.signal),
     readKube(desired, ctx.kube, ctx.signal),
+  ]);
+  return { desired, facts: { ...facts, etcd: known(ctx, etcd), kube: known(ctx, kube) } };
+}
+
+/** Returns the view with fresh facts about etcd, Kubernetes, and this machine's system, systemd units and images. */
+export async function refreshView(ctx: StepContext, view: View, on: HostId): Promise<View> {
+  const { desired } = view;
+  const [{ facts }, machine, units, images] = await Promise.all([
+    refreshCluster(ctx, view),
     askFact(ctx.host, machineProbe, desired, ctx.signal),
     askFact(ctx.host, unitsProbe, desired, ctx.signal),
     askFact(ctx.host, imagesProbe, desired, ctx.signal),
   ]);
-  const at = ctx.clock.now().toISOString();
-  const known = <T>(value: T): Fact<T> => ({ is: 'known', value, at });
   const host = facts.hosts.get(on);
-  const hosts =
-    host === undefined
-      ? facts.hosts
-      : new Map(facts.hosts).set(on, { ...host, machine: known(machine), units: known(units), images: known(images) });
-  return { desired, facts: { ...facts, hosts, etcd: known(etcd), kube: known(kube) } };
+  const fresh = { machine: known(ctx, machine), units: known(ctx, units), images: known(ctx, images) };
+  const hosts = host === undefined ? facts.hosts : new Map(facts.hosts).set(on, { ...host, ...fresh });
+  return { desired, facts: { ...facts, hosts } };
+}
+
+function known<T>({ clock }: StepContext, value: T): Fact<T> {
+  return { is: 'known', value, at: clock.now().toISOString() };
 }
 
 /** Returns why the machine must not be stopped now: another etcd member or API server is unhealthy. Returns null when it can be stopped. */

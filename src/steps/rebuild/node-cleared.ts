@@ -25,7 +25,7 @@ import { resignLeadership } from '../etcd/leadership.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep, type StepVerdict } from '../lib/types.ts';
 import { podNetworkOf, removeFromKernel } from '../machine/reset-host.ts';
-import { nodeToDrain, refreshView, whyNeeded } from '../reboot/prepare-reboot.ts';
+import { nodeToDrain, refreshCluster, whyNeeded } from '../reboot/prepare-reboot.ts';
 import { reinstallDamaged } from './damaged-packages.ts';
 
 /** Clears a node that then joins the cluster again. Its Node object stays, because pods and volumes depend on its labels. */
@@ -84,7 +84,7 @@ function clearsNode(kind: string, rejoins: boolean) {
 /** Does all that may fail before anything is stopped. */
 async function prepare(ctx: StepContext, view: View, on: HostId, rejoins: boolean): Promise<void> {
   const check = async (): Promise<void> => {
-    const now = await refreshView(ctx, view, on);
+    const now = await refreshCluster(ctx, view);
     // A member that is down already costs the others nothing, unless it is to be replaced.
     const why = rejoins || memberHealth(now, on) === null ? whyNeeded(now, on) : null;
     if (why !== null) throw new KeelsonError('safety.others-unhealthy', `${on} cannot stop now: ${why}`, { host: on });

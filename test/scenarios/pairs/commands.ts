@@ -33,7 +33,8 @@ const valuesOf = (flag: string, words: readonly string[]) => words.filter((_, n)
 const commands: Readonly<Record<string, (given: Given) => Promise<Applied>>> = {
   apply: async ({ life, process, words, event }) => {
     const { sim, shape, mutation } = life;
-    const request = { event, network: async () => true, except: valuesOf('--except', words) };
+    const [except, rebuild] = [valuesOf('--except', words), valuesOf('--rebuild', words)];
+    const request = { event, network: async () => true, except, rebuild };
     const ended = await runOne(sim, process, shape, { ...mutation, request });
     if (ended.is === 'done' || ended.is === 'nothing-to-do') life.applies();
     return ended;

@@ -1,26 +1,28 @@
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { liveNodeNamed } from '../../../state/cluster-view.ts';
 import { canRejoin, rebuildPhase, toRebuild } from '../../../state/nodes/rebuild.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { controlPlaneJoin } from '../../../steps/kubernetes/kubeadm/control-plane-join.ts';
 import { workerJoin } from '../../../steps/kubernetes/kubeadm/worker-join.ts';
 import { rebuildCleared, rebuildLeft } from '../../../steps/rebuild/node-cleared.ts';
 import { rebuildEnded } from '../../../steps/rebuild/rebuild-ended.ts';
-import { type Candidate, candidateList } from '../../candidate.ts';
+import { type Candidate, candidateList, type StepKey, type StepKeys } from '../../candidate.ts';
 import type { FollowUpReason } from '../../follow-up.ts';
 import type { Stage } from '../../stage.ts';
 import type { IntentOf } from '../../types.ts';
 
 /**
  * Returns the stages of `apply`, whose ordinary steps are `usual`. A rebuild takes two plans for each node. The first clears it. The second has the ordinary
- * steps up to its join, so that no other sick worker holds it up.
+ * steps up to its join, so that no other sick node holds it up.
  */
 export function withRebuild(view: View, { rebuild }: IntentOf<'apply'>, usual: readonly Candidate[]): readonly Stage[] {
   const [on] = toRebuild(view, rebuild);
   if (on === undefined) return [{ view, candidates: usual }];
   const { found, add } = candidateList();
   const join = usual.find((one) => one.on === on && [workerJoin.kind, controlPlaneJoin.kind].includes(one.kind));
-  const untilJoin = join === undefined ? usual : neededBy(join, usual);
+  const sick = view.desired.nodes.filter(({ host, name }) => host !== on && liveNodeNamed(view, name)?.ready === false);
+  const untilJoin = join === undefined ? usual : without(new Set(sick.map(({ host }) => host)), neededBy(join, usual));
   if (rebuildPhase(view, on) !== 'cleared') {
     add(canRejoin(view, on) ? rebuildLeft : rebuildCleared, on, [], 'it is to be rebuilt');
     // The node's own steps are left out, because its sickness may block them.
@@ -41,27 +43,29 @@ function neededBy(last: Candidate, all: readonly Candidate[]): readonly Candidat
   return all.filter(({ key }) => needed.has(key));
 }
 
-function rebuilding(view: View, intent: { kind: string; rebuild?: readonly HostId[] }): readonly HostId[] {
-  return intent.kind === 'apply' ? toRebuild(view, intent.rebuild) : [];
+/** Leaves out the steps on these machines. Their dependants wait for what they have waited for. */
+function without(hosts: ReadonlySet<HostId>, all: readonly Candidate[]): readonly Candidate[] {
+  const skipped = new Map<StepKey, StepKeys>();
+  return all.flatMap((one) => {
+    const needs = [...new Set(one.needs.flatMap((key) => skipped.get(key) ?? key))];
+    if (!hosts.has(one.on)) return [{ ...one, needs }];
+    skipped.set(one.key, needs);
+    return [];
+  });
 }
 
-/** The follow-up names the nodes whose rebuild has not ended then. */
+/** Returns a reason whose follow-up names the nodes that wait for their turn. */
+function whileRebuilding(when: (on: HostId) => string): FollowUpReason {
+  return {
+    left: (view, intent) => {
+      const [on, ...hosts] = intent.kind === 'apply' ? toRebuild(view, intent.rebuild) : [];
+      return on !== undefined && { when: when(on), hosts };
+    },
+  };
+}
+
 export const rebuildFollowUps: readonly FollowUpReason[] = [
-  {
-    after: [rebuildEnded],
-    left: (view, intent) => {
-      const [on, ...hosts] = rebuilding(view, intent);
-      return { when: `${on} is back`, hosts };
-    },
-  },
-  {
-    after: [rebuildLeft, rebuildCleared],
-    left: (view, intent) => ({ when: `${rebuilding(view, intent)[0]} is cleared`, hosts: rebuilding(view, intent) }),
-  },
-  {
-    left: (view, intent) => {
-      const hosts = rebuilding(view, intent);
-      return hosts.length > 0 && { when: `the cluster can take ${hosts[0]} back`, hosts };
-    },
-  },
+  { ...whileRebuilding((on) => `${on} is cleared`), after: [rebuildLeft, rebuildCleared] },
+  { ...whileRebuilding((on) => `${on} is back`), after: [rebuildEnded] },
+  whileRebuilding((on) => `the cluster can take ${on} back`),
 ];
