@@ -3,8 +3,9 @@ import { KeelsonError } from '../model/errors.ts';
 import { type HostId, hostId } from '../model/ids.ts';
 import { word } from '../model/shell-word.ts';
 import { checkApproved, withoutWaiting } from '../plan/approved.ts';
-import type { Plan } from '../plan/types.ts';
+import type { Plan, PlannedStep } from '../plan/types.ts';
 import { rebuildCleared, rebuildLeft } from '../steps/rebuild/node-cleared.ts';
+import { traitsOf } from '../steps/registry.ts';
 import { releaseDeadLock } from './lock.ts';
 import { isChosen, type MachineChoice } from './machines/machine-choice.ts';
 import type { PlanReport } from './reports/plan-report.ts';
@@ -53,7 +54,7 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
   const more = ({ later }: Plan): boolean => later !== undefined && approved === undefined;
   return withRevocation(target, { ...request, signals }, (watched) => {
     let [isAnnounced, rebuild] = [false, request.rebuild ?? []];
-    let rebuilt: HostId | undefined;
+    let rebuilt: { on: HostId; isBack: boolean } | undefined;
     const agree = agreement(['apply', ...rebuild.flatMap((name) => ['--rebuild', name])], request, target.hostsFile);
     const command: Command = {
       name: 'apply',
@@ -71,8 +72,7 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
       },
       agree: async (report) => {
         // The plan that has cleared a node has announced the steps that bring it back.
-        if (!planOf(report.result).steps.every(({ on, risk }) => on === rebuilt && risk === 'safe'))
-          return agree(report);
+        if (!bringsBack(planOf(report.result), rebuilt)) return agree(report);
         request.plan?.(report);
         return true;
       },
@@ -80,7 +80,7 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
       ran: ({ report, beforeNext }) => {
         const { steps, later } = planOf(report.result);
         const cleared = steps.find(({ kind }) => kind === rebuildLeft.kind || kind === rebuildCleared.kind)?.on;
-        rebuilt = cleared ?? rebuilt;
+        rebuilt = cleared === undefined ? rebuilt && { ...rebuilt, isBack: true } : { on: cleared, isBack: false };
         rebuild = rebuild.filter((name) => name === cleared || later?.hosts.some((host) => host === name));
         isAnnounced = beforeNext !== undefined && more(planOf(report.result));
         if (isAnnounced) note?.(`\n${beforeNext}`);
@@ -88,6 +88,14 @@ export function apply(target: Target, request: ApplyRequest): Promise<RunReport 
     };
     return runCommand(target, command, request);
   });
+}
+
+/** Whether the plan only continues the rebuild of this node. A node that is back has its last steps without a question only if they are safe. */
+function bringsBack({ steps }: Plan, node: { on: HostId; isBack: boolean } | undefined): boolean {
+  if (node === undefined) return false;
+  const isCovered = ({ on, risk }: PlannedStep): boolean =>
+    on === node.on && (risk === 'safe' || (risk === 'disruptive' && !node.isBack));
+  return steps.every((step) => isCovered(step) || traitsOf(step).onlyWaits === true);
 }
 
 export interface PreviewRequest

@@ -29,7 +29,7 @@ metadata: { name: ${name} }
 spec:
   nodeName: ${node}
   terminationGracePeriodSeconds: 1
-  volumes: [{ name: disk, hostPath: { path: /srv/data, type: DirectoryOrCreate } }, { name: scratch, emptyDir: {} }]
+  volumes: [{ name: disk, hostPath: { path: /srv/${name}, type: DirectoryOrCreate } }, { name: scratch, emptyDir: {} }]
   containers:
     - name: main
       image: ${image}
@@ -122,7 +122,7 @@ const cases: readonly Case[] = [
       for (const name of ['cp-0', 'cp-2']) await sh(cluster, name, DAMAGE_DATABASE);
       await cluster.keelsonEnds(0, [...rebuild('cp-0'), '--rebuild', 'cp-2'], ONLY_YES);
       expect((await memberIds(cluster)).map((id) => before.includes(id))).toEqual([false, true, false]);
-      await sh(cluster, 'cp-2', 'test -s /var/lib/etcd/.etcd-before-removed/snap/db');
+      await sh(cluster, 'cp-2', 'test -s /var/lib/etcd/.etcd-before-removed/member/snap/db');
     },
   },
 ];

@@ -17,7 +17,7 @@ import type { ReadHost } from '../../ports/host.ts';
 import { desiredNode, liveCluster } from '../../state/cluster-view.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { imagesOf } from '../../state/software/bundle-images.ts';
-import { proxyOfTrial, systemImages, urlsOf } from '../../state/software/image-pulls.ts';
+import { hasOwnMirrors, proxyOfTrial, sandboxImage, systemImages, urlsOf } from '../../state/software/image-pulls.ts';
 import type { MadePlan } from '../run/run.ts';
 import { stepsNeeding } from '../safeguards.ts';
 
@@ -55,12 +55,17 @@ async function othersData({ desired }: View, host: ReadHost, signal: AbortSignal
 interface Use {
   image: string;
   isNeverPulled?: boolean;
+  /** Whether the node cannot join without the image. */
+  isForJoin?: boolean;
 }
 
 /** Returns the images of the node's pods. Only those of the cluster's own pods are known while no API server answers. */
 async function imagesInUse(view: View, on: HostId, { kube }: Asked, signal: AbortSignal): Promise<readonly Use[]> {
   const { desired } = view;
-  const own = desired.software.source === 'bundle' ? [] : systemImages(desired, on).map((image) => ({ image }));
+  const own =
+    desired.software.source === 'bundle'
+      ? []
+      : [sandboxImage(view, on), ...systemImages(desired, on)].map((image) => ({ image, isForJoin: true }));
   const through = liveCluster(view)?.through;
   if (through === undefined) return own;
   const chosen = { fields: `spec.nodeName=${desiredNode(view, on).name}` };
@@ -85,14 +90,13 @@ async function lostImages(view: View, host: ReadHost, uses: readonly Use[], sign
   const bundled = software.source === 'bundle' ? imagesOf(view, host.id, software.bundle).map(({ name }) => name) : [];
   // The rebuild cannot take away an image that the node lacks anyway.
   const present = factIfKnown(view.facts, host.id, 'images') ?? null;
-  const has = (image: string): boolean =>
-    present?.some((name) => name === image || name.startsWith(`${image}:`)) ?? true;
-  const needed = uses.filter(({ image }) => !bundled.includes(image) && (has(image) || image.includes('@')));
+  const isLost = ({ image, isForJoin }: Use): boolean => isForJoin === true || (present?.includes(image) ?? true);
+  const needed = uses.filter((use) => !bundled.includes(use.image) && isLost(use));
   const urls = [
     ...new Set(needed.flatMap(({ image, isNeverPulled }) => (isNeverPulled ? [] : urlsOf(desired, image)))),
   ];
   const proxy = proxyOfTrial(desired.config);
-  const asks = urls.length > 0 && proxy !== null;
+  const asks = urls.length > 0 && proxy !== null && !hasOwnMirrors(view, host.id);
   const failures = asks
     ? await askFact(host, registriesProbe({ urls, proxy, isListed: true }), desired, signal)
     : new Map();

@@ -12,6 +12,7 @@ import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { proxyVariables } from '../../render/proxy.ts';
 import { furtherImage, memberImage } from '../etcd/restore-image.ts';
+import { factIfKnown } from '../fact.ts';
 import { isKnownMachine } from '../nodes/known-machine.ts';
 
 /** An image that a new machine has to pull. */
@@ -29,11 +30,8 @@ export function imagePulls(view: View, on: HostId): readonly Pull[] {
   const { runtime, images } = view.facts.hosts.get(on) ?? {};
   if (desired.software.source === 'bundle' || !hasKubelet(desired, on) || isKnownMachine(view, on)) return [];
   if (!desired.criSocket.includes('containerd') || runtime?.is !== 'known' || images?.is !== 'known') return [];
-  const installed = runtime.value.is === 'containerd' ? runtime.value : null;
-  if (installed?.namesMirrors === true) return [];
-  const dropIns = dropInsOf(desired.config, on).map(({ file }) => desired.files.containerd?.[file] ?? '');
-  const named = [installed, ...dropIns.map(readContainerdConfig)].map((config) => config?.sandboxImage ?? '');
-  const sandbox = named.findLast((image) => image !== '') ?? `${KUBEADM_IMAGES}/pause`;
+  if (hasOwnMirrors(view, on)) return [];
+  const sandbox = sandboxImage(view, on);
   const has = (image: string): boolean =>
     images.value?.some((name) => name === image || name.startsWith(`${image}:`)) === true;
   // A machine that joins a running etcd may be a replacement, which must not wait for this image.
@@ -42,6 +40,23 @@ export function imagePulls(view: View, on: HostId): readonly Pull[] {
   return [sandbox, ...systemImages(desired, on), ...(ofRestores === null ? [] : [ofRestores])]
     .filter((image) => !has(image))
     .map((image) => ({ image, isSandbox: image === sandbox, urls: urlsOf(desired, image) }));
+}
+
+function containerdOn({ facts }: View, on: HostId) {
+  const runtime = factIfKnown(facts, on, 'runtime');
+  return runtime?.is === 'containerd' ? runtime : null;
+}
+
+/** Whether containerd's own configuration names mirrors, so that keelson cannot tell where it pulls. */
+export function hasOwnMirrors(view: View, on: HostId): boolean {
+  return containerdOn(view, on)?.namesMirrors === true;
+}
+
+export function sandboxImage(view: View, on: HostId): string {
+  const { config, files } = view.desired;
+  const dropIns = dropInsOf(config, on).map(({ file }) => files.containerd?.[file] ?? '');
+  const named = [containerdOn(view, on), ...dropIns.map(readContainerdConfig)].map((one) => one?.sandboxImage ?? '');
+  return named.findLast((image) => image !== '') ?? `${KUBEADM_IMAGES}/pause`;
 }
 
 /** Returns the images of the cluster's own pods on the machine. */

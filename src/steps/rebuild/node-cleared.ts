@@ -12,8 +12,9 @@ import { BEFORE_RESTORE, LET_GO, putAside } from '../../ports/commands/etcd/rest
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { clearNodeState, stopNode } from '../../ports/commands/node/rebuild.ts';
 import { endPods, removePodNetwork } from '../../ports/commands/reset/reset-node.ts';
+import { systemctl } from '../../ports/commands/services.ts';
 import type { StepContext } from '../../ports/step-context.ts';
-import { programsFor } from '../../state/adoption/adopted-software.ts';
+import { keepsRuntime, programsFor } from '../../state/adoption/adopted-software.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { holdsData } from '../../state/etcd/new-member.ts';
@@ -76,6 +77,9 @@ function clearsNode(kind: string, rejoins: boolean) {
       await removeFromKernel(ctx, removePodNetwork(podNetworkOf(view, true)));
       const programs = view.desired.software.source === 'bundle' ? programsFor(view, on) : [];
       if (programs.length > 0) await runOrThrow(ctx, removePaths(programs.map(({ install }) => install)));
+      // No later step starts a containerd that the user has installed. The next plan reports or repairs one that fails.
+      if (programs.length === 0 || keepsRuntime(view, on))
+        await ctx.host.run(systemctl('start', [CONTAINERD]), ctx.signal);
       await recordPhase(ctx, 'cleared');
     },
   });
