@@ -17,12 +17,15 @@ import type { IntentOf } from '../../types.ts';
  * steps up to its join, so that no other sick node holds it up.
  */
 export function withRebuild(view: View, { rebuild }: IntentOf<'apply'>, usual: readonly Candidate[]): readonly Stage[] {
-  const [on] = toRebuild(view, rebuild);
+  const [on, ...waiting] = toRebuild(view, rebuild);
   if (on === undefined) return [{ view, candidates: usual }];
   const { found, add } = candidateList();
   const join = usual.find((one) => one.on === on && [workerJoin.kind, controlPlaneJoin.kind].includes(one.kind));
-  const sick = view.desired.nodes.filter(({ host, name }) => host !== on && liveNodeNamed(view, name)?.ready === false);
-  const untilJoin = join === undefined ? usual : without(new Set(sick.map(({ host }) => host)), neededBy(join, usual));
+  const notReady = view.desired.nodes.flatMap(({ host, name }) =>
+    liveNodeNamed(view, name)?.ready === false ? host : [],
+  );
+  const sick = new Set([...waiting, ...notReady].filter((host) => host !== on));
+  const untilJoin = join === undefined ? usual : without(sick, neededBy(join, usual));
   if (rebuildPhase(view, on) !== 'cleared') {
     add(canRejoin(view, on) ? rebuildLeft : rebuildCleared, on, [], 'it is to be rebuilt');
     // The node's own steps are left out, because its sickness may block them.
