@@ -187,4 +187,28 @@ etcdJourney(create, [
       expect(left.stdout).not.toContain('survivor');
     },
   },
+  {
+    name: 'the last member’s WAL is older than its database: a restore reads the database alone, and quotes the panic',
+    run: async (cluster) => {
+      const last = cluster.machine('etcd-2');
+      await last.exec(['cp', '-a', `${DATA}/member/wal`, '/var/tmp/older-wal']);
+      for (let n = 1; n <= 30; n += 1) await lossy.memberOf('etcd-2').put(`alone/${n}`, 'there');
+      // etcd commits its database every 100 ms.
+      await last.exec(['sleep', '1']);
+      await Promise.all(
+        ['etcd-0', 'etcd-1'].map(async (name) => [await lossy.takeData(name), await lossy.killEtcd(name)]),
+      );
+      const script = `
+        systemctl stop kubelet
+        while pkill -KILL -x etcd; do sleep 0.1; done
+        rm -rf ${DATA}/member/wal; mv /var/tmp/older-wal ${DATA}/member/wal
+        systemctl start kubelet`;
+      await last.exec(['sh', '-euc', script]);
+      const { stdout, stderr } = await cluster.keelsonEnds(0, ['restore', '--from-member', '--yes', '--confirm', 'lab']);
+      const said = `${stdout} ${stderr}`.replace(/\s+/g, ' ');
+      expect(said).toMatch(/state\.commit \d+ is out of range|exceeds the last WAL entry/);
+      expect(said).toContain('writes that were only in its WAL are lost');
+      for (const member of lossy.members) expect((await member.list('alone/', true)).size).toBe(30);
+    },
+  },
 ]);

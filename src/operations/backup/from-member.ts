@@ -4,6 +4,7 @@ import type { View } from '../../facts/types.ts';
 import { advise, putHostBack, run, runAgain } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { joinWords } from '../../model/text.ts';
 import type { MemberStatus } from '../../ports/etcd-admin.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { holdsData } from '../../state/etcd/new-member.ts';
@@ -35,7 +36,7 @@ export function refuseQuorum(view: View): void {
   );
 }
 
-/** Returns the member with the most recent Raft log. It queries the temporary etcd processes that run on copies of the members' data. */
+/** Returns the member with the most recent data. It queries the temporary etcd processes that run on copies of the members' data. */
 export async function latestMember(
   ports: Pick<Ports, 'etcd'>,
   view: View,
@@ -45,18 +46,41 @@ export async function latestMember(
   const found = await Promise.all(
     asked.map(async ({ host }) => ({ host, status: await ports.etcd.status(survivorEndpoint(host), signal) })),
   );
-  return found
+  const copies = found
     .flatMap(({ host, status }) => (status.is === 'ok' ? [{ host, status: status.value }] : []))
-    .toSorted((a, b) => laterLog(a.status, b.status))[0];
+    .toSorted((a, b) => laterLog(a.status, b.status));
+  // A database that is read alone has a new cluster id and a new log, so only its revision tells how recent it is.
+  const alone = copies.filter(({ status }) => status.clusterId !== view.desired.cluster.etcdClusterId);
+  const whole = copies.filter((copy) => !alone.includes(copy)).slice(0, 1);
+  if (alone.length === 0) return whole[0];
+  const ranked = await Promise.all(
+    [...whole, ...alone].map(async (copy) => ({ copy, revision: Number(await revisionOn(ports, copy.host, signal)) })),
+  );
+  // An empty database has revision 1.
+  return ranked.filter(({ revision }) => revision > 1).toSorted((a, b) => b.revision - a.revision)[0]?.copy;
+}
+
+async function revisionOn({ etcd }: Pick<Ports, 'etcd'>, host: HostId, signal: AbortSignal): Promise<string> {
+  const read = await etcd.get(survivorEndpoint(host), 'keelson/cluster', signal, { linearizable: false });
+  if (read.is === 'failed') throw unreadCopy(host);
+  return read.value.revision;
+}
+
+function unreadCopy(host: HostId): KeelsonError {
+  return new KeelsonError('backup.member', `keelson cannot read the copy of etcd’s data on ${host}`, { host });
 }
 
 /** Returns the error for the case that {@link latestMember} finds no member. */
 export function noReadableData(view: View): KeelsonError {
   const unlisted = view.desired.leaving.find(({ host }) => !isUnreachable(view, host) && holdsData(view, host));
+  const holders = view.desired.members.flatMap(({ host }) => (holdsData(view, host) ? [host] : []));
+  const backup = run('restore', 'FILE');
   const advice =
-    unlisted === undefined
-      ? advise`Only a backup can bring the data back: ${run('restore', 'FILE')}.`
-      : advise`${putHostBack(unlisted.host)}, then ${runAgain}: that machine still has data.`;
+    unlisted !== undefined
+      ? advise`${putHostBack(unlisted.host)}, then ${runAgain}: that machine still has data.`
+      : holders.length > 0
+        ? advise`Keep ${view.desired.config.spec.etcd.dataDir} on ${joinWords(holders)} as it is. If the reason above lies in the machine, such as a full disk or a port in use, the same command reads the data once that is repaired. If the data itself is damaged, ${backup}.`
+        : advise`Only a backup can bring the data back: ${backup}.`;
   return new KeelsonError('backup.member', 'no machine in cluster.yaml has readable etcd data', advice);
 }
 
@@ -84,17 +108,13 @@ export async function backupFromMember(
     );
   const best = await latestMember(ports, view, signal);
   if (best === undefined) throw noReadableData(view);
-  const endpoint = survivorEndpoint(best.host);
-  const read = await ports.etcd.get(endpoint, 'keelson/cluster', signal, { linearizable: false });
-  const snapshot = await ports.etcd.snapshot(endpoint, signal);
-  if (read.is === 'failed' || snapshot.is === 'failed')
-    throw new KeelsonError('backup.member', `keelson cannot read the copy of etcd’s data on ${best.host}`, {
-      host: best.host,
-    });
+  const revision = await revisionOn(ports, best.host, signal);
+  const snapshot = await ports.etcd.snapshot(survivorEndpoint(best.host), signal);
+  if (snapshot.is === 'failed') throw unreadCopy(best.host);
   const at = ports.clock.now().toISOString();
   const { identity, sealsFor } = facts.vault.value;
   const { version: etcdVersion } = best.status;
-  const given = { createdAt: at, member: best.host, etcdVersion, revision: read.value.revision };
+  const given = { createdAt: at, member: best.host, etcdVersion, revision };
   const note = noteOf(subject, view, identity, given);
   const time = at.slice(0, 19).replace(/\D/g, '');
   const out = join(folder, `${config.metadata.name}-from-${best.host}-${time}.backup`);

@@ -1,22 +1,27 @@
+import { fullName } from '../../desired/images.ts';
 import { paths, socketPath } from '../../desired/paths.ts';
 import { SURVIVOR_COPY, SURVIVOR_PORT } from '../../desired/survivor.ts';
 import { exitReason } from '../../diagnosis/exit-reason.ts';
+import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { type RestoreTool, restoreToolOf } from '../../model/restore-tool.ts';
 import { ifAnswered, runRead } from '../../ports/answer.ts';
-import { readInitialCluster, showsDamage } from '../../ports/commands/etcd/etcd.ts';
+import { readInitialCluster } from '../../ports/commands/etcd/etcd.ts';
 import { endSurvivor, wakeSurvivor } from '../../ports/commands/etcd/survivor.ts';
 import type { EtcdEndpoint } from '../../ports/etcd-admin.ts';
 import type { StepContext } from '../../ports/step-context.ts';
-import { manifestImage } from '../../render/manifest.ts';
+import { manifestImage, manifestVersion } from '../../render/manifest.ts';
+import { holdsData } from '../../state/etcd/new-member.ts';
 import { isBetween } from '../../state/etcd/set-aside-data.ts';
 import { factOf } from '../../state/fact.ts';
 import { verdictFor } from '../lib/compare.ts';
 import { wordParam } from '../lib/params.ts';
-import { outputOrThrow, runOrThrow } from '../lib/run-or-throw.ts';
+import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { makeManifest } from './etcd-member.ts';
+import { fetchRestoreImage } from './restore-image.ts';
 
 const POLL_MS = 500;
 /** How often to check whether a temporary etcd that does not answer still runs. */
@@ -44,7 +49,9 @@ export const etcdSurvivor = defineStep<Work, Work>({
   judge: ({ work }, view, on) => {
     const { dataDir } = view.desired.config.spec.etcd;
     const data = factOf(view, on, 'etcdData');
-    const hasData = data.is === 'data' || isBetween(view, on);
+    // A database without a WAL is usually the empty one of a member that has lost its data, so it is read only if nothing else is left.
+    const isLast = data.is === 'remains' && !view.desired.members.some(({ host }) => hasLog(view, host));
+    const hasData = hasLog(view, on) || isLast;
     if (work === 'begin' ? !hasData || data.survivor === true : data.survivor !== true) return { is: 'satisfied' };
     return verdictFor(
       work === 'begin'
@@ -58,40 +65,58 @@ export const etcdSurvivor = defineStep<Work, Work>({
   },
   apply: async ({ work }, ctx, view, on) => {
     const { dataDir } = view.desired.config.spec.etcd;
-    const socket = socketPath(view.desired.criSocket);
-    if (work === 'end') return runOrThrow(ctx, endSurvivor(socket, dataDir, SURVIVOR_COPY));
-    const image = manifestImage((await makeManifest(ctx, view, on, 'running')).text);
+    if (work === 'end') return runOrThrow(ctx, endSurvivor(socketPath(view.desired.criSocket), dataDir, SURVIVOR_COPY));
+    const { text } = await makeManifest(ctx, view, on, 'running');
+    const image = manifestImage(text);
     if (image === null) throw new KeelsonError('internal', 'kubeadm’s manifest names no image');
-    const clusterId = view.desired.cluster.etcdClusterId ?? '';
-    const place = { copy: SURVIVOR_COPY, port: SURVIVOR_PORT, clusterId };
-    const command = wakeSurvivor({ socket, image, dataDir, pkiDir: paths.etcdPkiDirectory }, place);
-    if ((await outputOrThrow(ctx, command)).stdout.trim() === 'none') return;
-    const { why, log } = await startsOrExits(ctx, on);
-    if (why === null) return;
-    if (log.some(showsDamage)) {
-      ctx.note(`etcd cannot read the data of ${on}, so the restore does not use it: ${why}`, 'important');
-      return;
-    }
-    // The next attempt would count as done if the copy stayed, and the restore would go on without this member's data.
-    await runOrThrow(ctx, endSurvivor(socket, dataDir, SURVIVOR_COPY));
-    throw new KeelsonError(
-      'etcd.not-healthy',
-      `a temporary etcd with a copy of the data of ${on} does not start: ${why}`,
-      {
-        host: on,
-        action: `Fix the cause on ${on}, such as a lack of memory or disk space, or a program on port ${SURVIVOR_PORT}. Then run the same command again. To restore without this member’s data, move ${dataDir}/member away first.`,
-        ...(log.length > 0 && { output: log.join('\n') }),
-      },
+    const withLog = hasLog(view, on) ? await wake(ctx, view, image) : 'it has no WAL';
+    if (withLog === null) return;
+    ctx.note(`etcd does not start on a copy of the data of ${on}: ${withLog}`, 'important');
+    const alone = await wakeDatabase(ctx, view, image, manifestVersion(text) ?? '');
+    ctx.note(
+      alone === null
+        ? `keelson reads the database of ${on} alone: writes that were only in its WAL are lost`
+        : `keelson cannot read the database of ${on} alone either, so the restore does not use its data: ${alone}`,
+      'important',
     );
   },
 });
 
-/** Waits until the temporary etcd leads or has exited. `why` is null if it leads. `log` has its last lines if it has exited. */
-async function startsOrExits(ctx: StepContext, on: HostId): Promise<{ why: string | null; log: readonly string[] }> {
+function hasLog(view: View, host: HostId): boolean {
+  return holdsData(view, host) || isBetween(view, host);
+}
+
+/** Starts the temporary etcd on the database alone. Returns the reason if that fails. */
+async function wakeDatabase(ctx: StepContext, view: View, image: string, version: string): Promise<string | null> {
+  const tool = restoreToolOf(image, version);
+  if (tool.image === image) return wake(ctx, view, image, tool);
+  const further = fullName(tool.image);
+  try {
+    await fetchRestoreImage(ctx, view, ctx.host.id, further);
+  } catch (error) {
+    if (error instanceof KeelsonError && error.code === 'backup.restore-image')
+      return `${error.message}. ${error.action}`;
+    throw error;
+  }
+  return wake(ctx, view, image, { ...tool, image: further });
+}
+
+/** Starts the temporary etcd, and returns the reason if that fails. Returns null if it leads, or if the machine has no data. */
+async function wake(ctx: StepContext, { desired }: View, image: string, tool?: RestoreTool): Promise<string | null> {
+  const { dataDir } = desired.config.spec.etcd;
+  const place = { socket: socketPath(desired.criSocket), image, dataDir, pkiDir: paths.etcdPkiDirectory };
+  const copy = { copy: SURVIVOR_COPY, port: SURVIVOR_PORT, clusterId: desired.cluster.etcdClusterId ?? '' };
+  const { exitCode, stdout, stderr } = await ctx.host.run(wakeSurvivor(place, copy, tool), ctx.signal);
+  if (exitCode !== 0) return exitReason(stderr.split('\n')) || `the command ended with exit code ${exitCode}`;
+  return stdout.trim() === 'none' ? null : startsOrExits(ctx);
+}
+
+/** Waits until the temporary etcd leads or has exited. Returns null if it leads, and otherwise etcd's own reason. */
+async function startsOrExits(ctx: StepContext): Promise<string | null> {
   let nextLook = ctx.clock.monotonicMs() + LOOK_MS;
   let log: readonly string[] = [];
   const late = await waitUntil(ctx, { withinMs: STARTS_MS, everyMs: POLL_MS, mayStop: true }, async () => {
-    const status = await ctx.etcd.status(survivorEndpoint(on), ctx.signal);
+    const status = await ctx.etcd.status(survivorEndpoint(ctx.host.id), ctx.signal);
     if (status.is === 'ok') return status.value.leaderId === null ? 'it has not read its log yet' : null;
     if (ctx.clock.monotonicMs() < nextLook) return status.message;
     nextLook = ctx.clock.monotonicMs() + LOOK_MS;
@@ -99,5 +124,5 @@ async function startsOrExits(ctx: StepContext, on: HostId): Promise<{ why: strin
     log = answer?.stdout.split('\n').filter((line) => line.trim() !== '') ?? [];
     return log.length === 0 ? status.message : null;
   });
-  return { why: log.length === 0 ? late : exitReason(log), log };
+  return log.length === 0 ? late : exitReason(log);
 }

@@ -44,9 +44,13 @@ export function simEtcdAdmin(own: InProcess, borrowed?: { ca: string; cert: stri
       const machine = machines.get(host);
       if (machine === undefined || !sim.answers(host)) return lost();
       if (port === SURVIVOR_PORT) {
-        const [, copy] =
-          [...machine.files].find(([path]) => path.includes(`/${SURVIVOR_COPY}/`) && path.endsWith('/0.wal')) ?? [];
-        const copied = copy === undefined ? undefined : etcd.dataOf(copy.content);
+        const copyOf = (file: string): MemberData | undefined => {
+          const found = [...machine.files].find(([path]) => path.endsWith(`/${SURVIVOR_COPY}/member/${file}`));
+          return found === undefined ? undefined : etcd.dataOf(found[1].content);
+        };
+        const [copied, alone] = [copyOf('wal/0.wal'), copyOf('snap/db')];
+        // A database that is read alone begins a new cluster, with the id and the term that the real etcd gives it.
+        if (alone !== undefined) return body({ ...alone, clusterId: 'cdf818194e3a8c32', term: 2 });
         const runs = copied !== undefined && !etcd.corruption.isUnreadable(copied.memberId);
         return runs ? body(copied) : failed('refused', `nothing listens on ${host}`);
       }

@@ -4,11 +4,11 @@ export class SimCorruption {
   /** The log line with which a member exits if it cannot read its data. */
   lastLine = 'walpb: crc mismatch';
   readonly #members = new Set<string>();
-  readonly #unreadable = new Set<string>();
+  readonly #unreadable = new Map<string, 'wal' | 'database'>();
 
-  /** Makes a member's data unreadable, so that the member exits at every start from now on. */
-  damage(memberId: string): void {
-    this.#unreadable.add(memberId);
+  /** Makes a member's data unreadable, so that the member exits at every start from now on. A damaged WAL leaves the database readable. */
+  damage(memberId: string, part: 'wal' | 'database' = 'database'): void {
+    this.#unreadable.set(memberId, part);
   }
 
   /** Makes the data of all members readable again. */
@@ -18,6 +18,10 @@ export class SimCorruption {
 
   isUnreadable(memberId: string): boolean {
     return this.#unreadable.has(memberId);
+  }
+
+  hasDatabase(memberId: string): boolean {
+    return this.#unreadable.get(memberId) !== 'database';
   }
 
   /** Makes a member's data differ from that of the others, and raises the CORRUPT alarm. etcd refuses writes while the alarm is active. */

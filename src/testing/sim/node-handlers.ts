@@ -63,7 +63,7 @@ export const nodeHandlers = {
   /** Simulated containers write no logs, so this command returns nothing. Only `node-words` below simulates logs, for a crashed etcd or kubelet. */
   'founding-words': (m, _c, { etcd }) => {
     const isUnreadable = etcd.corruption.isUnreadable(etcd.data(m.id)?.memberId ?? '');
-    const hasExited = isUnreadable && [...m.files.keys()].some((path) => path.includes(`/${SURVIVOR_COPY}/`));
+    const hasExited = isUnreadable && [...m.files.keys()].some((path) => path.includes(`/${SURVIVOR_COPY}/member/wal`));
     return ok(hasExited ? `${etcd.corruption.lastLine}\n` : '');
   },
   /** Simulated members write no log. */

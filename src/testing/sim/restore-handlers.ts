@@ -38,16 +38,18 @@ export const restoreHandlers = {
     return ok();
   },
   'wake-survivor': (m, c, world) => {
-    const [, , directory = '', , , copy, clusterId = ''] = args(c);
+    const [, , directory = '', , , copy, clusterId = '', , tool] = args(c);
     const isHalf = m.files.has(`${directory}/member/.restored-instead-of-${clusterId}`);
     const aside = newestAside(m, directory, clusterId, `member/${LOG}`);
     const folder = aside !== undefined && (isHalf || !m.files.has(`${directory}/member/${LOG}`)) ? aside : directory;
     const log = m.files.get(`${folder}/member/${LOG}`)?.content;
-    if (log === undefined) {
-      m.makeDirectory(`${directory}/${copy}`, '700', seconds(world));
-      return ok('none\n');
-    }
-    m.putFile(`${directory}/${copy}/member/${LOG}`, log, '600', seconds(world));
+    m.remove(`${directory}/${copy}`);
+    m.makeDirectory(`${directory}/${copy}`, '700', seconds(world));
+    if (log === undefined) return tool === undefined ? ok('none\n') : fail(1, 'Error: the database is empty');
+    const { corruption } = world.etcd;
+    if (tool !== undefined && !corruption.hasDatabase(world.etcd.dataOf(log)?.memberId ?? ''))
+      return fail(2, `${corruption.lastLine}\n\ngoroutine 1 [running]:\nmain.main()\n\tmain.go:31 +0x28`);
+    m.putFile(`${directory}/${copy}/member/${tool === undefined ? LOG : 'snap/db'}`, log, '600', seconds(world));
     return ok();
   },
   'end-survivor': (m, c) => {

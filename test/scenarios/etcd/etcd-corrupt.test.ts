@@ -111,26 +111,46 @@ describe('a member that exits', () => {
     expect([sim.etcd.serving().length, await steps(sim, shape)]).toEqual([3, []]);
   });
 
-  it('is passed over by restore --from-member, which says why', async () => {
-    const sim = await damaged(PROTO, 'etcd-0', 'etcd-1');
-    const restoring = new Restores(sim).run(sim.process(), shape, policy, [], { file: '--from-member' });
-    expect(describeApplied(await sim.clock.drive(restoring, 3_600_000))).toBe('done');
-    const said = JSON.stringify([...sim.journals.values()]);
+  async function fromMember(sim: SimCluster, ...destroyed: readonly string[]) {
+    const restoring = new Restores(sim).run(sim.process(), shape, policy, destroyed.map(hostId), {
+      file: '--from-member',
+    });
+    const ended = await sim.clock.drive(restoring, 3_600_000);
+    return { ended, said: JSON.stringify([...sim.journals.values()]) };
+  }
+
+  it.each([PROTO, 'something new'])('is passed over by restore --from-member, which says “%s”', async (error) => {
+    const { ended, said } = await fromMember(await damaged(error, 'etcd-0', 'etcd-1'));
+    expect(describeApplied(ended)).toBe('done');
     for (const name of ['etcd-0', 'etcd-1'])
-      expect(said).toContain(`data of ${name}, so the restore does not use it: discovery failed: ${PROTO}`);
-    expect(said).not.toContain('does not start');
+      expect(said).toContain(`${name} alone either, so the restore does not use its data: discovery failed: ${error}`);
   });
 
-  it.each(['bind: address already in use', 'failed to repair WAL: no space left on device'])(
-    'stops restore --from-member, also the second time, if its log says “%s”',
-    async (error) => {
-      const sim = await damaged(error, 'etcd-0', 'etcd-1');
-      for (const _run of [1, 2]) {
-        const restoring = new Restores(sim).run(sim.process(), shape, policy, [], { file: '--from-member' });
-        expect(describeApplied(await sim.clock.drive(restoring, 3_600_000))).toContain(
-          `does not start: discovery failed: ${error}`,
-        );
-      }
-    },
-  );
+  it('is read from its database alone if its WAL is unusable, and wins over a whole but older member', async () => {
+    const sim = await runningCluster(shape, 1);
+    const [old, last, lost] = [hostId('etcd-0'), hostId('etcd-1'), hostId('etcd-2')];
+    sim.powerOff(old);
+    await sim.clock.advance(30_000);
+    expect(sim.etcd.clientPut(last, 'newest', 'there')).toBe(true);
+    sim.etcd.corruption.lastLine = 'panic: state.commit 170 is out of range [0, 140]';
+    sim.etcd.corruption.damage(sim.etcd.data(last)?.memberId ?? '', 'wal');
+    for (const host of [last, lost]) sim.powerOff(host);
+    for (const host of [old, last]) sim.powerOn(host);
+    await sim.clock.advance(60_000);
+    const { ended, said } = await fromMember(sim, lost);
+    expect(describeApplied(ended)).toBe('done');
+    expect(said).toContain('data of etcd-1: state.commit 170 is out of range [0, 140]');
+    expect(said).toContain('database of etcd-1 alone: writes that were only in its WAL are lost');
+    expect(sim.etcd.data(old)?.log.map(({ key }) => key)).toContain('newest');
+  });
+
+  it('keeps its data if no member can be read, and the same command reads it after a repair', async () => {
+    const sim = await damaged('bind: address already in use', 'etcd-0', 'etcd-1', 'etcd-2');
+    expect(JSON.stringify((await fromMember(sim)).ended)).toContain(
+      'Keep /var/lib/etcd on etcd-0, etcd-1 and etcd-2 as it is',
+    );
+    for (const name of ['etcd-1', 'etcd-2']) sim.powerOff(hostId(name));
+    sim.etcd.corruption.heal();
+    expect(describeApplied((await fromMember(sim, 'etcd-1', 'etcd-2')).ended)).toBe('done');
+  });
 });

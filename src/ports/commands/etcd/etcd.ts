@@ -75,11 +75,6 @@ const DAMAGE = [
   '"level":"(fatal|panic)".*(proto:|unexpected EOF|failed to (read|repair) WAL)',
 ];
 
-/** Whether a line of etcd's log reports damaged data. etcd also fails to repair its log on a full disk. */
-export function showsDamage(line: string): boolean {
-  return new RegExp(DAMAGE.join('|')).test(line) && !/no space left|cannot allocate memory/.test(line);
-}
-
 /**
  * Prints the line that reports damaged data in the newest log of etcd's static pod. Prints nothing if the data was replaced after that log was written. The
  * command does not check whether etcd has exited.

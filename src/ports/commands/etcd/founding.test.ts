@@ -1,10 +1,11 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { shellFile } from '../../../model/shell-file.ts';
+import { readInitialCluster } from './etcd.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'founding-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -34,4 +35,14 @@ it('ends a member without asking it, and waits until it is gone', async () => {
   await once(ending, 'close');
   expect(Buffer.concat(said).toString()).toBe('');
   expect(await ended).toEqual([null, 'SIGKILL']);
+});
+
+it('prints the reason of a panic, however long its stack is', () => {
+  const log = join(folder, 'founding.log');
+  const reason = 'panic: state.commit 170 is out of range [0, 140]';
+  writeFileSync(log, `starting\n${reason}\n\ngoroutine 1 [running]:\n${'main.main()\n\tmain.go:31 +0x28\n'.repeat(20)}`);
+  program('grep', 'false');
+  const [shell = '', ...args] = readInitialCluster().argv.map((word) => word.replace('/run/keelson/founding.log', log));
+  const env = { PATH: `${folder}:/usr/bin:/bin`, LC_ALL: 'C' };
+  expect(execFileSync(shell, args, { env, encoding: 'utf8' })).toBe(`starting\n${reason}\n\n`);
 });

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Copies a member's data, and starts a temporary single-member etcd on the copy.
 # Arguments: containerd's socket, etcd's image, its data directory, the folder of its certificates, the URL to serve, the name of the copy beside the data, and
-# the id of the cluster.
+# the id of the cluster. Two more arguments make it read the database without the WAL: the image that restores, and etcdutl or etcdctl.
 . ../lib/remove-tree.sh
 . ../lib/newest-aside.sh
 . ../lib/founding.sh
@@ -12,6 +12,8 @@ pki=$4
 url=$5
 copy=$data/$6
 cluster=$7
+tool_image=$8
+tool=$9
 umask 077
 
 # Prefers the data that an interrupted restore has set aside. The member's current data is used instead if it exists and does not come from that restore.
@@ -22,21 +24,36 @@ if [ -n "$aside" ]; then
 fi
 end_founding
 forget
-remove "$copy" || exit 1
-mkdir -p /run/keelson
-# The script prints `none` if there is no data. The member may have lost its data before an interrupted restore.
-[ -d "$from/member/wal" ] || {
-  mkdir -- "$copy" && echo none
-  exit
-}
-needed=$(du -sk -- "$from/member" | cut -f 1)
+# The directory exists even if all else fails, because it tells keelson that this member has been tried.
+remove "$copy" && mkdir -p -- "$copy" /run/keelson && : >"$founding_log" || exit 1
+if [ -z "$tool" ]; then
+  # The script prints `none` if there is no data. The member may have lost its data before an interrupted restore.
+  [ -d "$from/member/wal" ] || {
+    echo none
+    exit
+  }
+  source=$from/member copies=1
+else
+  source=$from/member/snap/db copies=2
+fi
+size=$(du -sk -- "$source") || exit 1
+needed=$((${size%%[!0-9]*} * copies))
 free=$(df -Pk -- "$data" | awk 'NR == 2 { print $4 }')
 [ "$free" -gt $((needed + 65536)) ] || {
-  echo "$data has $((free / 1024)) MiB of room, and a copy of etcd's data takes $((needed / 1024)) MiB" >&2
+  echo "$data has $((free / 1024)) MiB of free space, and a copy of etcd's data needs $((needed / 1024 + 64)) MiB" >&2
   exit 1
 }
-mkdir -- "$copy" && cp -a --reflink=auto -- "$from/member" "$copy/member" || {
-  remove "$copy"
+
+# Makes a member with an empty WAL from the copied database. A database that is no snapshot has no hash at its end.
+from_database() {
+  client run --rm --mount "$(mount_of "$data" rw)" "$tool_image" "$container" \
+    "$tool" snapshot restore "$copy/db" --skip-hash-check --data-dir "$copy/new" </dev/null >&2 &&
+    mv -- "$copy/new/member" "$copy/member" && rm -- "$copy/db"
+}
+
+cp -a --reflink=auto -- "$source" "$copy/" && { [ -z "$tool" ] || from_database; } || {
+  forget
+  remove "$copy"/*
   exit 1
 }
 client run --detach --net-host --log-uri "file://$founding_log" --mount "$(mount_of "$data" rw)" --mount "$(mount_of "$pki" ro)" "$image" "$container" \
