@@ -1,6 +1,6 @@
 import { type Policy, standardPolicy } from '../plan/policy.ts';
 import { saveBeforeReset } from './backup/before-reset.ts';
-import { lastSaved, saveBefore } from './backup/before-restore.ts';
+import { lastSaved, markSaved, saveBefore } from './backup/before-restore.ts';
 import { saveBeforeUpgrade } from './backup/before-upgrade.ts';
 import { backupFromMember } from './backup/from-member.ts';
 import { restoreIntent } from './backup/restore.ts';
@@ -24,6 +24,7 @@ export interface OperationDeps {
   readonly saveBeforeRestore: typeof saveBefore;
   readonly backupFromMember: typeof backupFromMember;
   readonly lastSaved: typeof lastSaved;
+  readonly markSaved: typeof markSaved;
   readonly restoreIntent: typeof restoreIntent;
   readonly rehearse: (...given: Parameters<typeof rehearse>) => Promise<Rehearsal | null>;
 }
@@ -38,6 +39,7 @@ export const standardDeps: OperationDeps = {
   saveBeforeRestore: saveBefore,
   backupFromMember,
   lastSaved,
+  markSaved,
   restoreIntent,
   rehearse: async (...given) => (await import('./drill/rehearsal.ts')).rehearse(...given),
 };

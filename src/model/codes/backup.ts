@@ -128,7 +128,7 @@ export const backupCodes = {
   },
   'restore.no-way-back': {
     exit: 1,
-    when: 'keelson restore --undo needs the safety backup that the last restore saved in the working directory. This file is not in the current directory.',
+    when: 'keelson restore --undo needs the safety backup that the last restore saved in the working directory. This file is not in the current directory, or the last restore could save nothing.',
     action:
       'Go to the directory where you ran keelson restore, and run the same command again. Or restore one of the backups that keelson backup list shows, with keelson restore NAME.',
   },

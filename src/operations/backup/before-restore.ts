@@ -1,7 +1,10 @@
-import { readdir } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { View } from '../../facts/types.ts';
+import { keepBackupOutOfGit } from '../../files/git-ignore.ts';
+import { advise, run } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import { pathArgument, word } from '../../model/shell-word.ts';
 import { restoredOn } from '../../state/etcd/restored-on.ts';
 import { returnedData } from '../../state/etcd/returned-data.ts';
 import { type BackupContext, type BackupRequest, createBackup } from './create.ts';
@@ -54,17 +57,65 @@ export function isSavedByRestore(cluster: string, name: string): boolean {
   return [true, false].some((isWayBack) => name.startsWith(beginning(cluster, isWayBack)));
 }
 
-/** Returns the newest backup that was saved before a restore, which `restore --undo` uses. Rejects if `folder` has none. */
-export async function lastSaved(cluster: string, folder = '.'): Promise<string> {
-  const found = (await readdir(folder)).filter(
-    (name) => name.startsWith(beginning(cluster)) && name.endsWith('.backup'),
-  );
-  const last = found.sort().at(-1);
-  if (last !== undefined) return join(folder, last);
+/**
+ * Returns the newest backup that was saved before a restore, which `restore --undo` uses. Rejects if `folder` has none, or if another restore has followed.
+ * `dataId` returns a value that each restore changes, so that a restore from another directory counts too.
+ */
+export async function lastSaved(cluster: string, folder = '.', dataId?: () => Promise<string>): Promise<string> {
+  const last = await newestSaved(cluster, folder);
+  if (last === null)
+    throw new KeelsonError(
+      'restore.no-way-back',
+      `the working directory has no backup from before a restore (${beginning(cluster)}*.backup)`,
+    );
+  const file = join(folder, last.name);
+  if (last.undoes === null || (last.undoes !== NOTHING && (dataId === undefined || last.undoes === (await dataId()))))
+    return file;
   throw new KeelsonError(
     'restore.no-way-back',
-    `the working directory has no backup from before a restore (${beginning(cluster)}*.backup)`,
+    `the working directory has no data from before the last restore: ${word(file)} is from before an earlier one`,
+    advise`If the last restore ran in another directory, undo it there. To go back to the older data all the same, ${run('restore', pathArgument(file))}.`,
   );
+}
+
+/** The mark of a backup that undoes no restore any more. */
+const NOTHING = 'nothing';
+
+/**
+ * Records in a hidden file which restore the newest saved backup undoes. A backup without this mark belongs to a restore that has not finished.
+ * - `continued`: a restore begins that has saved this backup, or that repeats or undoes the restore which has.
+ * - `restored`: that restore has replaced the data.
+ * - `outdated`: another restore begins, or the undo is done.
+ *
+ * Never rejects, because the restore matters more.
+ */
+export async function markSaved(
+  cluster: string,
+  is: 'continued' | 'restored' | 'outdated',
+  dataId: () => Promise<string>,
+  folder = '.',
+): Promise<void> {
+  try {
+    const last = await newestSaved(cluster, folder);
+    if (last === null) return;
+    if (is === 'continued') {
+      if (last.undoes !== null && last.undoes === (await dataId())) await rm(last.mark);
+    } else if (is === 'outdated' || last.undoes === null) {
+      await keepBackupOutOfGit(last.mark);
+      await writeFile(last.mark, `${last.name}\n${is === 'outdated' ? NOTHING : await dataId()}\n`);
+    }
+  } catch {}
+}
+
+async function newestSaved(cluster: string, folder: string) {
+  const name = (await readdir(folder))
+    .filter((one) => one.startsWith(beginning(cluster)) && one.endsWith('.backup'))
+    .sort()
+    .at(-1);
+  if (name === undefined) return null;
+  const mark = join(folder, `.${cluster}-undo`);
+  const [marked, undoes = NOTHING] = (await readFile(mark, 'utf8').catch(() => '')).split('\n');
+  return { name, mark, undoes: marked === name ? undoes : null };
 }
 
 function beginning(cluster: string, isWayBack = true): string {

@@ -1,6 +1,8 @@
 import type { View } from '../../facts/types.ts';
 import type { Intent } from '../../plan/types.ts';
+import { restoredOn } from '../../state/etcd/restored-on.ts';
 import { returnedData } from '../../state/etcd/returned-data.ts';
+import { isBetween } from '../../state/etcd/set-aside-data.ts';
 import { withDiskSpace } from '../backup/disk-space.ts';
 import { refuseQuorum } from '../backup/from-member.ts';
 import { isGone, planRebirth } from '../backup/rebuild-cluster.ts';
@@ -27,8 +29,14 @@ export function machinesRestorer(context: Context, deps: OperationDeps, reopen: 
     (view: View): PlannedBackup['saveFirst'] =>
     ({ note: _note, ...asked }, limit) =>
       deps.saveBeforeRestore(context, view, { ...asked, configuration }, limit);
+  const { name } = subject.config.metadata;
+  const dataId = async (): Promise<string> => {
+    const vault = await ports.vault.read();
+    return vault.is === 'open' ? (vault.identity.etcd.clusterId ?? '') : '';
+  };
   return {
-    lastSaved: () => deps.lastSaved(subject.config.metadata.name),
+    lastSaved: () => deps.lastSaved(name, '.', dataId),
+    markSaved: (is) => deps.markSaved(name, is, dataId),
     plan: async (request, signal) => {
       const intent = await deps.restoreIntent(request, identityFile);
       const made = await withDiskSpace(await make(intent, signal), intent.backup.bytes, context, signal);
@@ -41,6 +49,7 @@ export function machinesRestorer(context: Context, deps: OperationDeps, reopen: 
       const { found } = await checkSteps(made, intent, ports, signal, deps.policy);
       return {
         is: 'restore',
+        isRepeated: restoredOn(view) !== undefined || view.desired.members.some(({ host }) => isBetween(view, host)),
         ...toRun(intent, { view, result: withFindings(made.result, found.map(asWarning)) }),
         createdAt: intent.backup.createdAt,
         saveFirst: saving(view),

@@ -22,6 +22,7 @@ import type { MachinesRestorer, PlannedBackup, PlannedRebuild, PlannedRun, Resto
 type Job = RestoreTargetRequest &
   Required<Pick<RestoreTargetRequest, 'note' | 'reading' | 'signals' | 'clusterArguments' | 'destroyed'>> & {
     target: Target;
+    markSaved: Restorer['markSaved'];
   };
 
 /**
@@ -37,9 +38,9 @@ export async function restore(target: Target, request: RestoreTargetRequest): Pr
     clusterArguments = [],
     destroyed = [],
   } = request;
-  const job: Job = { ...request, note, reading, signals, clusterArguments, destroyed, target };
   const restorer = await target.restorer();
-  const { machines } = restorer;
+  const { machines, markSaved } = restorer;
+  const job: Job = { ...request, note, reading, signals, clusterArguments, destroyed, target, markSaved };
   if (machines !== undefined) {
     if (job.discardOld === true) return discardOld(machines, job);
     if (job.fromMember === true)
@@ -112,18 +113,20 @@ function run(
 }
 
 /** Saves the current data, and replaces it with the backup's. */
-function replaceData(planned: PlannedBackup, more: Partial<Command>, job: Job): Promise<RunReport | null> {
-  const { target, note, reading, signals } = job;
+async function replaceData(planned: PlannedBackup, more: Partial<Command>, job: Job): Promise<RunReport | null> {
+  const { target, note, reading, signals, markSaved, skipBackup = false, undo: undoes = false } = job;
   const { report } = planned;
   const consequence = `This replaces everything that the ${target.kind} holds.`;
-  if (job.skipBackup === true)
-    return run({ ...planned, report: { ...report, result: withoutSaving(report.result) } }, consequence, more, job);
   const begin = async (): Promise<void> => {
-    const request = { undoes: job.undo === true, note, ...progressOf(job) };
-    const saved = await reading(planned.saveFirst(request, signals.cancel));
+    const request = { undoes, note, ...progressOf(job) };
+    const saved = skipBackup ? null : await reading(planned.saveFirst(request, signals.cancel));
     if (saved !== null) note(savedLine(target.kind, saved));
+    await markSaved(saved?.isWayBack === true || undoes || planned.isRepeated ? 'continued' : 'outdated');
   };
-  return run(planned, consequence, { ...more, begin }, job);
+  const shown = skipBackup ? { ...planned, report: { ...report, result: withoutSaving(report.result) } } : planned;
+  const done = await run(shown, consequence, { ...more, begin }, job);
+  if (done !== null) await markSaved(undoes ? 'outdated' : 'restored');
+  return done;
 }
 
 /** Restores the data on one member. An error also says whether etcd is stopped, and how to continue or undo the restore. */
@@ -166,6 +169,7 @@ async function beginRebuild({ plan, seed, former, warnings, begin }: PlannedRebu
   for (const { message, action } of warnings) job.note(`Warning: ${message}. ${action}`);
   if (!(await job.confirm(plan, 'They could keep running as a second cluster with the same name.'))) return false;
   await begin();
+  await job.markSaved('outdated');
   return true;
 }
 

@@ -1,5 +1,5 @@
 import type { IntentOf, Plan } from '../../plan/types.ts';
-import type { SavedBefore } from '../backup/before-restore.ts';
+import type { markSaved, SavedBefore } from '../backup/before-restore.ts';
 import type { BackupReport, BackupRequest } from '../backup/create.ts';
 import type { Rebirth } from '../backup/rebuild-cluster.ts';
 import type { RestoreRequest } from '../backup/restore.ts';
@@ -9,6 +9,8 @@ import type { Planned, Target } from '../target.ts';
 export interface Restorer {
   /** Returns the backup that was made before the last restore. */
   readonly lastSaved: () => Promise<string>;
+  /** Records whether that backup still undoes the last restore. */
+  readonly markSaved: (is: Parameters<typeof markSaved>[1]) => Promise<void>;
   /** Verifies the backup, and plans its restore. Changes nothing. */
   readonly plan: (request: RestoreRequest, signal: AbortSignal) => Promise<PlannedBackup | PlannedRebuild>;
   /** The operations that only a cluster of machines needs. Absent for an etcd on Kubernetes: its restore keeps no old data, and needs no `apply` afterwards. */
@@ -39,6 +41,8 @@ export interface SaveRequest extends Pick<BackupRequest, 'onProgress'> {
 
 export interface PlannedBackup extends PlannedRun {
   readonly is: 'restore';
+  /** Whether an earlier restore has stopped etcd, and has not finished. */
+  readonly isRepeated: boolean;
   /** The time of the backup, in ISO 8601. */
   readonly createdAt: string;
   /** Saves the data that the restore replaces. Resolves to null if no member answers. */

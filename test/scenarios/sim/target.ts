@@ -62,6 +62,7 @@ const simulatedMeans: OperationDeps = {
   saveBeforeReset: async () => null,
   saveBeforeRestore: async () => null,
   lastSaved: () => Promise.reject(new KeelsonError('restore.no-way-back', 'no earlier restore has saved anything')),
+  markSaved: async () => {},
 };
 
 /**
@@ -105,11 +106,12 @@ function planning<Given extends unknown[], Result extends object>(
   };
 }
 
-function restoring(gate: Gate, { lastSaved, plan, machines }: Restorer): Restorer {
+function restoring(gate: Gate, { lastSaved, markSaved, plan, machines }: Restorer): Restorer {
   if (machines === undefined) throw new Error('the simulated cluster has machines');
   const { planOldData, planSurvivors, reopen } = machines;
   return {
     lastSaved,
+    markSaved,
     plan: planning(gate, plan),
     machines: { planOldData: planning(gate, planOldData), planSurvivors: planning(gate, planSurvivors), reopen },
   };
