@@ -20,7 +20,7 @@ export async function fetchWhole(
       const found = (await get(name, copy, signal)) ?? (await contentsOf(copy, identityFile));
       if (typeof found === 'string') reasons.push(`${label}: ${found}`);
       else if (found instanceof KeelsonError) {
-        damage = found;
+        if (damage?.code !== 'vault.identity-wrong') damage = found;
         reasons.push(`${label}: ${found.message.replace(copy, 'its copy')}`);
       } else {
         await rename(copy, file);
@@ -30,6 +30,7 @@ export async function fetchWhole(
   } finally {
     await rm(copy, { force: true });
   }
+  if (damage?.code === 'vault.identity-wrong') throw new KeelsonError(damage.code, damage.message.replace(copy, name));
   throw new KeelsonError(
     damage?.code ?? 'backup.unfetched',
     `${name} could not be downloaded intact from any target: ${reasons.join('; ')}`,

@@ -53,7 +53,7 @@ export async function listOf(
   all.sort((a, b) => b.at.localeCompare(a.at));
   const now = new Date(clock.now().getTime() + CLOCKS_MS).toISOString();
   const odd = all.flatMap((backup): OddBackup[] => {
-    const uid = UID.exec(backup.name)?.[1];
+    const uid = uidIn(backup.name);
     if (uid !== undefined && !clusterUid.startsWith(uid)) return [{ ...backup, because: 'other-cluster' }];
     return backup.at > now ? [{ ...backup, because: 'future' }] : [];
   });
@@ -72,9 +72,9 @@ const AFTER_CLUSTER = /-\d{8}T\d{6}Z(?:-[0-9a-f]{8})?\.backup$/;
 /** Extracts the prefix of the cluster's uid from a backup's name. Backups from older versions of keelson have no uid in their names. */
 const UID = /Z-([0-9a-f]{8})\.backup$/;
 
-/** Whether the backup's name contains a part of its cluster's uid. */
-export function namesUid(name: string): boolean {
-  return UID.test(name);
+/** Returns the beginning of the cluster's uid, if the backup's name contains it. */
+export function uidIn(name: string): string | undefined {
+  return UID.exec(name)?.[1];
 }
 
 /** Whether the name has the format of a backup's name on a target. */

@@ -19,6 +19,7 @@ import type { ReadHost } from '../../ports/host.ts';
 import type { Vault } from '../../ports/vault.ts';
 import { backupSettings } from '../../render/backup-files.ts';
 import { BACKUP_JOB } from '../../render/backup-job.ts';
+import { journalFolder } from '../etcd-cluster/folder.ts';
 import { readEtcdCluster } from '../etcd-cluster/read.ts';
 import { openSetVault } from '../etcd-cluster/vault.ts';
 import { type Context, locate, type OpenOptions, openContext } from '../open/context.ts';
@@ -38,6 +39,8 @@ export interface LocatedBackups {
   members: readonly HostId[];
   identityFile: string;
   vault: () => Vault;
+  /** The directory with the vaults that resets of an EtcdCluster have retired. A cluster of machines restores no backup of those. */
+  retiredIn?: string;
 }
 
 /** Reads the configuration of a cluster of machines, or of an etcd on Kubernetes. `find` decides whether the vault is fetched first. */
@@ -56,6 +59,7 @@ export async function locateBackups(options: OpenOptions, find = locate): Promis
     members: [],
     identityFile: identityFileOf(options),
     vault: () => openSetVault(place),
+    retiredIn: journalFolder(place),
   };
 }
 

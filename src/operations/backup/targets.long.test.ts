@@ -7,7 +7,10 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Secret } from '../../model/secret.ts';
 import { createIssuer } from '../../pki/issuer.ts';
 import type { ReadHost } from '../../ports/host.ts';
+import { realFileSystem } from '../../vault/files.ts';
+import { makeIdentity } from '../../vault/identity.ts';
 import { createVault } from '../../vault/vault.ts';
+import * as sets from '../etcd-cluster/read.ts';
 import { systemClock } from '../open/local.ts';
 import { writeBackup } from './create.ts';
 import { newerHere } from './local.ts';
@@ -126,13 +129,13 @@ describe('the backups on targets', () => {
 const at = (hours: number) => new Date(Date.now() + hours * 3_600_000).toISOString().slice(0, 19).replace(/[-:]/g, '');
 
 /** Makes a backup that the vault's identity opens. */
-async function backupOf(clusterUid: string, name: string, createdAt = ''): Promise<void> {
+async function backupOf(clusterUid: string, name: string, createdAt = '', revision = '7'): Promise<void> {
   const state = await vault().read();
   const recipients = state.is === 'open' ? (state.recipients ?? []) : [];
   const bytes = Buffer.from('data of etcd');
   const content = Buffer.concat([bytes, createHash('sha256').update(bytes).digest()]);
   const snapshot = { sizeBytes: content.length, content: Readable.from([content]) };
-  const of = { cluster: 'lab', clusterUid, etcdClusterId: null, kubernetesVersion: '', revision: '7' };
+  const of = { cluster: 'lab', clusterUid, etcdClusterId: null, kubernetesVersion: '', revision };
   const note = { keelson: 'backup', version: 1, ...of, createdAt, member: 'etcd-0', etcdVersion: '3.6.8' } as const;
   const parts = { note, snapshot, recipients, configuration: '', onProgress: undefined };
   await writeBackup(name, parts, signal);
@@ -162,6 +165,35 @@ describe('the latest backup', () => {
       [`${others}.backup`, 'other-cluster'],
     ]);
     expect(await backupToRestore(options(), 'latest', signal)).toBe(join(folder, `${mine}.backup`));
+  });
+
+  it('of an EtcdCluster is not chosen over those from before a reset, until one of them is restored', async () => {
+    // The file of an EtcdCluster cannot name a directory as its target.
+    const spec = { backup: { schedule: '6h', to: [{ kind: 'folder', path: mounted }] } };
+    const config = { metadata: { name: 'lab', namespace: 'default' }, spec } as unknown as sets.EtcdClusterConfig;
+    using _read = vi.spyOn(sets, 'readEtcdCluster').mockResolvedValue(config);
+    const latest = () => backupToRestore({ ...options(), vault: join(folder, '.keelson/lab') }, 'latest', signal);
+    const named = (hours: number, uid: string) => `default.lab-${at(hours)}Z-${uid}.backup`;
+    const [old, empty, restored] = [named(-3, '5e6f7a8b'), named(-2, '1a2b3c4d'), named(-1, '1a2b3c4d')];
+    const refusal = { action: expect.stringContaining(`keelson restore ${old}`) };
+    writeFileSync(join(mounted, old), '');
+    mkdirSync(join(folder, '.keelson/lab/retired-5e6f7a8b-0000-4000-8000-000000000002'));
+    await expect(latest()).rejects.toMatchObject(refusal);
+    await backupOf(UID, join(mounted, empty));
+    await expect(latest()).rejects.toMatchObject(refusal);
+    await backupOf(UID, join(mounted, restored), '', String(Date.now() * 1000));
+    expect(await latest()).toBe(join(folder, restored));
+  });
+
+  it('is not fetched with a wrong identity, and the error names the identity', async () => {
+    await backupOf(UID, join(mounted, `lab-${at(-3)}Z.backup`));
+    const identity = join(folder, 'other.txt');
+    await makeIdentity(realFileSystem, identity, systemClock);
+    const fetching = fetchBackup({ file, identity }, { name: 'latest', force: true }, signal);
+    await expect(fetching).rejects.toMatchObject({
+      code: 'vault.identity-wrong',
+      message: expect.not.stringMatching(/download|unchecked/),
+    });
   });
 
   it('is compared with the cluster’s backups in the working directory, except those that a restore has saved', async () => {

@@ -41,8 +41,8 @@ export async function fetchBackup(
   const file = await fileToReplace(resolve(await placeNamed(place, name)));
   const trouble = await fetchWhole(opened, name, file, signal).then(() => null, asKeelsonError);
   if (trouble === null) return { file, name };
-  // No target has a copy that passes verification. The first copy is fetched anyway, because a damaged or undecryptable file is better than none.
-  const isAny = trouble.code !== 'backup.unfetched' && !signal.aborted;
+  // No target has a copy that passes verification. The first copy is fetched anyway, because a damaged file is better than none.
+  const isAny = !['backup.unfetched', 'vault.identity-wrong'].includes(trouble.code) && !signal.aborted;
   for (const { get } of isAny ? opened.places : []) {
     if ((await get(name, file, signal)) !== null) continue;
     onDoubt?.(`the copy may be useless: ${trouble.message}`);

@@ -1,11 +1,13 @@
-import { rm } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { readdir, rm } from 'node:fs/promises';
+import { basename, resolve } from 'node:path';
+import { advise, run } from '../../model/advice.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { pathWord } from '../../model/shell-word.ts';
+import { retiredName } from '../../vault/vault.ts';
 import type { OpenOptions } from '../open/context.ts';
 import { identityFileOf } from '../open/identity-file.ts';
 import { contentsOf, fetchWhole } from './copies.ts';
-import { type BackupList, doubtAbout, isNameOnTarget, listOf, namesUid, newestIn } from './list.ts';
+import { type BackupList, doubtAbout, isNameOnTarget, listOf, newestIn, uidIn } from './list.ts';
 import { isHere, locateBackups, type OpenTargets, openTargets } from './open-targets.ts';
 import type { BackupContents } from './verify.ts';
 
@@ -36,29 +38,54 @@ export async function backupToRestore(
   }
   await using opened = await openTargets(options);
   const list = await listOf(opened, signal);
+  const former = await newestOfRetired(opened, list);
+  if (former !== undefined && list.backups.length === 0) throw maybeEmpty(former);
   const doubt = doubtAbout(opened, list);
   if (doubt?.mayBeLater === true && onDoubt === undefined)
     throw new KeelsonError('backup.unseen', doubt.says, {
       action: `Repair the connection to that target. If that target has no backups, name the backup: keelson restore ${pathWord(newestIn(list).name)}`,
     });
   if (doubt !== null) onDoubt?.(doubt.says);
-  return await newestOfOurs(opened, list, signal);
+  const { file, revision } = await newestOfOurs(opened, list, signal);
+  if (former !== undefined && Number(revision) < RESTORED_REVISION) throw maybeEmpty(former, basename(file));
+  return file;
+}
+
+/** Only data that comes from a restore has such a revision, because a restore raises it to the microseconds since 1970. */
+const RESTORED_REVISION = 1e15;
+
+/** Returns the name of the newest backup from before a reset. */
+async function newestOfRetired({ retiredIn }: OpenTargets, { odd = [] }: BackupList): Promise<string | undefined> {
+  const entries = retiredIn === undefined ? [] : await readdir(retiredIn).catch(() => []);
+  return odd.find(({ name, because }) => {
+    const retired = retiredName(uidIn(name) ?? '');
+    return because === 'other-cluster' && entries.some((entry) => entry.startsWith(retired));
+  })?.name;
+}
+
+function maybeEmpty(former: string, present?: string): KeelsonError {
+  const other = present === undefined ? '' : ` For the data since the reset, run keelson restore ${pathWord(present)}.`;
+  return new KeelsonError(
+    'backup.unfetched',
+    'keelson cannot choose the latest backup: this etcd began empty after a reset, and the targets have backups from before it',
+    advise`For the data from before the reset, ${run('restore', former)}.${other}`,
+  );
 }
 
 /**
- * Returns the file of the newest backup that belongs to this cluster. The uid is read from the backup's content, because older versions of keelson did not put
+ * Returns the newest backup that belongs to this cluster. The uid is read from the backup's content, because older versions of keelson did not put
  * it in the file name.
  */
-async function newestOfOurs(opened: OpenTargets, list: BackupList, signal: AbortSignal): Promise<string> {
+async function newestOfOurs(opened: OpenTargets, list: BackupList, signal: AbortSignal): Promise<BackupContents> {
   for (const { name } of list.backups) {
     const wasHere = await isHere(name);
     const found = await wholeBackup(opened, name, signal).catch((error: unknown) => {
       // A backup is skipped if our age identity cannot decrypt it and its name has no cluster uid. It may belong to another cluster.
-      if (asKeelsonError(error).code === 'vault.identity-wrong' && !namesUid(name)) return null;
+      if (asKeelsonError(error).code === 'vault.identity-wrong' && uidIn(name) === undefined) return null;
       throw error;
     });
     if (found === null) continue;
-    if (found.clusterUid === '' || found.clusterUid === opened.clusterUid) return found.file;
+    if (found.clusterUid === '' || found.clusterUid === opened.clusterUid) return found;
     if (!wasHere) await rm(found.file);
   }
   throw new KeelsonError(
