@@ -64,7 +64,8 @@ export async function unfitFindings(
 
 /** Only a first `apply` is refused for what backups lack. A restore, or the replacement of a machine, must not wait for that. */
 function isFirstApply({ view, result }: Pick<MadePlan, 'view' | 'result'>): boolean {
-  return view.desired.cluster.phase === 'new' && result.ok && result.plan.intent.kind === 'apply';
+  const { phase, seed } = view.desired.cluster;
+  return phase === 'new' && seed === null && result.ok && result.plan.intent.kind === 'apply';
 }
 
 function dialOf({ machines }: Pick<Context, 'machines'>): Dial {

@@ -204,7 +204,13 @@ etcdJourney(create, [
         rm -rf ${DATA}/member/wal; mv /var/tmp/older-wal ${DATA}/member/wal
         systemctl start kubelet`;
       await last.exec(['sh', '-euc', script]);
-      const { stdout, stderr } = await cluster.keelsonEnds(0, ['restore', '--from-member', '--yes', '--confirm', 'lab']);
+      const { stdout, stderr } = await cluster.keelsonEnds(0, [
+        'restore',
+        '--from-member',
+        '--yes',
+        '--confirm',
+        'lab',
+      ]);
       const said = `${stdout} ${stderr}`.replace(/\s+/g, ' ');
       expect(said).toMatch(/state\.commit \d+ is out of range|exceeds the last WAL entry/);
       expect(said).toContain('writes that were only in its WAL are lost');

@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { configDigest } from '../../../src/config/digest.ts';
 import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
-import { checkCluster } from '../../../src/operations/check.ts';
+import { checkCluster, unfitFindings } from '../../../src/operations/check.ts';
+import type { Context } from '../../../src/operations/open/context.ts';
 import { makePlan, type Subject } from '../../../src/operations/run/run.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import type { Plan } from '../../../src/plan/types.ts';
@@ -10,6 +11,7 @@ import { signingKeys } from '../../../src/testing/signing-keys.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimMachine } from '../../../src/testing/sim/machine.ts';
 import { installPackage } from '../../../src/testing/sim/write-handlers.ts';
+import { portWith } from '../../../src/testing/world.ts';
 import { type ApplyOptions, apply, describeApplied, planOf } from '../sim/apply.ts';
 import { newCluster, type Shape, subjectOf } from '../sim/world.ts';
 
@@ -152,6 +154,21 @@ it('check names what backups lack where the user installs the software, and a cu
     ],
     ['backup.program', 'curl on cp-0 is 7.76.1, but backups to S3 need 7.88 or newer', expect.any(String)],
   ]);
+});
+
+it('a program that only backups need stops a first apply, but not a restore onto new machines', async () => {
+  const shape: Shape = { ...withBackups, source: 'preinstalled' };
+  const [sim, subject] = [rocky(shape), subjectOf(shape)];
+  const { ports } = sim.process();
+  const made = await sim.clock.drive(makePlan(subject, ports, { kind: 'apply' }, never));
+  const context = portWith<Context>('context', { subject, ports });
+  const codesOf = async (plan: typeof made) =>
+    (await sim.clock.drive(unfitFindings(context, plan, never))).map(({ code }) => code);
+  expect(await codesOf(made)).toContain('backup.program');
+  const seed = { file: '/a.backup', sha256: '', sizeBytes: 1, createdAt: '', revision: '1', etcdVersion: '', bump: 1 };
+  const { desired } = made.view;
+  const view = { ...made.view, desired: { ...desired, cluster: { ...desired.cluster, seed } } };
+  expect(await codesOf({ ...made, view })).not.toContain('backup.program');
 });
 
 it('check names the SELinux booleans that an enforcing load balancer machine needs', async () => {

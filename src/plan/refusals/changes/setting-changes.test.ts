@@ -19,7 +19,7 @@ const before = { criSocket: 'unix:///run/containerd/containerd.sock' };
 
 interface Seen {
   kept?: string | null;
-  kubelet?: string;
+  kubelet?: string | null;
   port?: string;
   told?: Partial<InventorySettings>;
   /** The kubelet's fields in an apply that was not finished. */
@@ -81,6 +81,11 @@ describe('a setting that nothing applies', () => {
     ],
     ['the API servers’ port', { port: '7443' }, SAYS('controlPlane.apiServerPort', '7443', '6443')],
     ['the cgroup driver', { driver: 'cgroupfs' }, SAYS('runtime.cgroupDriver', 'systemd', 'cgroupfs')],
+    [
+      'the cgroup driver, while only the nodes tell it',
+      { driver: 'cgroupfs', kubelet: null, files: { '/var/lib/kubelet/config.yaml': 'cgroupDriver: systemd\n' } },
+      SAYS('runtime.cgroupDriver', 'systemd', 'cgroupfs'),
+    ],
     ['the same cgroup driver, named', { driver: 'systemd' }, []],
     ['the pod network', { told: { cni: 'none' } }, SAYS('network.cni.kind', 'none', 'flannel')],
     [

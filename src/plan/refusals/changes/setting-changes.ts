@@ -60,13 +60,19 @@ function ofKubeadm(view: View): Finding[] {
   });
 }
 
-function ofKubelets({ desired, facts }: View): Finding[] {
-  const text = facts.kube.is === 'known' ? (facts.kube.value.cluster?.kubeletConfig ?? null) : null;
+function ofKubelets(view: View): Finding[] {
+  const { desired, facts } = view;
   const wanted = desired.config.spec.runtime.cgroupDriver;
-  const told = text === null ? undefined : settingIn(text, ['cgroupDriver']);
-  return wanted === undefined || told === undefined || told === wanted
-    ? []
-    : [changed('runtime.cgroupDriver', told, wanted)];
+  if (wanted === undefined) return [];
+  const stored = liveCluster(view)?.kubeletConfig ?? null;
+  // A restore often finds no API server. The nodes of a finished cluster have copies of the ConfigMap.
+  const nodes = lastApplied(view) === null ? [] : desired.nodes;
+  const texts =
+    stored === null
+      ? nodes.flatMap(({ host }) => factIfKnown(facts, host, 'files')?.text.get(paths.nodeKubeletConfig) ?? [])
+      : [stored];
+  const told = texts.flatMap((text) => settingIn(text, ['cgroupDriver']) ?? []);
+  return told.length === 0 || told.includes(wanted) ? [] : [changed('runtime.cgroupDriver', told[0], wanted)];
 }
 
 /** Refuses to change the port of the API servers, because the port is in kubeconfigs on all machines. */

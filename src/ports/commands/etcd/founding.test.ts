@@ -40,7 +40,10 @@ it('ends a member without asking it, and waits until it is gone', async () => {
 it('prints the reason of a panic, however long its stack is', () => {
   const log = join(folder, 'founding.log');
   const reason = 'panic: state.commit 170 is out of range [0, 140]';
-  writeFileSync(log, `starting\n${reason}\n\ngoroutine 1 [running]:\n${'main.main()\n\tmain.go:31 +0x28\n'.repeat(20)}`);
+  writeFileSync(
+    log,
+    `starting\n${reason}\n\ngoroutine 1 [running]:\n${'main.main()\n\tmain.go:31 +0x28\n'.repeat(20)}`,
+  );
   program('grep', 'false');
   const [shell = '', ...args] = readInitialCluster().argv.map((word) => word.replace('/run/keelson/founding.log', log));
   const env = { PATH: `${folder}:/usr/bin:/bin`, LC_ALL: 'C' };

@@ -220,6 +220,14 @@ describe('an API server that has been restarted four times before', () => {
     await expect(late(500_000, BACK_OFF)).rejects.toMatchObject({ code: 'kube.component-down' });
   });
 
+  it('is not blamed on cluster.yaml if the kubelet has stopped', async () => {
+    const kubeletSays = 'kubelet-is|activating\nkubelet|E0104 09:57:01.0 8 run.go:72] "command failed" err="no CRI"';
+    await expect(awaited(false, 900, {}, { startMs: 310_000, kubeletSays })).rejects.toMatchObject({
+      message: expect.stringContaining('the kubelet does not run (activating): no CRI'),
+      action: expect.not.stringMatching(/cluster\.yaml|spec\./),
+    });
+  });
+
   it('may wait for the back-off in a repeated run too, which finds it stopped', async () => {
     await expect(awaited(false, 37, { node: { componentArguments: new Map() } })).resolves.toBeUndefined();
   });

@@ -8,6 +8,7 @@ import {
   complaintOf,
   failsToStart,
   isInBackOff,
+  kubeletExit,
   LONGEST_BACK_OFF_MS,
 } from '../../../diagnosis/component-cause.ts';
 import { errorIn } from '../../../diagnosis/kubeadm-failure.ts';
@@ -263,6 +264,7 @@ export async function awaitComponent(
  * about the container.
  */
 function down(on: HostId, component: Component, state: string, words: NodeLogs | null): KeelsonError {
+  if (words !== null && !['', 'active'].includes(words.kubelet)) return kubeletDown(on, component, words);
   // The cause is looked for in etcd, the API server and this component. Controller manager and scheduler exit whenever their API server is down.
   const cause = words === null ? null : causeIn(words, on, '', ['etcd', 'kube-apiserver', component]);
   const complaint = words === null ? null : complaintOf(words, component);
@@ -294,4 +296,15 @@ async function stateOf(
   if (readiness === null) return 'it gives no answer';
   if (readiness.is === 'refused') return readiness.message;
   return readiness.ready ? null : `it is not ready: ${readiness.failing.map(({ name }) => name).join(', ')}`;
+}
+
+/** No manifest is at fault while the kubelet does not run. */
+function kubeletDown(on: HostId, component: Component, words: NodeLogs): KeelsonError {
+  const said = kubeletExit(words);
+  const message = `${component} on ${on} cannot start, because the kubelet does not run (${words.kubelet})${said === '' ? '' : `: ${said}`}`;
+  return new KeelsonError('kube.component-down', message, {
+    host: on,
+    action: 'Run keelson status, which names the repair of the kubelet. Then run the same command again.',
+    output: nodeLogsText(words),
+  });
 }
