@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { DATABASE_ALONE } from '../../desired/survivor.ts';
 import type { Ports } from '../../engine/types.ts';
 import type { View } from '../../facts/types.ts';
 import { advise, putHostBack, run, runAgain } from '../../model/advice.ts';
@@ -49,8 +50,8 @@ export async function latestMember(
   const copies = found
     .flatMap(({ host, status }) => (status.is === 'ok' ? [{ host, status: status.value }] : []))
     .toSorted((a, b) => laterLog(a.status, b.status));
-  // A database that is read alone has a new cluster id and a new log, so only its revision tells how recent it is.
-  const alone = copies.filter(({ status }) => status.clusterId !== view.desired.cluster.etcdClusterId);
+  // A database that is read alone has a new log, so only its revision tells how recent it is.
+  const alone = copies.filter(({ status }) => status.clusterId === DATABASE_ALONE);
   const whole = copies.filter((copy) => !alone.includes(copy)).slice(0, 1);
   if (alone.length === 0) return whole[0];
   const ranked = await Promise.all(

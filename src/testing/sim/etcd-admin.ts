@@ -1,4 +1,4 @@
-import { SURVIVOR_COPY, SURVIVOR_PORT } from '../../desired/survivor.ts';
+import { DATABASE_ALONE, SURVIVOR_COPY, SURVIVOR_PORT } from '../../desired/survivor.ts';
 import { hasExpired } from '../../model/authority.ts';
 import type { HostId } from '../../model/ids.ts';
 import { certificatesIn, isTrusted } from '../../model/trusted.ts';
@@ -50,7 +50,7 @@ export function simEtcdAdmin(own: InProcess, borrowed?: { ca: string; cert: stri
         };
         const [copied, alone] = [copyOf('wal/0.wal'), copyOf('snap/db')];
         // A database that is read alone begins a new cluster, with the id and the term that the real etcd gives it.
-        if (alone !== undefined) return body({ ...alone, clusterId: 'cdf818194e3a8c32', term: 2 });
+        if (alone !== undefined) return body({ ...alone, clusterId: DATABASE_ALONE, term: 2 });
         const runs = copied !== undefined && !etcd.corruption.isUnreadable(copied.memberId);
         return runs ? body(copied) : failed('refused', `nothing listens on ${host}`);
       }
